@@ -14,13 +14,6 @@ import { type Bundle, bundle } from './bundle.ts';
 const CHECKOUT = resolve(import.meta.dirname, '..');
 const EXAMPLE = 'fleets.example.yml';
 
-/** A bundle is read and compiled at each cold start, before the first probe. */
-const BUDGET_BYTES = 500 * 1024;
-/** With the clients of Hazelcast and S3; it works for minutes, and starts once or twice in a move. */
-const COURIER_BYTES = 1_100 * 1024;
-
-const budgetOf = (name: string): number => (name === 'courier' ? COURIER_BYTES : BUDGET_BYTES);
-
 /**
  * The fleets to build for: the named file, else fleets.yml, else the example.
  * @throws ConfigInvalid
@@ -34,22 +27,13 @@ export const chooseFleets = (file?: string): WatchedFleets => {
   return watchedFleets(join(CHECKOUT, source), source);
 };
 
-/** Bundles over their budget, with what weighs most in them. For developers: it does not stop packaging. */
-const overBudget = (bundles: readonly Bundle[]): readonly string[] =>
-  bundles
-    .filter(({ name, bytes }) => bytes > budgetOf(name))
-    .map(({ name, inputs }) => `${name}, ${kib(budgetOf(name))} KiB:\n${largestOf(inputs)}`);
-
 /** Every function, without fleets: they are the same in each deployment. */
 export const buildFunctions = async (dir: string): Promise<readonly Bundle[]> => {
   const names = readdirSync(join(CHECKOUT, 'handlers'))
     .filter((file) => file.endsWith('.ts'))
     .map((file) => file.slice(0, -'.ts'.length));
   await mkdir(dir, { recursive: true });
-  const bundles = await bundle(names, dir);
-  const over = overBudget(bundles);
-  if (over.length > 0) console.warn(`warning: over the budget of ${over.join('\n')}`);
-  return bundles;
+  return await bundle(names, dir);
 };
 
 export const buildAll = async (fleets: WatchedFleets, dir: string): Promise<readonly Bundle[]> => {
@@ -68,21 +52,6 @@ const tableOf = (bundles: readonly Bundle[]): string =>
   ]
     .map(([name, ...sizes]) => name.padEnd(12) + sizes.map((size) => size.padStart(8)).join(''))
     .join('\n');
-
-/** The ten packages that weigh most: where room can be made. */
-const largestOf = (inputs: Bundle['inputs']): string => {
-  const sizes = new Map<string, number>();
-  for (const [file, { bytesInOutput }] of Object.entries(inputs)) {
-    const owner =
-      /node_modules\/((?:@[^/]+\/)?[^/]+)(?!.*node_modules)/.exec(file)?.[1] ?? 'quorate';
-    sizes.set(owner, (sizes.get(owner) ?? 0) + bytesInOutput);
-  }
-  return [...sizes]
-    .toSorted((a, b) => b[1] - a[1])
-    .slice(0, 10)
-    .map(([owner, bytes]) => `${kib(bytes).padStart(8)} KiB ${owner}`)
-    .join('\n');
-};
 
 if (import.meta.main) {
   const { values } = parseArgs({

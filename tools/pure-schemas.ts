@@ -9,7 +9,6 @@
  */
 import { readFile } from 'node:fs/promises';
 import type { Plugin } from 'esbuild';
-import { READ_ONLY, withoutUnread, wordsOfSource } from './unread-fields.ts';
 
 const SCHEMA_FILE = /[\\/]@aws-sdk[\\/].*[\\/]dist-es[\\/].*schemas[\\/]schemas_\d+\.js$/;
 const TOP_LEVEL_ARRAY =
@@ -19,16 +18,12 @@ const ERROR_CLASS = /^n\d+_registry\.registerError\([\w$]+, (\w+)\);$/gm;
 /** Errors that src tells by their class. */
 const CLASSES_USED = new Set(['ConditionalCheckFailedException']);
 
-/** @param lean makes an array smaller */
-export const prune = (
-  source: string,
-  lean: (array: string) => string = (array) => array,
-): { code: string; wrapped: number } => {
+export const prune = (source: string): { code: string; wrapped: number } => {
   let wrapped = 0;
   const code = source
     .replaceAll(TOP_LEVEL_ARRAY, (_, head: string, array: string) => {
       wrapped += 1;
-      return `${head}/* @__PURE__ */ (() => ${lean(array)})();`;
+      return `${head}/* @__PURE__ */ (() => ${array})();`;
     })
     .replaceAll(ERROR_CLASS, (line: string, name: string) => (CLASSES_USED.has(name) ? line : ''));
   return { code, wrapped };
@@ -39,11 +34,9 @@ export const pureSchemas: Plugin = {
   name: 'pure-schemas',
   setup: (bundler) => {
     let prunedFiles = 0;
-    const words = wordsOfSource();
     bundler.onLoad({ filter: SCHEMA_FILE }, async ({ path }) => {
       const source = await readFile(path, 'utf8');
-      const lean = READ_ONLY.test(path) ? withoutUnread(source, words) : undefined;
-      const { code, wrapped } = prune(source, lean);
+      const { code, wrapped } = prune(source);
       if (wrapped === 0) return { errors: [{ text: `no array to wrap in ${path}` }] };
       prunedFiles += 1;
       return { contents: code, loader: 'js' };

@@ -15,7 +15,6 @@ import {
   withoutIdleParts,
 } from '../../tools/bundle.ts';
 import { prune, pureSchemas } from '../../tools/pure-schemas.ts';
-import { withoutUnread } from '../../tools/unread-fields.ts';
 import { listen } from '../adapters/listen.ts';
 import type * as Calls from './aws-calls.ts';
 import type { Answered } from './aws-calls.ts';
@@ -215,27 +214,6 @@ describe('the pruned SDK', () => {
     });
 
     await expect(broken).rejects.toThrow(/schemas_0/);
-  });
-});
-
-describe('withoutUnread', () => {
-  const source = [
-    'const _II = "InstanceId";',
-    'const _KN = "KeyName";',
-    'const _nT = "nextToken";',
-  ];
-  const lean = withoutUnread(source.join('\n'), new Set(['InstanceId']));
-
-  it('leaves out the fields that no source names, with their types, and keeps the way to the next page', () => {
-    expect(
-      lean('[3, n0, _I, 0, [_KN, _II, _nT], [[0, { [_xN]: "k,n" }], [() => T$, 0], 0], 2]'),
-    ).toBe('[3, n0, _I, 0, [_II, _nT], [[() => T$, 0], 0], 1]');
-  });
-
-  it('leaves lists and operations as they are', () => {
-    const list = '[1, n0, _IL, 0, [() => Instance$, { [_xN]: _i }]]';
-
-    expect(lean(list)).toBe(list);
   });
 });
 
