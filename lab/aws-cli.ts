@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import * as autoScaling from '@aws-sdk/client-auto-scaling';
 import { type DynamoDBClient, GetItemCommand, UpdateItemCommand } from '@aws-sdk/client-dynamodb';
 import * as balancing from '@aws-sdk/client-elastic-load-balancing-v2';
-import type { Clients } from './cloud/clients.ts';
+import type { Clients } from './cloud/gateway/clients.ts';
 import { mustRun } from './command.ts';
 
 const CHECKOUT = join(import.meta.dirname, '..');

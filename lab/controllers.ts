@@ -1,5 +1,5 @@
 /** What watches the fleet in a run: Quorate, nothing, or what teams have today (the baselines). */
-import type { WorldOptions } from './cloud/world.ts';
+import type { WorldOptions } from './cloud/world/world.ts';
 import { PLAN } from './parts.ts';
 
 export const CONTROLLERS = ['on', 'off', 'aws-only', 'aws-only-deep', 'detach'] as const;

@@ -1,7 +1,7 @@
 /** The story of the cure: watches from the fault on until the fleet is whole and calm, and tells what happens when. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Call } from './clients/call.ts';
-import { isLeaving } from './cloud/group.ts';
+import { isLeaving } from './cloud/autoscaling/group.ts';
 import { mitigatedAt } from './measure/mitigation.ts';
 import type { Node } from './scenarios/scenario.ts';
 import { actsOf } from './stage/controller-acts.ts';

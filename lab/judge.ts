@@ -1,7 +1,7 @@
 /** From what a run left behind to its result. */
 import type { Call, Census } from './clients/call.ts';
 import { isDenial } from './cloud/iam/denial.ts';
-import { GROUP } from './cloud/world.ts';
+import { GROUP } from './cloud/world/world.ts';
 import { isGoing } from './cure.ts';
 import { type Marks, measure, type Setting } from './measure/measure.ts';
 import { railsBroken } from './measure/rails.ts';

@@ -3,7 +3,7 @@ import { copyFile, mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { build } from 'esbuild';
 import { parseDocument } from 'yaml';
-import { STANDBY } from './cloud/world.ts';
+import { STANDBY } from './cloud/world/world.ts';
 import { run } from './command.ts';
 import type { Controller } from './controllers.ts';
 import { LINES, type Line } from './lines.ts';

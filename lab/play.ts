@@ -1,6 +1,6 @@
 /** Plays one scenario once, from an empty region to its result. Runs inside the lab's namespaces. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { createOtherRule } from './cloud/world-balancing.ts';
+import { createOtherRule } from './cloud/world/world-balancing.ts';
 import { WATCHES } from './controllers.ts';
 import { isGoing, watchCure } from './cure.ts';
 import { fractionOf } from './fraction.ts';

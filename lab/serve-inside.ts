@@ -1,7 +1,7 @@
 /** Inside the lab's namespaces: a fleet of real members, and the region's endpoint at a socket that the machine reaches. */
 import { UpdateAutoScalingGroupCommand } from '@aws-sdk/client-auto-scaling';
-import { PERSON_KEY } from './cloud/clients.ts';
-import { GROUP } from './cloud/world.ts';
+import { PERSON_KEY } from './cloud/gateway/clients.ts';
+import { GROUP } from './cloud/world/world.ts';
 import { PLAN } from './parts.ts';
 import { startRelay } from './relay.ts';
 import type { Served } from './serve.ts';

@@ -29,7 +29,7 @@ interface Part {
 const PARTS: Readonly<Record<string, Part>> = {
   // Only for fleets whose users are led by DNS records.
   'route-53': {
-    source: 'src/adapters/aws/route-53.ts',
+    source: 'src/adapters/aws/routing/route-53.ts',
     of: ['alarm', 'command', 'query', 'schedule'],
   },
   // Once a day.

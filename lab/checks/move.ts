@@ -15,8 +15,8 @@ import {
   ModifyListenerCommand,
 } from '@aws-sdk/client-elastic-load-balancing-v2';
 import type { Call, Census } from '../clients/call.ts';
-import { GROUP, STANDBY } from '../cloud/world.ts';
-import { toService } from '../cloud/world-security.ts';
+import { GROUP, STANDBY } from '../cloud/world/world.ts';
+import { toService } from '../cloud/world/world-security.ts';
 import { run as runProgram } from '../command.ts';
 import { flipsOf } from '../measure/flips.ts';
 import { NAMESPACES, PLAN } from '../parts.ts';

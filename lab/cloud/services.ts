@@ -2,36 +2,41 @@
 
 import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { createAlarms } from './alarms.ts';
-import { LAB_KEY, type Send } from './clients.ts';
-import { createDispatch, type Dispatch, type DispatchParts, type Handlers } from './dispatch.ts';
-import type { EmitEvent } from './emit.ts';
-import { createEventTargets, type EventTargets } from './event-targets.ts';
-import { createFaults, type Faults } from './faults.ts';
+import { createAlarms } from './cloudwatch/alarms.ts';
+import { createKnownIds } from './elb/known-ids.ts';
+import type { EmitEvent } from './eventbridge/emit.ts';
+import { createEventTargets, type EventTargets } from './eventbridge/event-targets.ts';
+import { createOneOffs } from './eventbridge/one-off.ts';
+import { createSchedules } from './eventbridge/schedule.ts';
+import { createStateMachines } from './eventbridge/state-machines.ts';
+import { createWebhooks } from './eventbridge/webhooks.ts';
 import { formationHandlers } from './formation/api.ts';
 import { createInstall } from './formation/install.ts';
+import { createKinds, type KindParts } from './formation/kinds.ts';
 import { createStacks } from './formation/stacks.ts';
+import { createStores } from './formation/stores.ts';
+import { deployTemplate } from './formation/template.ts';
+import { LAB_KEY, type Send } from './gateway/clients.ts';
+import {
+  createDispatch,
+  type Dispatch,
+  type DispatchParts,
+  type Handlers,
+} from './gateway/dispatch.ts';
+import { createFaults, type Faults } from './gateway/faults.ts';
+import { createJournal, type Journal } from './gateway/journal.ts';
+import { createRawCalls } from './gateway/raw-calls.ts';
 import { type Authority, createAuthority } from './iam/authority.ts';
 import { createLookup } from './iam/lookup.ts';
-import { createInvocations } from './invocations.ts';
-import { createJournal, type Journal } from './journal.ts';
-import { createKinds, type KindParts } from './kinds.ts';
-import { createKnownIds } from './known-ids.ts';
-import { createLambda, type Endpoints, type Lambda, lambdaArn } from './lambda.ts';
-import { lambdaHandlers } from './lambda-api.ts';
-import { createAsyncEvents } from './lambda-events.ts';
-import { createOneOffs } from './one-off.ts';
-import { createRawCalls } from './raw-calls.ts';
+import { createInvocations } from './lambda/invocations.ts';
+import { createLambda, type Endpoints, type Lambda, lambdaArn } from './lambda/lambda.ts';
+import { lambdaHandlers } from './lambda/lambda-api.ts';
+import { createAsyncEvents } from './lambda/lambda-events.ts';
 import type { Region, RegionOptions } from './region.ts';
-import { createSchedules } from './schedule.ts';
 import { createSleep, type Sleep } from './sleep.ts';
-import { createSsm } from './ssm.ts';
-import { ssmHandlers } from './ssm-api.ts';
-import type { Agent } from './ssm-document.ts';
-import { createStateMachines } from './state-machines.ts';
-import { createStores } from './stores.ts';
-import { deployTemplate } from './template.ts';
-import { createWebhooks } from './webhooks.ts';
+import { createSsm } from './ssm/ssm.ts';
+import { ssmHandlers } from './ssm/ssm-api.ts';
+import type { Agent } from './ssm/ssm-document.ts';
 import { createScalingParts, createWorldParts, createZoneOfSubnet } from './world-parts.ts';
 
 /** Published with every figure. */

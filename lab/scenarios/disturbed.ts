@@ -4,7 +4,7 @@ import {
   DescribeInstanceRefreshesCommand,
   StartInstanceRefreshCommand,
 } from '@aws-sdk/client-auto-scaling';
-import { GROUP } from '../cloud/world.ts';
+import { GROUP } from '../cloud/world/world.ts';
 import { isWhole, type Stage } from '../stage/stage.ts';
 import {
   calls,

@@ -2,8 +2,8 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { TerminateInstancesCommand } from '@aws-sdk/client-ec2';
-import type { JournalEntry } from '../cloud/journal.ts';
-import type { Invocation } from '../cloud/ssm.ts';
+import type { JournalEntry } from '../cloud/gateway/journal.ts';
+import type { Invocation } from '../cloud/ssm/ssm.ts';
 import { mustRun } from '../command.ts';
 import type { Stage } from '../stage/stage.ts';
 import type { Played } from './scenario.ts';

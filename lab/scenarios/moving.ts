@@ -1,8 +1,8 @@
 /** A fleet moves to its other side, and something else goes wrong, or nothing is wrong at all. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { RevokeSecurityGroupEgressCommand } from '@aws-sdk/client-ec2';
-import { CLUSTER, GROUP, STANDBY } from '../cloud/world.ts';
-import { toService } from '../cloud/world-security.ts';
+import { CLUSTER, GROUP, STANDBY } from '../cloud/world/world.ts';
+import { toService } from '../cloud/world/world-security.ts';
 import { PLAN } from '../parts.ts';
 import type { Stage } from '../stage/stage.ts';
 import { controllerOf, each, KILL, ordered, type Step, said, soon, wake } from './evidence.ts';

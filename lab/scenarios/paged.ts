@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { CreateOrUpdateTagsCommand } from '@aws-sdk/client-auto-scaling';
 import { SendCommandCommand } from '@aws-sdk/client-ssm';
-import { GROUP } from '../cloud/world.ts';
+import { GROUP } from '../cloud/world/world.ts';
 import { PLAN } from '../parts.ts';
 import type { Stage } from '../stage/stage.ts';
 import { soon } from './evidence.ts';

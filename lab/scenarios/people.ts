@@ -1,7 +1,7 @@
 /** What people order, by the packaged function, and how they are answered. */
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { FLEET } from '../cloud/world-balancing.ts';
+import { FLEET } from '../cloud/world/world-balancing.ts';
 import type { Stage } from '../stage/stage.ts';
 import { functionOf } from './evidence.ts';
 

@@ -1,6 +1,6 @@
 /** The cluster cannot be saved by evictions, or is gone: a new one takes over, or it is repaired or rebuilt where it is. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { CLUSTER, changeUserData, GROUP, STANDBY } from '../cloud/world.ts';
+import { CLUSTER, changeUserData, GROUP, STANDBY } from '../cloud/world/world.ts';
 import type { Stage } from '../stage/stage.ts';
 import {
   at,

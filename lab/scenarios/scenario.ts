@@ -1,7 +1,7 @@
 /** What a scenario is: which member it strikes, how, and what is expected of a controller. */
 import type { Call, Census } from '../clients/call.ts';
 import type { ClientsOptions } from '../clients/clients.ts';
-import type { WorldOptions } from '../cloud/world.ts';
+import type { WorldOptions } from '../cloud/world/world.ts';
 import type { Line } from '../lines.ts';
 import type { Stage } from '../stage/stage.ts';
 

@@ -1,6 +1,6 @@
 /** What a fleet with two sides must look like when a run is over, and how people order a move. */
-import { type GroupMember, isLeaving } from '../cloud/group.ts';
-import { GROUP, STANDBY } from '../cloud/world.ts';
+import { type GroupMember, isLeaving } from '../cloud/autoscaling/group.ts';
+import { GROUP, STANDBY } from '../cloud/world/world.ts';
 import { flipsOf } from '../measure/flips.ts';
 import type { RuleSpec } from '../parts.ts';
 import type { Stage } from '../stage/stage.ts';

@@ -1,6 +1,6 @@
 /** No member may be touched: what looks bad passes by itself, sits elsewhere, or is no fault at all. */
 import { SetDesiredCapacityCommand } from '@aws-sdk/client-auto-scaling';
-import { GROUP } from '../cloud/world.ts';
+import { GROUP } from '../cloud/world/world.ts';
 import { NAMESPACES } from '../parts.ts';
 import { named, said } from './evidence.ts';
 import { at, type Played, type Scenario } from './scenario.ts';

@@ -1,8 +1,8 @@
 /** A person stops Quorate in the middle of an eviction, with nothing but the AWS CLI. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { printedCommand, updateItemByHand } from '../aws-cli.ts';
-import type { JournalEntry } from '../cloud/journal.ts';
-import { FLEET } from '../cloud/world-balancing.ts';
+import type { JournalEntry } from '../cloud/gateway/journal.ts';
+import { FLEET } from '../cloud/world/world-balancing.ts';
 import type { Stage } from '../stage/stage.ts';
 import { controllerOf, functionOf, KILL, once, ordered, soon } from './evidence.ts';
 import { holdKills } from './orders.ts';

@@ -1,7 +1,7 @@
 /** A person takes a working member out of the group. It stays a member of the cluster, and the others go on waiting for its answers. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { DetachInstancesCommand, EnterStandbyCommand } from '@aws-sdk/client-auto-scaling';
-import { GROUP } from '../cloud/world.ts';
+import { GROUP } from '../cloud/world/world.ts';
 import { isWhole, type Stage } from '../stage/stage.ts';
 import { said, soon } from './evidence.ts';
 import { at, type Cast, type Played, type Scenario } from './scenario.ts';

@@ -1,6 +1,6 @@
 /** What a person types while the fault is there, at a terminal outside of the VPC, and what the command line answers. */
 import { join } from 'node:path';
-import { PERSON_KEY } from '../cloud/clients.ts';
+import { PERSON_KEY } from '../cloud/gateway/clients.ts';
 import { run } from '../command.ts';
 import { PLAN } from '../parts.ts';
 import { PATHS } from '../paths.ts';

@@ -1,6 +1,6 @@
 /** What the controller did to the world, read from the API journal: its own words play no part in it. Pure. */
-import { LAB_KEY, PERSON_KEY } from '../cloud/clients.ts';
-import type { JournalEntry } from '../cloud/journal.ts';
+import { LAB_KEY, PERSON_KEY } from '../cloud/gateway/clients.ts';
+import type { JournalEntry } from '../cloud/gateway/journal.ts';
 import type { JournalAct } from '../measure/measure.ts';
 
 /** The calls that change something, by the name that Quorate gives them; `DetachInstances` is a baseline's. */

@@ -1,5 +1,5 @@
 /** Instances that were launched since the fault, and when the first of them worked. */
-import type { Instance } from '../cloud/instance.ts';
+import type { Instance } from '../cloud/ec2/instance.ts';
 import type { Stage } from './stage.ts';
 
 export interface Newcomer {

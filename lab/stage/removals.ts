@@ -1,6 +1,6 @@
 /** Members that were removed by an actor, not by the fault itself: what is judged as right or wrong. */
-import type { Activities, Activity } from '../cloud/activities.ts';
-import type { Instances } from '../cloud/instances.ts';
+import type { Activities, Activity } from '../cloud/autoscaling/activities.ts';
+import type { Instances } from '../cloud/ec2/instances.ts';
 import type { JournalAct, Truth } from '../measure/measure.ts';
 import type { Node, Scenario } from '../scenarios/scenario.ts';
 import type { Routing } from './routing.ts';

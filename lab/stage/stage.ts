@@ -13,7 +13,7 @@ import {
 } from '../clients/clients.ts';
 import type { Pace } from '../cloud/pace.ts';
 import { type Region, startRegion } from '../cloud/region.ts';
-import { createWorld, type World, type WorldOptions } from '../cloud/world.ts';
+import { createWorld, type World, type WorldOptions } from '../cloud/world/world.ts';
 import { type Controller, ELB_CHECKS, WATCHES } from '../controllers.ts';
 import { createFaults, type Faults } from '../faults.ts';
 import { fractionOf } from '../fraction.ts';

@@ -1,6 +1,6 @@
 /** What Quorate itself is and remembers: its functions, and the fleet's row. */
 import { GetFunctionConcurrencyCommand } from '@aws-sdk/client-lambda';
-import { call, isAbsent } from '../adapters/aws/call.ts';
+import { call, isAbsent } from '../adapters/aws/sdk/call.ts';
 import { activeSide } from '../core/state.ts';
 import type { Row } from '../loop/ports.ts';
 import { canaryCaveat } from '../report/caveats.ts';

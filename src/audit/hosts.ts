@@ -1,8 +1,8 @@
 /** Asks hosts how their members are set up, by the document that only reads. */
 import type { SSMClient } from '@aws-sdk/client-ssm';
-import { slicesOf } from '../adapters/aws/call.ts';
-import { AnswerUnusable } from '../adapters/aws/group.ts';
-import { orderByHand, outputOf } from '../adapters/aws/hand-order.ts';
+import { AnswerUnusable } from '../adapters/aws/inventory/group.ts';
+import { slicesOf } from '../adapters/aws/sdk/call.ts';
+import { orderByHand, outputOf } from '../adapters/aws/ssm/hand-order.ts';
 import type { Fleet } from '../config/fleet.ts';
 import type { InstanceId } from '../core/observation.ts';
 import type { HostFacts } from './facts.ts';

@@ -11,12 +11,12 @@ import {
   type ElasticLoadBalancingV2Client,
   type TargetGroup,
 } from '@aws-sdk/client-elastic-load-balancing-v2';
-import { listAgents } from '../adapters/aws/agents.ts';
-import { call, pagesOf, within } from '../adapters/aws/call.ts';
-import { byHand } from '../adapters/aws/failure.ts';
-import { AnswerUnusable, FLEET_TAG, targetGroupArnsOf } from '../adapters/aws/group.ts';
-import { instancesById } from '../adapters/aws/instances.ts';
-import { readTargetGroups } from '../adapters/aws/target-groups.ts';
+import { listAgents } from '../adapters/aws/inventory/agents.ts';
+import { AnswerUnusable, FLEET_TAG, targetGroupArnsOf } from '../adapters/aws/inventory/group.ts';
+import { instancesById } from '../adapters/aws/inventory/instances.ts';
+import { readTargetGroups } from '../adapters/aws/inventory/target-groups.ts';
+import { call, pagesOf, within } from '../adapters/aws/sdk/call.ts';
+import { byHand } from '../adapters/aws/sdk/failure.ts';
 import type { Fleet } from '../config/fleet.ts';
 import type { InstanceId, Reading } from '../core/observation.ts';
 import { QuorateError } from '../loop/errors.ts';

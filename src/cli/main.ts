@@ -7,7 +7,7 @@ import { join } from 'node:path';
 // Half of what a short command costs is compiling. In the home folder, because others could write to the usual one.
 enableCompileCache(join(homedir(), '.cache/quorate'));
 const { run } = await import('./program.ts');
-const { processTerminal } = await import('./terminal.ts');
+const { processTerminal } = await import('./shared/terminal.ts');
 
 // A reader that has seen enough (`| head`) is no error.
 process.stdout.on('error', (error: NodeJS.ErrnoException) => {

@@ -6,20 +6,20 @@ import { followAwsCli } from '../config/settings.ts';
 import { HOME, versionOf } from '../deploy/home.ts';
 import { ConfigInvalid, QuorateError, StateUnreadable, StoreUnavailable } from '../loop/errors.ts';
 import { type Refusal, refusal } from '../requests/reply.ts';
-import { guarded } from './answer.ts';
-import type { BackendOptions } from './backend.ts';
-import { check } from './check.ts';
-import { type CostOptions, cost } from './cost.ts';
-import { addDeploying } from './deploy-commands.ts';
-import { history } from './history.ts';
-import { explain, plan, probe } from './look.ts';
-import { addNotify } from './notify.ts';
-import { type GlobalOptions, WrongUsage } from './options.ts';
-import { addOrders, LOCAL, type Run } from './order-commands.ts';
-import { addKeep, addPauses } from './pause-commands.ts';
-import { tellInvalid, tellRefusal } from './refusal.ts';
-import { status } from './status.ts';
-import { EXIT, type Exit, type Terminal } from './terminal.ts';
+import { history } from './inspect/history.ts';
+import { explain, plan, probe } from './inspect/look.ts';
+import { status } from './inspect/status.ts';
+import { addNotify } from './operate/notify.ts';
+import { addOrders, LOCAL, type Run } from './operate/order-commands.ts';
+import { addKeep, addPauses } from './operate/pause-commands.ts';
+import { check } from './setup/check.ts';
+import { type CostOptions, cost } from './setup/cost.ts';
+import { addDeploying } from './setup/deploy-commands.ts';
+import { guarded } from './shared/answer.ts';
+import type { BackendOptions } from './shared/backend.ts';
+import { type GlobalOptions, WrongUsage } from './shared/options.ts';
+import { tellInvalid, tellRefusal } from './shared/refusal.ts';
+import { EXIT, type Exit, type Terminal } from './shared/terminal.ts';
 
 /** Where packaging leaves the template: in a repository of one's own, or in the checkout. */
 const TEMPLATE = 'cloudformation-template-update-stack.json';
@@ -101,7 +101,7 @@ const createProgram = (about: Omit<Run, 'optionsOf'>): Command => {
     .option('--for <duration>', 'then it goes on by itself', '3m')
     .option('--yes', 'do not ask again')
     .action(async (_: string, node: string | undefined, own: { for: string; yes?: boolean }) => {
-      const { rehearse } = await import('./rehearse.ts');
+      const { rehearse } = await import('./operate/rehearse.ts');
       setExit(await rehearse({ ...optionsOf(), ...own, node }, terminal));
     });
   program
@@ -113,7 +113,7 @@ const createProgram = (about: Omit<Run, 'optionsOf'>): Command => {
       'what the names of the SSM documents begin with (default: quorate-STAGE)',
     )
     .action(async (own: { eventBus?: string; documents?: string }) => {
-      const { watch } = await import('./watch.ts');
+      const { watch } = await import('./operate/watch.ts');
       const options = optionsOf();
       const names = { eventBus: `quorate-${options.stage}`, documents: `quorate-${options.stage}` };
       setExit(await watch({ ...options, ...names, ...own }, terminal));
@@ -137,7 +137,7 @@ const addBeginning = (program: Command, { terminal, setExit, optionsOf }: Run): 
     .argument('[folder]', 'new or not', '.')
     .option('--no-aws', 'ask AWS for nothing: no groups, subnets and load balancers are offered')
     .action(async (folder: string, { aws }: { aws: boolean }) => {
-      const { init } = await import('./init.ts');
+      const { init } = await import('./setup/init.ts');
       setExit(await init(folder, { aws }, terminal));
     });
   program
@@ -175,7 +175,7 @@ const addLooks = (program: Command, running: Run): void => {
     .command('audit')
     .description('what your settings cost in seconds and sessions')
     .action(async () => {
-      const { audit } = await import('./audit.ts');
+      const { audit } = await import('./inspect/audit.ts');
       setExit(await audit(optionsOf(), terminal));
     });
 };

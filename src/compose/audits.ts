@@ -1,7 +1,7 @@
 /** What a deployed function needs to audit its fleets. A part of its own in the package: it shares no object with the function. */
-import { createClients } from '../adapters/aws/clients.ts';
-import { createDynamoStore } from '../adapters/aws/dynamo-store.ts';
-import { createReporter } from '../adapters/aws/reporter.ts';
+import { createClients } from '../adapters/aws/sdk/clients.ts';
+import { createDynamoStore } from '../adapters/aws/store/dynamo-store.ts';
+import { createReporter } from '../adapters/aws/telemetry/reporter.ts';
 import { systemClock } from '../adapters/system/clock.ts';
 import { createFunctionLog } from '../adapters/system/log.ts';
 import { auditDaily } from '../audit/daily.ts';

@@ -1,11 +1,11 @@
 /** Puts the real parts together for one fleet. Made once per process and fleet: clients keep their connections. */
-import { createActuator } from '../adapters/aws/actuator.ts';
-import { type AwsClients, createClients } from '../adapters/aws/clients.ts';
-import { createDynamoStore } from '../adapters/aws/dynamo-store.ts';
-import { createInventory } from '../adapters/aws/inventory.ts';
-import { lambdaObserver } from '../adapters/aws/lambda-observer.ts';
-import { createMoveReader } from '../adapters/aws/move-reader.ts';
-import { createReporter } from '../adapters/aws/reporter.ts';
+import { createActuator } from '../adapters/aws/actions/actuator.ts';
+import { createMoveReader } from '../adapters/aws/actions/move-reader.ts';
+import { createInventory } from '../adapters/aws/inventory/inventory.ts';
+import { lambdaObserver } from '../adapters/aws/lambda/lambda-observer.ts';
+import { type AwsClients, createClients } from '../adapters/aws/sdk/clients.ts';
+import { createDynamoStore } from '../adapters/aws/store/dynamo-store.ts';
+import { createReporter } from '../adapters/aws/telemetry/reporter.ts';
 import { systemClock } from '../adapters/system/clock.ts';
 import { createLog, type Log } from '../adapters/system/log.ts';
 import { bundledFleets } from '../config/bundled-fleets.ts';

@@ -1,7 +1,7 @@
 /** The courier's real parts. Apart from `controller.ts`, which has everything that acts on AWS. */
-import { createClients } from '../adapters/aws/clients.ts';
-import { createCourierJournal } from '../adapters/aws/courier-journal.ts';
-import { createCourierRow } from '../adapters/aws/courier-row.ts';
+import { createClients } from '../adapters/aws/sdk/clients.ts';
+import { createCourierJournal } from '../adapters/aws/store/courier-journal.ts';
+import { createCourierRow } from '../adapters/aws/store/courier-row.ts';
 import { connectSides } from '../adapters/hazelcast/courier/connect.ts';
 import { endpointsOf } from '../adapters/hazelcast/courier/endpoints.ts';
 import { systemClock } from '../adapters/system/clock.ts';

@@ -1,12 +1,12 @@
 /** What pausing needs: the state table and nothing else. Apart from `controller.ts`, which has everything that acts on AWS. */
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
-import { createDynamoStore } from '../adapters/aws/dynamo-store.ts';
+import { createDynamoStore } from '../adapters/aws/store/dynamo-store.ts';
 import { systemClock } from '../adapters/system/clock.ts';
 import { bundledFleets } from '../config/bundled-fleets.ts';
 import { readTable } from '../config/settings.ts';
 import { answerPause, type PauseReply } from '../requests/pauses.ts';
 
-/** The CLI waits for this function for 3 s (cli/pause-desk.ts): two tries of a second each. */
+/** The CLI waits for this function for 3 s (cli/operate/pause-desk.ts): two tries of a second each. */
 const DYNAMO = {
   maxAttempts: 2,
   requestHandler: { connectionTimeout: 500, requestTimeout: 1_000, throwOnRequestTimeout: true },

@@ -1,7 +1,7 @@
 /** The vault's real parts: a generation that is taken, and one that is put into a cluster. */
-import type { CourierTable } from '../adapters/aws/courier-row.ts';
-import { createKeeperRow } from '../adapters/aws/vault-row.ts';
-import { createVault, createVaultClient } from '../adapters/aws/vault-store.ts';
+import type { CourierTable } from '../adapters/aws/store/courier-row.ts';
+import { createKeeperRow } from '../adapters/aws/store/vault-row.ts';
+import { createVault, createVaultClient } from '../adapters/aws/store/vault-store.ts';
 import { connectKept, connectRestored } from '../adapters/hazelcast/courier/connect.ts';
 import { vaultEndpointOf } from '../adapters/hazelcast/courier/endpoints.ts';
 import { systemClock } from '../adapters/system/clock.ts';

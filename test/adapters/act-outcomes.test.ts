@@ -1,6 +1,6 @@
 import { describe, expect, it, vi } from 'vitest';
-import { createActuator } from '../../src/adapters/aws/actuator.ts';
-import { createClients } from '../../src/adapters/aws/clients.ts';
+import { createActuator } from '../../src/adapters/aws/actions/actuator.ts';
+import { createClients } from '../../src/adapters/aws/sdk/clients.ts';
 import type { Act } from '../../src/core/acts.ts';
 import { useWire } from './use-wire.ts';
 import { FLEET, KILL, SETTINGS, willingAnswers } from './wire-fleet.ts';

@@ -1,7 +1,7 @@
 /** A move reads the world each second, and AWS counts the calls of a whole account: 40 at once and 10 a second to load balancing. */
 import { expect, it } from 'vitest';
-import { createInventory } from '../../src/adapters/aws/inventory.ts';
-import { createMoveReader } from '../../src/adapters/aws/move-reader.ts';
+import { createMoveReader } from '../../src/adapters/aws/actions/move-reader.ts';
+import { createInventory } from '../../src/adapters/aws/inventory/inventory.ts';
 import { balancerOf } from '../../src/config/balancer-arn.ts';
 import type { State } from '../../src/core/state.ts';
 import { InventoryCache } from '../../src/loop/inventory-cache.ts';

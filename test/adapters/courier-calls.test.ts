@@ -1,7 +1,7 @@
 /** How the controller speaks with a courier: it starts one, reads its word, and says up to which job it shall end. */
 import { afterEach, describe, expect, it } from 'vitest';
-import { createActuator } from '../../src/adapters/aws/actuator.ts';
-import { createMoveReader } from '../../src/adapters/aws/move-reader.ts';
+import { createActuator } from '../../src/adapters/aws/actions/actuator.ts';
+import { createMoveReader } from '../../src/adapters/aws/actions/move-reader.ts';
 import type { MoveAct } from '../../src/core/acts.ts';
 import type { CourierReport } from '../../src/core/observation.ts';
 import { readCourierRequest } from '../../src/courier/event.ts';

@@ -1,8 +1,8 @@
 /** A failover as other programs hear of it. */
 import * as v from 'valibot';
 import { describe, expect, it } from 'vitest';
-import { EVENT_SCHEMAS } from '../../src/adapters/aws/event-schemas.ts';
-import { eventsOf } from '../../src/adapters/aws/report-events.ts';
+import { EVENT_SCHEMAS } from '../../src/adapters/aws/telemetry/event-schemas.ts';
+import { eventsOf } from '../../src/adapters/aws/telemetry/report-events.ts';
 import type { Failover } from '../../src/core/state.ts';
 import type { Report } from '../../src/loop/ports.ts';
 import { FAILOVER, QUIET } from './reports.ts';

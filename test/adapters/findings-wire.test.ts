@@ -1,6 +1,6 @@
 /** Prober and controller of neighbouring versions: a deploy runs both for minutes, and so does a way back. */
 import { afterEach, describe, expect, inject, it } from 'vitest';
-import { lambdaObserver } from '../../src/adapters/aws/lambda-observer.ts';
+import { lambdaObserver } from '../../src/adapters/aws/lambda/lambda-observer.ts';
 import { packedReply, readJudged } from '../../src/adapters/findings-wire.ts';
 import { findingsOf, judgedRound } from '../../src/adapters/hazelcast/judge/findings.ts';
 import type { Sights } from '../../src/adapters/hazelcast/judge/sight.ts';

@@ -1,6 +1,6 @@
 /** What is done to a whole group, on the side that the act names. */
 import { describe, expect, it } from 'vitest';
-import { createActuator } from '../../src/adapters/aws/actuator.ts';
+import { createActuator } from '../../src/adapters/aws/actions/actuator.ts';
 import type { MoveAct } from '../../src/core/acts.ts';
 import { useWire } from './use-wire.ts';
 import { FLEET, SETTINGS } from './wire-fleet.ts';

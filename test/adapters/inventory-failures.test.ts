@@ -1,5 +1,5 @@
 import { beforeEach, describe, expect, it } from 'vitest';
-import { createInventory } from '../../src/adapters/aws/inventory.ts';
+import { createInventory } from '../../src/adapters/aws/inventory/inventory.ts';
 import type { Clock } from '../../src/loop/ports.ts';
 import { useWire } from './use-wire.ts';
 import {

@@ -5,7 +5,7 @@
 import { createHash } from 'node:crypto';
 import * as v from 'valibot';
 import { describe, expect, it } from 'vitest';
-import { packed } from '../../src/adapters/aws/packed-text.ts';
+import { packed } from '../../src/adapters/aws/store/packed-text.ts';
 import { EMPTY_ROW, rowOf, textOfState } from '../../src/adapters/state-row.ts';
 import type { Order, Pause } from '../../src/core/observation.ts';
 import { activeSide, type OrderRecord, type State, withSide } from '../../src/core/state.ts';
@@ -84,7 +84,7 @@ const worstState = (): State => {
     },
     fences: many(3, (n) => ({
       ...fence,
-      // What a host says last is cut where it is read (adapters/aws/command-results.ts).
+      // What a host says last is cut where it is read (adapters/aws/ssm/command-results.ts).
       hosts: many(NODES, (at) => ({ ...host, detail: textOf(300, `host ${n} ${at}`) })),
     })),
     orders: refused.slice(-20),

@@ -1,7 +1,7 @@
 /** Where a Network Load Balancer's listener sends users, and what keeps it from being changed, over the wire. */
 import { describe, expect, it } from 'vitest';
-import { createActuator } from '../../src/adapters/aws/actuator.ts';
-import { createMoveReader } from '../../src/adapters/aws/move-reader.ts';
+import { createActuator } from '../../src/adapters/aws/actions/actuator.ts';
+import { createMoveReader } from '../../src/adapters/aws/actions/move-reader.ts';
 import type { Fleet } from '../../src/config/fleet.ts';
 import type { MoveAct } from '../../src/core/acts.ts';
 import { useWire } from './use-wire.ts';

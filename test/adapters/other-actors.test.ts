@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { createInventory } from '../../src/adapters/aws/inventory.ts';
+import { createInventory } from '../../src/adapters/aws/inventory/inventory.ts';
 import type { OtherActor } from '../../src/core/observation.ts';
 import { useWire } from './use-wire.ts';
 import { FLEET, goodAnswers, groupXml, refreshesXml } from './wire-fleet.ts';

@@ -1,7 +1,7 @@
 /** Rules and listeners beside the one that leads users, which lead to the same side: they are led along, or nothing begins. */
 import { describe, expect, it } from 'vitest';
-import { createActuator } from '../../src/adapters/aws/actuator.ts';
-import { createMoveReader } from '../../src/adapters/aws/move-reader.ts';
+import { createActuator } from '../../src/adapters/aws/actions/actuator.ts';
+import { createMoveReader } from '../../src/adapters/aws/actions/move-reader.ts';
 import type { MoveAct } from '../../src/core/acts.ts';
 import { useWire } from './use-wire.ts';
 import { BLUE, GREEN, SETTINGS } from './wire-fleet.ts';

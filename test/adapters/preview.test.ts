@@ -1,7 +1,7 @@
 /** The call through the load balancer to the side in preview, by the prober itself and by way of Lambda. */
 import { createServer } from 'node:https';
 import { afterEach, describe, expect, it } from 'vitest';
-import { lambdaObserver } from '../../src/adapters/aws/lambda-observer.ts';
+import { lambdaObserver } from '../../src/adapters/aws/lambda/lambda-observer.ts';
 import { preview } from '../../src/adapters/hazelcast/preview.ts';
 import { readRequest } from '../../src/adapters/observation-wire.ts';
 import type { Fleet } from '../../src/config/fleet.ts';

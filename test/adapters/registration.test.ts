@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { createActuator } from '../../src/adapters/aws/actuator.ts';
+import { createActuator } from '../../src/adapters/aws/actions/actuator.ts';
 import type { Act } from '../../src/core/acts.ts';
 import { useWire } from './use-wire.ts';
 import {

@@ -1,5 +1,10 @@
 import { describe, expect, it } from 'vitest';
-import { EMPTY_TALLY, emptied, metricsOf, tallied } from '../../src/adapters/aws/report-metrics.ts';
+import {
+  EMPTY_TALLY,
+  emptied,
+  metricsOf,
+  tallied,
+} from '../../src/adapters/aws/telemetry/report-metrics.ts';
 import type { Report } from '../../src/loop/ports.ts';
 import { HELD, QUIET } from './reports.ts';
 

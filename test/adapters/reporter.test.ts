@@ -1,5 +1,5 @@
 import { beforeEach, describe, expect, it } from 'vitest';
-import { createReporter } from '../../src/adapters/aws/reporter.ts';
+import { createReporter } from '../../src/adapters/aws/telemetry/reporter.ts';
 import type { Report } from '../../src/loop/ports.ts';
 import { ENDED, HELD, QUIET, STARTING } from './reports.ts';
 import { useWire } from './use-wire.ts';

@@ -1,6 +1,6 @@
 /** Processes that are suspended for a time, and the schedule that ends it whatever becomes of Quorate. */
 import { describe, expect, it } from 'vitest';
-import { createActuator } from '../../src/adapters/aws/actuator.ts';
+import { createActuator } from '../../src/adapters/aws/actions/actuator.ts';
 import type { MoveAct } from '../../src/core/acts.ts';
 import { useWire } from './use-wire.ts';
 import { FLEET, SETTINGS } from './wire-fleet.ts';

@@ -1,7 +1,7 @@
 /** Where users are sent, and what becomes of it: read and changed over the wire. */
 import { describe, expect, it } from 'vitest';
-import { createActuator } from '../../src/adapters/aws/actuator.ts';
-import { createMoveReader } from '../../src/adapters/aws/move-reader.ts';
+import { createActuator } from '../../src/adapters/aws/actions/actuator.ts';
+import { createMoveReader } from '../../src/adapters/aws/actions/move-reader.ts';
 import type { Fleet } from '../../src/config/fleet.ts';
 import type { MoveAct } from '../../src/core/acts.ts';
 import type { Routing } from '../../src/core/observation.ts';

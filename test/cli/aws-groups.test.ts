@@ -2,8 +2,8 @@
 import { mkdtempSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, inject, it } from 'vitest';
-import { knownAws } from '../../src/cli/aws-groups.ts';
 import { run } from '../../src/cli/program.ts';
+import { knownAws } from '../../src/cli/setup/aws-groups.ts';
 import { readDeployment } from '../../src/config/read-fleets.ts';
 import { useWire } from '../adapters/use-wire.ts';
 import { BLUE, FLEET, GREEN, groupXml } from '../adapters/wire-fleet.ts';

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { parse } from 'yaml';
-import { withProgress } from '../../src/cli/progress.ts';
+import { withProgress } from '../../src/cli/shared/progress.ts';
 import { followAwsCli } from '../../src/config/settings.ts';
 import { newFile, quorate } from './cli.ts';
 

@@ -1,8 +1,8 @@
 /** From a fleet that nobody has tuned to an audit that finds nothing: each remedy as it is printed, at the lab's AWS. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { carryOut } from '../../lab/aws-cli.ts';
-import { createWorld, GROUP } from '../../lab/cloud/world.ts';
-import { createClients } from '../../src/adapters/aws/clients.ts';
+import { createWorld, GROUP } from '../../lab/cloud/world/world.ts';
+import { createClients } from '../../src/adapters/aws/sdk/clients.ts';
 import { auditOf } from '../../src/audit/audit.ts';
 import { readFacts } from '../../src/audit/read.ts';
 import { awsEnvironment } from '../adapters/listen.ts';

@@ -12,8 +12,8 @@ import {
 import { InvokeCommand } from '@aws-sdk/client-lambda';
 import { CreateBucketCommand, PutObjectCommand } from '@aws-sdk/client-s3';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { asRecord, record, records } from '../../lab/cloud/parameters.ts';
-import { createRawCalls, type RawCalls } from '../../lab/cloud/raw-calls.ts';
+import { asRecord, record, records } from '../../lab/cloud/gateway/parameters.ts';
+import { createRawCalls, type RawCalls } from '../../lab/cloud/gateway/raw-calls.ts';
 import { run } from '../../lab/command.ts';
 import { PLAIN_FOLDER } from '../../src/deploy/plain-template.ts';
 import { FLEETS } from '../package/fleets.ts';

@@ -10,7 +10,7 @@ import {
   TerminateInstancesCommand,
 } from '@aws-sdk/client-ec2';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { createWorld } from '../../lab/cloud/world.ts';
+import { createWorld } from '../../lab/cloud/world/world.ts';
 import { type Bench, clientsOf, skipWithoutMoto, startBench, until } from './cloud-bench.ts';
 
 const AutoScalingGroupName = 'api-servers';

@@ -5,7 +5,7 @@
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
-import { createDynamoStore } from '../../src/adapters/aws/dynamo-store.ts';
+import { createDynamoStore } from '../../src/adapters/aws/store/dynamo-store.ts';
 import type { Row } from '../../src/loop/ports.ts';
 import type { CommandReply } from '../../src/requests/reply.ts';
 import { bundled } from './bundled.ts';

@@ -9,9 +9,9 @@ import {
 } from '@aws-sdk/client-dynamodb';
 import dynalite from 'dynalite';
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
-import { type AwsClients, createClients } from '../../src/adapters/aws/clients.ts';
-import { createDynamoStore } from '../../src/adapters/aws/dynamo-store.ts';
-import { unpacked } from '../../src/adapters/aws/packed-text.ts';
+import { type AwsClients, createClients } from '../../src/adapters/aws/sdk/clients.ts';
+import { createDynamoStore } from '../../src/adapters/aws/store/dynamo-store.ts';
+import { unpacked } from '../../src/adapters/aws/store/packed-text.ts';
 import { textOfState } from '../../src/adapters/state-row.ts';
 import { StateUnreadable, StoreUnavailable } from '../../src/loop/errors.ts';
 import type { StateStore } from '../../src/loop/ports.ts';

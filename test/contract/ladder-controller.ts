@@ -4,7 +4,7 @@
  */
 import { randomUUID } from 'node:crypto';
 import { flushCompileCache } from 'node:module';
-import { createClients } from '../../src/adapters/aws/clients.ts';
+import { createClients } from '../../src/adapters/aws/sdk/clients.ts';
 import type { Fleet, Settings } from '../../src/config/fleet.ts';
 import { watch } from '../../src/loop/watch.ts';
 import { ladderDeps } from './ladder-deps.ts';

@@ -1,5 +1,5 @@
 /** The real parts of the controller for the ladder's hosts, which are addresses of the loopback. */
-import type { AwsClients } from '../../src/adapters/aws/clients.ts';
+import type { AwsClients } from '../../src/adapters/aws/sdk/clients.ts';
 import { localObserver } from '../../src/adapters/hazelcast/local-observer.ts';
 import { composeDeps } from '../../src/compose/controller.ts';
 import type { Fleet, Settings } from '../../src/config/fleet.ts';

@@ -4,8 +4,8 @@
  */
 import { PutEventsCommand } from '@aws-sdk/client-eventbridge';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
+import type { JournalEntry } from '../../lab/cloud/gateway/journal.ts';
 import { isDenial } from '../../lab/cloud/iam/denial.ts';
-import type { JournalEntry } from '../../lab/cloud/journal.ts';
 import { surplusRights } from '../../lab/rights.ts';
 import { isDaily } from '../../lab/scenarios/evidence.ts';
 import { throughBus, throughTopic } from '../wake/alarms.ts';

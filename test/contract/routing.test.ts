@@ -16,12 +16,12 @@ import {
   Route53Client,
 } from '@aws-sdk/client-route-53';
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
-import { createRawCalls, type RawCalls } from '../../lab/cloud/raw-calls.ts';
-import { createWorld, GROUP, STANDBY, type World } from '../../lab/cloud/world.ts';
-import { createOtherRule } from '../../lab/cloud/world-balancing.ts';
-import { createActuator } from '../../src/adapters/aws/actuator.ts';
-import { type AwsClients, createClients } from '../../src/adapters/aws/clients.ts';
-import { createMoveReader } from '../../src/adapters/aws/move-reader.ts';
+import { createRawCalls, type RawCalls } from '../../lab/cloud/gateway/raw-calls.ts';
+import { createWorld, GROUP, STANDBY, type World } from '../../lab/cloud/world/world.ts';
+import { createOtherRule } from '../../lab/cloud/world/world-balancing.ts';
+import { createActuator } from '../../src/adapters/aws/actions/actuator.ts';
+import { createMoveReader } from '../../src/adapters/aws/actions/move-reader.ts';
+import { type AwsClients, createClients } from '../../src/adapters/aws/sdk/clients.ts';
 import type { Fleet, FleetRouting } from '../../src/config/fleet.ts';
 import type { Routing, SideName } from '../../src/core/observation.ts';
 import { awsEnvironment } from '../adapters/listen.ts';

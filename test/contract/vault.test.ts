@@ -2,7 +2,7 @@
 import { createRequire } from 'node:module';
 import { CreateBucketCommand, PutObjectCommand, S3Client } from '@aws-sdk/client-s3';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { createVault } from '../../src/adapters/aws/vault-store.ts';
+import { createVault } from '../../src/adapters/aws/store/vault-store.ts';
 import { type Bench, skipWithoutMoto, startBench } from './cloud-bench.ts';
 import { functionOf, roleOf, writeEcho } from './cloud-functions.ts';
 

@@ -1,8 +1,8 @@
 /** Sizes that the cost is reckoned with must be those of the row and the line as they are now. */
 import { createHash } from 'node:crypto';
 import { describe, expect, it } from 'vitest';
-import { packed, unpacked } from '../../src/adapters/aws/packed-text.ts';
-import { createReporter } from '../../src/adapters/aws/reporter.ts';
+import { packed, unpacked } from '../../src/adapters/aws/store/packed-text.ts';
+import { createReporter } from '../../src/adapters/aws/telemetry/reporter.ts';
 import { textOfState } from '../../src/adapters/state-row.ts';
 import type { State } from '../../src/core/state.ts';
 import { lineBytes, roundMs, rowBytes } from '../../src/cost/measured.ts';

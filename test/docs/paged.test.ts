@@ -1,8 +1,8 @@
 /** What the runbook shows of messages and commands is what is sent and printed. `WRITE=1` writes it anew. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { failoverLines } from '../../src/cli/failover-lines.ts';
-import { overviewLines, statusLines } from '../../src/cli/status-lines.ts';
+import { failoverLines } from '../../src/cli/inspect/failover-lines.ts';
+import { overviewLines, statusLines } from '../../src/cli/inspect/status-lines.ts';
 import { failoverReport } from '../../src/report/failover.ts';
 import { statusOf } from '../../src/report/status.ts';
 import { HEALTHY_THREE, POLICY, play, quorate, type Scene, T0 } from '../core/world.ts';

@@ -2,12 +2,12 @@
 import { readFileSync } from 'node:fs';
 import type { UpdateItemCommandInput } from '@aws-sdk/client-dynamodb';
 import { describe, expect, it } from 'vitest';
+import type { Parameters } from '../../lab/cloud/gateway/parameters.ts';
 import { checkStatement } from '../../lab/cloud/iam/check-statement.ts';
 import { evaluate } from '../../lab/cloud/iam/evaluate.ts';
 import { parsePolicy, type Statement } from '../../lab/cloud/iam/policy.ts';
 import { requestsOf } from '../../lab/cloud/iam/requests.ts';
-import type { Parameters } from '../../lab/cloud/parameters.ts';
-import { createDynamoStore } from '../../src/adapters/aws/dynamo-store.ts';
+import { createDynamoStore } from '../../src/adapters/aws/store/dynamo-store.ts';
 import type { StateStore } from '../../src/loop/ports.ts';
 
 const PAGE = readFileSync('docs/deploy.md', 'utf8');

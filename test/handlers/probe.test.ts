@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { type BuildResult, build, type Plugin } from 'esbuild';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
-import { lambdaObserver } from '../../src/adapters/aws/lambda-observer.ts';
+import { lambdaObserver } from '../../src/adapters/aws/lambda/lambda-observer.ts';
 import { readReply } from '../../src/adapters/observation-wire.ts';
 import { lambdaEndpoint } from '../adapters/lambda-endpoint.ts';
 import { fleetAt, floods, healthy, type Node, Nodes } from '../adapters/nodes.ts';

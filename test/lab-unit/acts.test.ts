@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import type { JournalEntry } from '../../lab/cloud/journal.ts';
+import type { JournalEntry } from '../../lab/cloud/gateway/journal.ts';
 import { actsOf } from '../../lab/stage/controller-acts.ts';
 import { removalsOf, type Witness } from '../../lab/stage/removals.ts';
 

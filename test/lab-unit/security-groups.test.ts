@@ -1,6 +1,6 @@
 /** What EC2 answers about security groups, as the lab's packet filter has it. */
 import { describe, expect, it } from 'vitest';
-import { doorsOf } from '../../lab/cloud/security-groups.ts';
+import { doorsOf } from '../../lab/cloud/ec2/security-groups.ts';
 import { rulesetOf } from '../../lab/packet-filter.ts';
 import { PLAN } from '../../lab/parts.ts';
 

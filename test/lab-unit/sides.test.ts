@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { createBackOff } from '../../lab/clients/back-off.ts';
 import type { Call } from '../../lab/clients/call.ts';
-import type { LifecycleState } from '../../lab/cloud/group.ts';
+import type { LifecycleState } from '../../lab/cloud/autoscaling/group.ts';
 import { readUserData, writeUserData } from '../../lab/host/user-data.ts';
 import { flipsOf } from '../../lab/measure/flips.ts';
 import { leftovers, type Sides } from '../../lab/scenarios/sides.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { createJournal } from '../../lab/cloud/journal.ts';
+import { createJournal } from '../../lab/cloud/gateway/journal.ts';
 import {
   answered,
   answersOf,

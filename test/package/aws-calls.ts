@@ -30,7 +30,7 @@ import {
 import { EventBridgeClient, PutEventsCommand } from '@aws-sdk/client-eventbridge';
 import { InvokeCommand, LambdaClient } from '@aws-sdk/client-lambda';
 import { ListCommandInvocationsCommand, SendCommandCommand, SSMClient } from '@aws-sdk/client-ssm';
-import { failureOf } from '../../src/adapters/aws/failure.ts';
+import { failureOf } from '../../src/adapters/aws/sdk/failure.ts';
 
 /** What the adapters would make of it. */
 export type Answered =

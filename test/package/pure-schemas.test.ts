@@ -238,7 +238,7 @@ describe('prune', () => {
   it('drops the classes of errors but for those that the source tells by class', () => {
     const kept = 'n0_registry.registerError(C$, ConditionalCheckFailedException);';
     const base = '_s_registry.registerError(S$, ServiceException);';
-    const used = readFileSync('src/adapters/aws/items.ts', 'utf8');
+    const used = readFileSync('src/adapters/aws/store/items.ts', 'utf8');
 
     expect(prune([kept, base, 'n0_registry.registerError(O$, Other);'].join('\n')).code).toBe(
       [kept, base, ''].join('\n'),

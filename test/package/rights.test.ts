@@ -51,7 +51,7 @@ describe('rights', () => {
       '**/vault-store.ts',
       '**/{network,classic,record}-routing.ts',
     ];
-    const files = globSync('src/adapters/aws/*.ts', { exclude });
+    const files = globSync('src/adapters/aws/*/*.ts', { exclude });
     const called = files.flatMap((file) =>
       [...readFileSync(file, 'utf8').matchAll(/'([a-z0-9]+:[A-Z][A-Za-z]+)'/g)].map(
         ([, name]) => name,

@@ -4,13 +4,20 @@
  * To deploy into it, set `AWS_ENDPOINT_URL` to the `endpoint` of `startBench()` (see test/contract/cloud-formation.test.ts), or run `npm run lab -- cloud`.
  */
 import { GetObjectCommand } from '@aws-sdk/client-s3';
-import { AwsError } from '../aws-error.ts';
-import type { Clients } from '../clients.ts';
-import type { Handler, Handlers } from '../dispatch.ts';
-import { page } from '../page.ts';
-import { flag, optionalText, type Parameters, records, text, texts } from '../parameters.ts';
-import { type Call, type Reply, reply } from '../wire.ts';
-import { members } from '../xml.ts';
+import { AwsError } from '../gateway/aws-error.ts';
+import type { Clients } from '../gateway/clients.ts';
+import type { Handler, Handlers } from '../gateway/dispatch.ts';
+import { page } from '../gateway/page.ts';
+import {
+  flag,
+  optionalText,
+  type Parameters,
+  records,
+  text,
+  texts,
+} from '../gateway/parameters.ts';
+import { type Call, type Reply, reply } from '../gateway/wire.ts';
+import { members } from '../gateway/xml.ts';
 import { parseTemplate, type Stack } from './stack.ts';
 import { changeSetOf, type Proposal, type Stacks } from './stacks.ts';
 import {

@@ -1,6 +1,6 @@
 /** What a change set would change. */
 import { isDeepStrictEqual } from 'node:util';
-import type { Resource } from '../intrinsics.ts';
+import type { Resource } from './intrinsics.ts';
 import type { Change, Version } from './stack.ts';
 
 /** In the order in which they are made; what is removed comes last. */

@@ -1,9 +1,9 @@
 /** Brings a stack to a version, back again when something fails, or takes it away. None of these ever rejects. */
 import { randomUUID } from 'node:crypto';
 import { reasonOf } from '../../command.ts';
-import { AwsError } from '../aws-error.ts';
-import type { Resource } from '../intrinsics.ts';
-import type { Act, Kind } from '../kind.ts';
+import { AwsError } from '../gateway/aws-error.ts';
+import type { Resource } from './intrinsics.ts';
+import type { Act, Kind } from './kind.ts';
 import {
   type Change,
   type ChangeSet,

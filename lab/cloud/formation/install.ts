@@ -6,11 +6,11 @@ import { join } from 'node:path';
 import { DescribeSecurityGroupsCommand, DescribeSubnetsCommand } from '@aws-sdk/client-ec2';
 import { GetObjectCommand } from '@aws-sdk/client-s3';
 import { mustRun } from '../../command.ts';
-import { AwsError } from '../aws-error.ts';
-import type { Clients } from '../clients.ts';
-import type { Install } from '../function-kind.ts';
-import type { Lambda } from '../lambda.ts';
-import { optionalNumber, type Parameters, record, text, texts } from '../parameters.ts';
+import { AwsError } from '../gateway/aws-error.ts';
+import type { Clients } from '../gateway/clients.ts';
+import { optionalNumber, type Parameters, record, text, texts } from '../gateway/parameters.ts';
+import type { Lambda } from '../lambda/lambda.ts';
+import type { Install } from './function-kind.ts';
 
 export interface InstallParts {
   readonly moto: Clients;

@@ -1,7 +1,8 @@
 /** A stack of CloudFormation: what was deployed, what became of each resource, and all that happened. */
 import { randomUUID } from 'node:crypto';
 import { PLAN } from '../../parts.ts';
-import { AwsError } from '../aws-error.ts';
+import { AwsError } from '../gateway/aws-error.ts';
+import { asRecord, optionalText, type Parameters } from '../gateway/parameters.ts';
 import {
   createResolver,
   type Resolver,
@@ -9,10 +10,9 @@ import {
   type StackName,
   stackName,
   type Template,
-} from '../intrinsics.ts';
-import type { Kinds } from '../kind.ts';
-import { checkNames, inOrder } from '../order.ts';
-import { asRecord, optionalText, type Parameters } from '../parameters.ts';
+} from './intrinsics.ts';
+import type { Kinds } from './kind.ts';
+import { checkNames, inOrder } from './order.ts';
 
 /** A template with its parameters, as it is or will be deployed. */
 export interface Version {

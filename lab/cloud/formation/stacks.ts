@@ -1,11 +1,11 @@
 /** The region's stacks: which there are, and what may be done to them in which state. */
 
-import { AwsError } from '../aws-error.ts';
-import type { Resolver } from '../intrinsics.ts';
-import type { Kinds } from '../kind.ts';
-import type { Parameters } from '../parameters.ts';
+import { AwsError } from '../gateway/aws-error.ts';
+import type { Parameters } from '../gateway/parameters.ts';
 import { changesBetween, findConflicts } from './changes.ts';
 import { deploy, takeAway } from './deploy.ts';
+import type { Resolver } from './intrinsics.ts';
+import type { Kinds } from './kind.ts';
 import {
   type ChangeSet,
   changeSetArn,

@@ -1,6 +1,6 @@
 /** Stacks, their resources and events as CloudFormation describes them. */
-import { optionalText } from '../parameters.ts';
-import { members } from '../xml.ts';
+import { optionalText } from '../gateway/parameters.ts';
+import { members } from '../gateway/xml.ts';
 import type { Change, ChangeSet, Stack, StackEvent } from './stack.ts';
 
 const timeOf = (ms: number): string => new Date(ms).toISOString();

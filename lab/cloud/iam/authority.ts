@@ -3,10 +3,10 @@
  * function's credentials and for whatever AWS's services do in a role's name. Calls of the lab itself are not asked about.
  */
 import { PLAN } from '../../parts.ts';
-import { AwsError } from '../aws-error.ts';
-import type { FunctionSpec } from '../lambda.ts';
-import { optionalText, type Parameters } from '../parameters.ts';
-import type { Call } from '../wire.ts';
+import { AwsError } from '../gateway/aws-error.ts';
+import { optionalText, type Parameters } from '../gateway/parameters.ts';
+import type { Call } from '../gateway/wire.ts';
+import type { FunctionSpec } from '../lambda/lambda.ts';
 import { CANNOT_JUDGE, denialOf, OF_RESOURCE, type Refusal, sentenceOf } from './denial.ts';
 import { evaluate, type Request } from './evaluate.ts';
 import { actionMatches } from './match.ts';

@@ -3,7 +3,7 @@
  * block must hold, and of each key any value. An operator that is not here is an error, so that nothing is allowed by
  * a rule that the lab only guesses.
  */
-import { isRecord } from '../parameters.ts';
+import { isRecord } from '../gateway/parameters.ts';
 import { arnMatches, matches } from './match.ts';
 
 /** What is known of a call, by key in lower case. A key that is not there was not in the request. */

@@ -1,6 +1,6 @@
 /** How AWS refuses: one sentence for all services (IAM user guide, "Troubleshoot access denied error messages"), and a code of each. */
-import { AwsError } from '../aws-error.ts';
-import type { Call } from '../wire.ts';
+import { AwsError } from '../gateway/aws-error.ts';
+import type { Call } from '../gateway/wire.ts';
 import type { Request, Verdict } from './evaluate.ts';
 import type { Statement } from './policy.ts';
 

@@ -1,6 +1,6 @@
 /** What Lambda itself does in a function's role, and checks or needs before the function runs. */
 import { PLAN } from '../../parts.ts';
-import type { FunctionSpec } from '../lambda.ts';
+import type { FunctionSpec } from '../lambda/lambda.ts';
 import type { Authority } from './authority.ts';
 
 /** It asks for these before it makes the function's network interface (Lambda developer guide, "Required IAM permissions"). */

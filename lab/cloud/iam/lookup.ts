@@ -3,8 +3,8 @@ import { DescribeTableCommand } from '@aws-sdk/client-dynamodb';
 import { DescribeTagsCommand as DescribeInstanceTagsCommand } from '@aws-sdk/client-ec2';
 import { DescribeTagsCommand as DescribeBalancingTagsCommand } from '@aws-sdk/client-elastic-load-balancing-v2';
 import { HeadObjectCommand } from '@aws-sdk/client-s3';
-import type { Clients } from '../clients.ts';
-import type { Group } from '../group.ts';
+import type { Group } from '../autoscaling/group.ts';
+import type { Clients } from '../gateway/clients.ts';
 import type { Lookup, Tags } from './touched.ts';
 
 export const createLookup = (

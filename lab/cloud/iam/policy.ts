@@ -1,5 +1,5 @@
 /** Policy documents as the template has them, after its intrinsic functions are resolved. */
-import { isRecord, optionalText, type Parameters } from '../parameters.ts';
+import { isRecord, optionalText, type Parameters } from '../gateway/parameters.ts';
 import { type Condition, parseConditions } from './conditions.ts';
 
 export interface Statement {

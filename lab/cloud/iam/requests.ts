@@ -1,7 +1,7 @@
 /** A call as IAM sees it: its action, and for each resource what the policies' conditions may ask for. */
 import { PLAN } from '../../parts.ts';
-import { asRecord, optionalText, type Parameters, record, records } from '../parameters.ts';
-import type { Call } from '../wire.ts';
+import { asRecord, optionalText, type Parameters, record, records } from '../gateway/parameters.ts';
+import type { Call } from '../gateway/wire.ts';
 import { checkResource, factsOf, hasKey } from './catalogue.ts';
 import type { Values } from './conditions.ts';
 import type { Request } from './evaluate.ts';

@@ -1,5 +1,5 @@
 /** IAM roles of the template, and who may take them on. */
-import { isRecord, type Parameters, records, text } from '../parameters.ts';
+import { isRecord, type Parameters, records, text } from '../gateway/parameters.ts';
 import { checkStatement } from './check-statement.ts';
 import { evaluate } from './evaluate.ts';
 import { parsePolicy, type Statement } from './policy.ts';

@@ -1,6 +1,6 @@
 /** Which resources a call touches: the ARNs that AWS looks for in the caller's policies, and their tags. */
 import { PLAN } from '../../parts.ts';
-import { optionalText, type Parameters, records, text, texts } from '../parameters.ts';
+import { optionalText, type Parameters, records, text, texts } from '../gateway/parameters.ts';
 
 export type Tags = Readonly<Record<string, string>>;
 

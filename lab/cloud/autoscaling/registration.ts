@@ -1,0 +1,42 @@
+/** A group's instances, its target groups and its Classic Load Balancers. */
+
+import type { PortOf } from '../elb/target-health.ts';
+import type { Targets } from '../elb/targets.ts';
+import type { Classic } from './classic.ts';
+import type { Group, GroupMember } from './group.ts';
+
+export const createRegistration = ({
+  targets,
+  classic,
+  portOf,
+}: RegistrationParts): Registration => {
+  const addToLoadBalancer = async (group: Group, member: GroupMember): Promise<void> => {
+    // An instance launched while this process is suspended is not added later either.
+    if (group.suspended.has('AddToLoadBalancer')) return;
+    for (const arn of group.targetGroupArns) {
+      // A target group that was deleted can still be attached; no instance is registered there.
+      const port = await portOf(arn).catch(() => null);
+      if (port !== null) targets.register(arn, member.instanceId, port);
+    }
+    for (const name of group.balancerNames) await classic.register(name, [member.instanceId]);
+  };
+  const removeFromLoadBalancer = async (group: Group, member: GroupMember): Promise<void> => {
+    const arns = [...group.targetGroupArns];
+    for (const name of group.balancerNames) await classic.deregister(name, [member.instanceId]);
+    await Promise.all(arns.map((arn) => targets.deregister(arn, member.instanceId)));
+  };
+  return { addToLoadBalancer, removeFromLoadBalancer };
+};
+
+export interface RegistrationParts {
+  readonly targets: Targets;
+  readonly classic: Classic;
+  readonly portOf: PortOf;
+}
+
+export interface Registration {
+  /** Registers a member's targets, unless that process is suspended. */
+  addToLoadBalancer: (group: Group, member: GroupMember) => Promise<void>;
+  /** Resolves when the targets are drained. */
+  removeFromLoadBalancer: (group: Group, member: GroupMember) => Promise<void>;
+}

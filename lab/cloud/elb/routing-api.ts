@@ -1,0 +1,119 @@
+/** ELBv2 calls about load balancers, listeners and rules, where moto is not as ELBv2 is; it stores them. */
+import {
+  DescribeRulesCommand,
+  DescribeTargetGroupsCommand,
+} from '@aws-sdk/client-elastic-load-balancing-v2';
+import { AwsError } from '../gateway/aws-error.ts';
+import type { Clients } from '../gateway/clients.ts';
+import type { Handler, Handlers } from '../gateway/dispatch.ts';
+import { optionalText, type Parameters, record, records, text } from '../gateway/parameters.ts';
+import { buildXml, members, parseXml } from '../gateway/xml.ts';
+import type { Balancing } from './balancing.ts';
+import type { WithKnownId } from './known-ids.ts';
+
+export interface RoutingApiParts {
+  readonly moto: Clients;
+  readonly balancing: Balancing;
+  readonly forward: Handler;
+  readonly withKnownId: WithKnownId;
+}
+
+export const routingHandlers = (parts: RoutingApiParts): Handlers => {
+  const { moto, balancing, forward, withKnownId } = parts;
+  /** Whatever changes in ELBv2 is stored by moto, then told to the balancer. */
+  const store: Handler = async (call) => {
+    const answer = await forward(call);
+    if (answer.status === 200 && !call.action.startsWith('Describe')) await balancing.refresh();
+    return answer;
+  };
+  /** A target group belongs to the first load balancer that leads to it, for as long as that does. */
+  const lead: Handler = async (call) => {
+    const { parameters } = call;
+    const from =
+      optionalText(parameters, 'LoadBalancerArn') ??
+      optionalText(parameters, 'ListenerArn') ??
+      text(parameters, 'RuleArn');
+    const actions = ['DefaultActions', 'Actions'].flatMap((name) => records(parameters, name));
+    const foreign = actions
+      .flatMap(groupsOf)
+      .filter((arn) => balancing.leadingTo(arn).some((each) => nameOf(each) !== nameOf(from)));
+    if (foreign.length === 0) return await store(call);
+    const message = `The following target groups cannot be associated with more than one load balancer: ${foreign.join(', ')}`;
+    throw new AwsError('TargetGroupAssociationLimit', message);
+  };
+  /** moto checks the groups of rules, but not those of a listener. */
+  const modifyListener: Handler = async (call) => {
+    for (const arn of records(call.parameters, 'DefaultActions').flatMap(groupsOf)) {
+      const request = new DescribeTargetGroupsCommand({ TargetGroupArns: [arn] });
+      const { TargetGroups = [] } = await moto.elb
+        .send(request)
+        .catch(() => ({ TargetGroups: [] }));
+      if (TargetGroups.length > 0) continue;
+      throw new AwsError('TargetGroupNotFound', `Target groups '${arn}' not found`);
+    }
+    return await lead(call);
+  };
+  /** moto answers a missing rule as if it had been there, and deletes a default rule. */
+  const deleteRule: Handler = async (call) => {
+    const arn = text(call.parameters, 'RuleArn');
+    const { Rules = [] } = await moto.elb
+      .send(new DescribeRulesCommand({ RuleArns: [arn] }))
+      .catch(() => ({ Rules: [] }));
+    const [rule] = Rules;
+    if (rule === undefined) throw new AwsError('RuleNotFound', 'One or more rules not found');
+    if (rule.IsDefault === true) {
+      throw new AwsError('OperationNotPermitted', `Default rule '${arn}' cannot be deleted`);
+    }
+    return await store(call);
+  };
+  /** moto never forgets that a load balancer led to a group, and names it twice when two rules did. */
+  const describeGroups: Handler = async (call) => {
+    if (optionalText(call.parameters, 'LoadBalancerArn') !== undefined) {
+      throw new AwsError('ValidationError', 'The lab finds target groups by name and ARN only.');
+    }
+    const answer = await forward(call);
+    if (answer.status !== 200) return answer;
+    const tree = parseXml(answer.body.toString());
+    const response = record(tree, 'DescribeTargetGroupsResponse');
+    const result = record(response, 'DescribeTargetGroupsResult');
+    const groups = records(record(result, 'TargetGroups'), 'member').map((group) =>
+      withBalancers(group, balancing),
+    );
+    const body = { ...result, TargetGroups: members(groups) };
+    const whole = { ...response, DescribeTargetGroupsResult: body };
+    return { ...answer, body: Buffer.from(buildXml({ DescribeTargetGroupsResponse: whole })) };
+  };
+  return {
+    elasticloadbalancing: {
+      // A Classic Load Balancer, which goes by another parameter, has no id.
+      CreateLoadBalancer: async (call) =>
+        optionalText(call.parameters, 'LoadBalancerName') === undefined
+          ? await withKnownId(text(call.parameters, 'Name'), async () => await store(call))
+          : await forward(call),
+      CreateListener: async (call) => {
+        const { parameters } = call;
+        const name = `${text(parameters, 'LoadBalancerArn')} ${text(parameters, 'Port')}`;
+        return await withKnownId(name, async () => await lead(call));
+      },
+      ModifyListener: modifyListener,
+      CreateRule: lead,
+      ModifyRule: lead,
+      DeleteRule: deleteRule,
+      DescribeTargetGroups: describeGroups,
+      '*': store,
+    },
+  };
+};
+
+/** What ARNs of a load balancer, its listeners and their rules have in common. */
+const nameOf = (arn: string): string => arn.split('/').slice(1, 4).join('/');
+
+const groupsOf = (action: Parameters): readonly string[] =>
+  [action, ...records(record(action, 'ForwardConfig'), 'TargetGroups')].flatMap(
+    (each) => optionalText(each, 'TargetGroupArn') ?? [],
+  );
+
+const withBalancers = (group: Parameters, balancing: Balancing): Parameters => {
+  const leading = balancing.leadingTo(text(group, 'TargetGroupArn'));
+  return { ...group, LoadBalancerArns: members(leading) };
+};

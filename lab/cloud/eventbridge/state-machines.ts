@@ -1,0 +1,63 @@
+/** Step Functions, as far as the project needs it: machines of one state, which publishes to a topic. */
+
+import { asRecord, type Parameters, record, text } from '../gateway/parameters.ts';
+import type { RawCalls } from '../gateway/raw-calls.ts';
+import type { ServiceAct } from '../iam/authority.ts';
+import type { EventTarget } from './event-targets.ts';
+
+/** As Amazon SNS got it; a mail has the same. */
+export interface Mail {
+  readonly subject: string;
+  readonly text: string;
+}
+
+export interface StateMachines {
+  /** Oldest first. */
+  readonly mails: readonly Mail[];
+  /** @throws Error for another definition than that. */
+  add: (arn: string, properties: Parameters) => void;
+  /** Whose role may not start it, or publish, does nothing, as on AWS. */
+  start: (target: EventTarget, event: string) => Promise<void>;
+}
+
+const PUBLISH = 'arn:aws:states:::sns:publish';
+/** Of `Publish`, in SNS's API reference. */
+const SUBJECT = /^[!-~][ -~]{0,98}$/;
+
+export const createStateMachines = (
+  raw: RawCalls,
+  refusalOf: (act: ServiceAct) => string | null,
+): StateMachines => {
+  const machines = new Map<string, { roleArn: string; parameters: Parameters }>();
+  const mails: Mail[] = [];
+  return {
+    mails,
+    add: (arn, properties) => {
+      const definition = record(properties, 'Definition');
+      const [task, ...others] = Object.values(record(definition, 'States')).map(asRecord);
+      if (task?.['Resource'] !== PUBLISH || others.length > 0) {
+        throw new Error(`${arn}: the lab knows machines of one state alone, with ${PUBLISH}`);
+      }
+      const parameters = record(task, 'Parameters');
+      machines.set(arn, { roleArn: text(properties, 'RoleArn'), parameters });
+    },
+    start: async ({ targetArn, roleArn }, event) => {
+      const machine = machines.get(targetArn);
+      if (machine === undefined) throw new Error(`there is no ${targetArn}`);
+      const TopicArn = text(machine.parameters, 'TopicArn');
+      const started = { roleArn, action: 'states:StartExecution', resource: targetArn };
+      const published = { roleArn: machine.roleArn, action: 'sns:Publish', resource: TopicArn };
+      if (refusalOf({ service: 'events.amazonaws.com', ...started }) !== null) return;
+      if (refusalOf({ service: 'states.amazonaws.com', ...published }) !== null) return;
+      const partOf = (name: string): string => {
+        const [, ...path] = text(machine.parameters, `${name}.$`).split('.');
+        const last = path.pop() ?? '';
+        return text(path.reduce<Parameters>(record, asRecord(JSON.parse(event))), last);
+      };
+      const [Subject, Message] = [partOf('Subject'), partOf('Message')];
+      if (!SUBJECT.test(Subject)) throw new Error(`SNS takes no subject ${Subject}`);
+      await raw.query('sns', 'Publish', { TopicArn, Subject, Message });
+      mails.push({ subject: Subject, text: Message });
+    },
+  };
+};

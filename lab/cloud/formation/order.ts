@@ -1,0 +1,64 @@
+/** What resources of a template refer to, and the order that follows: each is created after those that it needs. */
+import { AwsError } from '../gateway/aws-error.ts';
+import { asRecord, isRecord } from '../gateway/parameters.ts';
+import type { Resource, Template } from './intrinsics.ts';
+
+/** One after the other, where CloudFormation creates side by side. @throws AwsError for a circle. */
+export const inOrder = (
+  template: Template,
+  resources: readonly Resource[],
+): readonly Resource[] => {
+  const byId = new Map(resources.map((resource) => [resource.id, resource]));
+  const sorted = new Set<Resource>();
+  const visit = (resource: Resource, path: readonly string[]): void => {
+    if (sorted.has(resource)) return;
+    const { id } = resource;
+    if (path.includes(id)) {
+      const circle = path.slice(path.indexOf(id)).join(', ');
+      throw new AwsError('ValidationError', `Circular dependency between resources: [${circle}]`);
+    }
+    for (const name of namesIn(template.Resources?.[id])) {
+      const needed = byId.get(name);
+      if (needed) visit(needed, [...path, id]);
+    }
+    sorted.add(resource);
+  };
+  // Last, so that nothing fires into half a deployment.
+  const isSchedule = ({ type }: Resource): boolean => type === 'AWS::Scheduler::Schedule';
+  for (const resource of resources) if (!isSchedule(resource)) visit(resource, []);
+  for (const resource of resources) visit(resource, []);
+  return [...sorted];
+};
+
+/** @throws AwsError when the template refers to what it does not declare, as CloudFormation does before it begins. */
+export const checkNames = (template: Template): void => {
+  const known = { ...template.Resources, ...template.Parameters };
+  const unknown = Object.values(template.Resources ?? {})
+    .flatMap(namesIn)
+    .filter((name) => !name.startsWith('AWS::') && !(name in known));
+  if (unknown.length === 0) return;
+  const names = [...new Set(unknown)].join(', ');
+  throw new AwsError(
+    'ValidationError',
+    `Template format error: Unresolved resource dependencies [${names}] in the Resources block of the template`,
+  );
+};
+
+/** Whatever is referred to, parameters and pseudo parameters included. */
+const namesIn = (value: unknown): readonly string[] => {
+  if (Array.isArray(value)) return value.flatMap(namesIn);
+  if (!isRecord(value)) return [];
+  return Object.entries(value).flatMap(([key, inner]) => {
+    if (key === 'Ref' || key === 'DependsOn') return [inner].flat().map(String);
+    if (key === 'Fn::GetAtt') return [[inner].flat().join('.').split('.')[0] ?? ''];
+    return key === 'Fn::Sub' ? substitutedIn(inner) : namesIn(inner);
+  });
+};
+
+const substitutedIn = (value: unknown): readonly string[] => {
+  const [text, own] = Array.isArray(value) ? value : [value];
+  const names = [...String(text).matchAll(/\$\{([^!}][^.}]*)[^}]*\}/g)].map(
+    ([, name = '']) => name,
+  );
+  return [...names.filter((name) => !(name in asRecord(own))), ...namesIn(own)];
+};

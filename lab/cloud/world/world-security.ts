@@ -1,0 +1,76 @@
+/** The security groups of the world: what docs/deploy.md asks for, and nothing beyond. */
+import {
+  AuthorizeSecurityGroupEgressCommand,
+  AuthorizeSecurityGroupIngressCommand,
+  CreateSecurityGroupCommand,
+  DescribeManagedPrefixListsCommand,
+  type IpPermission,
+  RevokeSecurityGroupEgressCommand,
+} from '@aws-sdk/client-ec2';
+import { PLAN } from '../../parts.ts';
+import type { Clients } from '../gateway/clients.ts';
+
+export interface SecurityGroups {
+  readonly nodes: string;
+  readonly balancer: string;
+  /** Of the functions in the VPC: probers and courier. */
+  readonly observers: string;
+}
+
+const EVERYTHING: IpPermission = { IpProtocol: '-1', IpRanges: [{ CidrIp: '0.0.0.0/0' }] };
+
+export const createSecurityGroups = async (
+  { ec2 }: Clients,
+  VpcId: string,
+  /** What load balancers check, where it is no port of the users. */
+  ...checked: readonly number[]
+): Promise<SecurityGroups> => {
+  const create = async (GroupName: string, Description: string): Promise<string> => {
+    const group = new CreateSecurityGroupCommand({ VpcId, GroupName, Description });
+    return (await ec2.send(group)).GroupId ?? '';
+  };
+  const nodes = await create('nodes', 'The members');
+  const balancer = await create('balancer', 'The load balancers');
+  const observers = await create('observers', 'Quorate in the VPC');
+  const letIn = async (GroupId: string, IpPermissions: IpPermission[]): Promise<void> => {
+    await ec2.send(new AuthorizeSecurityGroupIngressCommand({ GroupId, IpPermissions }));
+  };
+  await letIn(nodes, [
+    ...tcp(nodes, PLAN.memberPort),
+    ...tcp(balancer, PLAN.applicationPort, PLAN.adminPort, ...checked),
+    ...tcp(observers, PLAN.memberPort, PLAN.applicationPort),
+  ]);
+  await letIn(balancer, tcp(observers, 80));
+  // A new group may leave to everywhere.
+  const all = { GroupId: observers, IpPermissions: [EVERYTHING] };
+  await ec2.send(new RevokeSecurityGroupEgressCommand(all));
+  const out = [
+    ...tcp(nodes, PLAN.memberPort, PLAN.applicationPort),
+    ...tcp(balancer, 80),
+    await toService({ ec2 }, 'dynamodb'),
+    await toService({ ec2 }, 's3'),
+  ];
+  await ec2.send(
+    new AuthorizeSecurityGroupEgressCommand({ GroupId: observers, IpPermissions: out }),
+  );
+  return { nodes, balancer, observers };
+};
+
+const tcp = (GroupId: string, ...ports: readonly number[]): IpPermission[] =>
+  ports.map((port) => ({
+    IpProtocol: 'tcp',
+    FromPort: port,
+    ToPort: port,
+    UserIdGroupPairs: [{ GroupId }],
+  }));
+
+/** To AWS's own addresses of a service. */
+export const toService = async (
+  { ec2 }: Pick<Clients, 'ec2'>,
+  service: 'dynamodb' | 's3',
+): Promise<IpPermission> => {
+  const { PrefixLists = [] } = await ec2.send(new DescribeManagedPrefixListsCommand({}));
+  const name = `com.amazonaws.${PLAN.region}.${service}`;
+  const PrefixListId = PrefixLists.find((each) => each.PrefixListName === name)?.PrefixListId;
+  return { IpProtocol: 'tcp', FromPort: 443, ToPort: 443, PrefixListIds: [{ PrefixListId }] };
+};

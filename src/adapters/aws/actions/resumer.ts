@@ -1,0 +1,130 @@
+/**
+ * Auto Scaling's processes, suspended for a time: before that, a schedule of EventBridge is made that resumes them at its end. It calls
+ * Auto Scaling by itself, once, and then it is gone. So it comes also when no function of Quorate is left.
+ */
+import { createHash, randomUUID } from 'node:crypto';
+import type { Fleet } from '../../../config/fleet.ts';
+import type { MoveAct } from '../../../core/acts.ts';
+import type { SideName } from '../../../core/observation.ts';
+import { done, failed, gone, mutate, type Result } from '../sdk/act-result.ts';
+import { within } from '../sdk/call.ts';
+import type { FleetParts } from '../sdk/clients.ts';
+import { callSigned } from '../sdk/signed-call.ts';
+import { changeGroup } from './group-acts.ts';
+
+type ProcessesAct = Extract<MoveAct, { kind: 'suspend' | 'unsuspend' }>;
+
+/** It answers in 100 ms. The next look must not wait for a service that cannot be reached from here. */
+const SCHEDULE_DEADLINE_MS = 1_000;
+
+/** @param there the fleet as it is on the act's side */
+export const changeProcesses = async (
+  parts: FleetParts,
+  there: Fleet,
+  act: ProcessesAct,
+  signal: AbortSignal,
+): Promise<Result> => {
+  const name = scheduleName(parts.settings.documents, there.name, act.side);
+  const soon = within(SCHEDULE_DEADLINE_MS, signal);
+  // Without a schedule the next watcher resumes them: that is worse than with one, and better than healthy members that are replaced.
+  const scheduled =
+    act.kind === 'suspend' && act.untilMs !== undefined
+      ? await schedule(parts, { name, group: there.group, ...act, untilMs: act.untilMs }, soon)
+      : null;
+  const changed = await changeGroup(parts.clients.once.autoScaling, there, act, signal);
+  if (changed.outcome !== 'done') return changed;
+  if (scheduled !== null && scheduled.outcome !== 'done') {
+    return done(`${changed.detail}; only Quorate will resume them: ${scheduled.detail}`);
+  }
+  if (act.kind === 'suspend' || act.isScheduled !== true) return changed;
+  // One that is left resumes once more what runs already.
+  const ended = await endSchedule(parts, name, within(SCHEDULE_DEADLINE_MS, signal));
+  return ended.outcome === 'done' ? changed : done(`${changed.detail}; ${ended.detail}`);
+};
+
+const NAME_MAX = 64;
+
+/** AWS refuses a longer one: then the fleet is told by the beginning of its name and a digest. */
+const scheduleName = (deployment: string, fleet: string, side: SideName): string => {
+  const nameOf = (short: string): string => `${deployment}-resume-${short}-${side}`;
+  const excess = nameOf(fleet).length - NAME_MAX;
+  if (excess <= 0) return nameOf(fleet);
+  const digest = createHash('sha256').update(fleet).digest('hex').slice(0, 8);
+  return nameOf(`${fleet.slice(0, -excess - digest.length)}${digest}`);
+};
+
+interface Resuming {
+  readonly name: string;
+  readonly group: string;
+  readonly processes: readonly string[];
+  readonly untilMs: number;
+}
+
+const NO_ROLE =
+  'no role for a schedule is known here; the functions of a deployment have one, if it is not older than this version';
+
+/** A second one of the same name puts the first one off. */
+const schedule = async (
+  { settings: { resumer }, clients }: FleetParts,
+  { name, group, processes, untilMs }: Resuming,
+  signal: AbortSignal,
+): Promise<Result> => {
+  if (resumer === '') return failed(NO_ROLE);
+  const body = {
+    Description: `Resumes what Quorate has suspended in ${group}`,
+    // In UTC, without fractions.
+    ScheduleExpression: `at(${new Date(untilMs).toISOString().slice(0, 19)})`,
+    FlexibleTimeWindow: { Mode: 'OFF' },
+    ActionAfterCompletion: 'DELETE',
+    Target: {
+      Arn: 'arn:aws:scheduler:::aws-sdk:autoscaling:resumeProcesses',
+      RoleArn: resumer,
+      Input: JSON.stringify({ AutoScalingGroupName: group, ScalingProcesses: processes }),
+    },
+  };
+  const created = await callScheduler(clients, { method: 'POST', name, body }, signal);
+  return created.refusal?.code === 'ConflictException'
+    ? await callScheduler(clients, { method: 'PUT', name, body }, signal)
+    : created;
+};
+
+const endSchedule = async (
+  { settings: { resumer }, clients }: FleetParts,
+  name: string,
+  signal: AbortSignal,
+): Promise<Result> => {
+  if (resumer === '') return done('there was none');
+  const ended = await callScheduler(clients, { method: 'DELETE', name }, signal);
+  return gone(ended, 'ResourceNotFound', /./);
+};
+
+const ACTIONS = {
+  POST: 'scheduler:CreateSchedule',
+  PUT: 'scheduler:UpdateSchedule',
+  DELETE: 'scheduler:DeleteSchedule',
+};
+
+interface ScheduleCall {
+  readonly method: keyof typeof ACTIONS;
+  readonly name: string;
+  readonly body?: object;
+}
+
+const callScheduler = async (
+  clients: FleetParts['clients'],
+  { name, method, body }: ScheduleCall,
+  signal: AbortSignal,
+): Promise<Result> =>
+  await mutate(ACTIONS[method], signal, async () => {
+    // Optional in AWS's reference only because every SDK fills it in.
+    const token = randomUUID();
+    const call = body
+      ? { body: { ...body, ClientToken: token } }
+      : { query: { clientToken: token } };
+    await callSigned(
+      clients,
+      { service: 'scheduler', method, path: `/schedules/${name}`, ...call },
+      signal,
+    );
+    return done(name);
+  });

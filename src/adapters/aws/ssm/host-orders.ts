@@ -1,0 +1,120 @@
+/**
+ * Orders to hosts, through our own SSM documents only. Each order names its target, its expiry time and its fence number, and the host
+ * refuses an order that does not fit. So an order can come late or twice without harm.
+ */
+import { SendCommandCommand } from '@aws-sdk/client-ssm';
+import type { Fleet } from '../../../config/fleet.ts';
+import type { Act, Question } from '../../../core/acts.ts';
+import type { InstanceId } from '../../../core/observation.ts';
+import { done, explained, mutate, type Result } from '../sdk/act-result.ts';
+import type { FleetParts } from '../sdk/clients.ts';
+
+/** SSM's smallest allowed delivery deadline. The document's own `NotAfter` is the one that counts. */
+const DELIVERY_TIMEOUT_S = 30;
+
+type HostAct = Extract<Act, { kind: 'kill' | 'fence' | 'lift' | 'stop' }>;
+
+export const orderHosts = async (
+  parts: FleetParts,
+  act: HostAct,
+  abortSignal: AbortSignal,
+): Promise<Result> => {
+  const { fleet } = parts;
+  const { document, hosts, parameters } = orderOf(fleet, act);
+  const numbered = {
+    ...parameters,
+    Fence: act.fence,
+    NotAfter: Math.floor(act.notAfterMs),
+    Port: fleet.member.port,
+  };
+  const words = [act.kind, `${act.fence}`];
+  const order = { document, hosts, parameters: numbered, words };
+  const others = act.kind === 'fence' ? (act.otherAddresses ?? []) : [];
+  if (others.length === 0) return await send(parts, order, abortSignal);
+  const all = { ...order, parameters: { ...numbered, OtherAddresses: others.join(',') } };
+  const result = await send(parts, all, abortSignal);
+  // A document of an older version knows no such parameter, and SSM refuses the order as a whole.
+  return result.refusal?.code === 'InvalidParameters'
+    ? await send(parts, order, abortSignal)
+    : result;
+};
+
+/** The answer is one word, and the last line of the command's output. */
+export const askHost = async (
+  parts: FleetParts,
+  { kind, target: { instanceId } }: Question,
+  abortSignal: AbortSignal,
+): Promise<Result> => {
+  const parameters = { InstanceId: instanceId };
+  const order = { document: 'ask-host', hosts: [instanceId], parameters, words: [kind] } as const;
+  return await send(parts, order, abortSignal);
+};
+
+const send = async (
+  { clients, fleet, settings }: FleetParts,
+  { document, hosts, parameters, words }: HostOrder & { readonly words: readonly string[] },
+  abortSignal: AbortSignal,
+): Promise<Result> => {
+  const values: HostOrder['parameters'] = { ...parameters, Service: fleet.member.service };
+  const command = new SendCommandCommand({
+    DocumentName: `${settings.documents}-${document}`,
+    InstanceIds: [...hosts],
+    TimeoutSeconds: DELIVERY_TIMEOUT_S,
+    Comment: ['quorate', fleet.name, ...words].join(' ').slice(0, 100),
+    Parameters: Object.fromEntries(
+      Object.entries(values).map(([name, value]) => [name, [`${value}`]]),
+    ),
+  });
+  const result = await mutate('ssm:SendCommand', abortSignal, async () => {
+    const commandId = (await clients.once.ssm.send(command, { abortSignal })).Command?.CommandId;
+    return commandId === undefined
+      ? { outcome: 'unknown', detail: 'SSM gave no command id', commandId: null }
+      : { ...done(`SSM took it as command ${commandId}`), commandId };
+  });
+  return explained(result, 'InvalidInstanceId', WITHOUT_AGENT);
+};
+
+interface HostOrder {
+  readonly document: 'kill-member' | 'fence-peer' | 'stop-member' | 'ask-host';
+  readonly hosts: readonly InstanceId[];
+  readonly parameters: Readonly<Record<string, string | number>>;
+}
+
+const orderOf = (fleet: Fleet, act: HostAct): HostOrder => {
+  switch (act.kind) {
+    case 'kill':
+      return {
+        document: 'kill-member',
+        hosts: [act.target.instanceId],
+        parameters: {
+          InstanceId: act.target.instanceId,
+          StartedBefore: Math.floor(act.startedBeforeMs),
+          CaptureMs: Math.floor(fleet.policy.captureMs),
+        },
+      };
+    case 'stop':
+      return {
+        document: 'stop-member',
+        hosts: [act.target.instanceId],
+        parameters: { InstanceId: act.target.instanceId, StopMs: Math.floor(act.stopMs) },
+      };
+    case 'fence':
+    case 'lift':
+      return {
+        document: 'fence-peer',
+        hosts: act.hosts,
+        parameters: {
+          Action: act.kind,
+          Hosts: act.hosts.join(','),
+          PeerId: act.target.instanceId,
+          PeerAddress: act.target.address,
+          Until: act.kind === 'fence' ? Math.floor(act.untilMs) : 0,
+          Seats: act.seats,
+          Networks: fleet.networks.join(','),
+        },
+      };
+  }
+};
+
+const WITHOUT_AGENT =
+  'SSM knows no agent on this host (InvalidInstanceId): it must run, and its role must allow what AmazonSSMManagedInstanceCore allows';

@@ -1,0 +1,82 @@
+/** Items of the state table, one request each. */
+import {
+  type AttributeValue,
+  ConditionalCheckFailedException,
+  type DynamoDBClient,
+  GetItemCommand,
+  UpdateItemCommand,
+} from '@aws-sdk/client-dynamodb';
+import { call } from '../sdk/call.ts';
+
+export type Item = Readonly<Record<string, AttributeValue>>;
+
+/** Of the state table: as it takes one attempt, or may take more. */
+export interface TableClients {
+  readonly once: { readonly dynamo: DynamoDBClient };
+  readonly retried: { readonly dynamo: DynamoDBClient };
+}
+
+interface Place {
+  readonly table: string;
+  /** The item's key. */
+  readonly pk: string;
+}
+
+interface Change {
+  /** Otherwise nothing is written. `#name` stands for the attribute of that name, `:name` for the value. */
+  readonly onlyIf?: string;
+  readonly update: string;
+  /** Those that neither of the two uses are not sent: DynamoDB would refuse them. */
+  readonly values: Readonly<Record<string, AttributeValue | string | number | undefined>>;
+  /** To be told the item as it is then. The right to pause does not go so far (infra/roles.yml). */
+  readonly isTold?: true;
+}
+
+const keyOf = ({ table, pk }: Place) => ({ TableName: table, Key: { pk: { S: pk } } });
+
+/** @returns `null`: there is no such item. @throws CallFailed */
+export const readItem = async (
+  dynamo: Pick<DynamoDBClient, 'send'>,
+  place: Place,
+  abortSignal: AbortSignal,
+): Promise<Item | null> => {
+  const command = new GetItemCommand({ ...keyOf(place), ConsistentRead: true });
+  const { Item = null } = await call('dynamodb:GetItem', dynamo.send(command, { abortSignal }));
+  return Item;
+};
+
+/** @returns `refused`: the condition does not hold. @throws CallFailed */
+export const changeItem = async (
+  dynamo: Pick<DynamoDBClient, 'send'>,
+  place: Place,
+  { onlyIf, update, values, isTold }: Change,
+  abortSignal: AbortSignal,
+): Promise<Item | 'refused'> => {
+  const used = new Set([onlyIf, update].join(' ').match(/[#:]\w+/g));
+  const names = [...used].filter((each) => each.startsWith('#'));
+  const command = new UpdateItemCommand({
+    ...keyOf(place),
+    ConditionExpression: onlyIf,
+    UpdateExpression: update,
+    ExpressionAttributeNames: Object.fromEntries(names.map((each) => [each, each.slice(1)])),
+    ExpressionAttributeValues: Object.fromEntries(
+      Object.entries(values).flatMap(([name, value]) =>
+        used.has(`:${name}`) && value !== undefined ? [[`:${name}`, attributeOf(value)]] : [],
+      ),
+    ),
+    ReturnValues: isTold ? 'ALL_NEW' : 'NONE',
+  });
+  const sent = dynamo.send(command, { abortSignal }).then(
+    ({ Attributes = {} }) => Attributes,
+    (error: unknown) => {
+      if (error instanceof ConditionalCheckFailedException) return 'refused' as const;
+      throw error;
+    },
+  );
+  return await call('dynamodb:UpdateItem', sent);
+};
+
+const attributeOf = (value: AttributeValue | string | number): AttributeValue => {
+  if (typeof value === 'string') return { S: value };
+  return typeof value === 'number' ? { N: `${value}` } : value;
+};

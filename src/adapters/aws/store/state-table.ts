@@ -1,0 +1,32 @@
+/** The state table as a whole, for people at a command line; no function does this. */
+import { DeleteTableCommand, type DynamoDBClient, paginateScan } from '@aws-sdk/client-dynamodb';
+import { call, isAbsent, pagesOf, within } from '../sdk/call.ts';
+import { ofTable } from './table-call.ts';
+
+const PREFIX = 'fleet#';
+/** A row a fleet, and a courier's few beside them. */
+const DEADLINE_MS = 3_000;
+
+/** Which fleets it has a row of: all of them can be paused while Lambda is down. @throws StoreUnavailable */
+export const readFleetNames = async (
+  TableName: string,
+  client: DynamoDBClient,
+): Promise<readonly string[]> => {
+  const input = { TableName, ProjectionExpression: 'pk' };
+  const pages = paginateScan({ client }, input, { abortSignal: within(DEADLINE_MS) });
+  const items = await ofTable(TableName, pagesOf('dynamodb:Scan', pages));
+  return items
+    .flatMap(({ Items = [] }) => Items.map(({ pk }) => pk?.S ?? ''))
+    .filter((key) => key.startsWith(PREFIX))
+    .map((key) => key.slice(PREFIX.length))
+    .toSorted();
+};
+
+/** Done as well when it is gone. @throws CallFailed */
+export const deleteTable = async (TableName: string, client: DynamoDBClient): Promise<void> => {
+  try {
+    await call('dynamodb:DeleteTable', client.send(new DeleteTableCommand({ TableName })));
+  } catch (error) {
+    if (!isAbsent(error)) throw error;
+  }
+};

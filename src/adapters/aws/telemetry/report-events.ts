@@ -1,0 +1,195 @@
+/** One tick's report as events for other programs and for people. */
+import type { Change, Hold } from '../../../core/acts.ts';
+import { type Eviction, evictionsOf } from '../../../core/state.ts';
+import type { Advice, Report } from '../../../loop/ports.ts';
+import { type Written, writeAdvice, writeMessage, writeTest } from '../../../report/message.ts';
+import { postsOf } from '../../../report/posts.ts';
+import type { QuorateEvent } from './event-schemas.ts';
+import { failoverActEvent, failoverEvents } from './failover-events.ts';
+
+/** @param toldHolds keys of the holds that were reported already */
+export const eventsOf = (report: Report, toldHolds: readonly string[]): readonly QuorateEvent[] => [
+  ...report.changes.map((change) => changeEvent(report, change)),
+  ...startEvents(report),
+  ...stepEvents(report),
+  ...proofEvents(report),
+  ...endEvents(report),
+  ...failoverEvents(report),
+  ...holdEvents(report, toldHolds),
+  ...usersFailingEvents(report),
+  ...memoryEvents(report),
+];
+
+export const holdKeysOf = (report: Report): readonly string[] => holdsOf(report).map(keyOf);
+
+/** What another invocation told, as the row says. */
+export const knownHoldsOf = ({ heldBefore = [] }: Report): readonly string[] =>
+  heldBefore.map(keyOf);
+
+const everyOf = ({ fleet, atMs, mode }: Report) => ({ fleet, atMs, mode });
+
+const evictionOf = ({ fence, instanceId, address }: Eviction) => ({ fence, instanceId, address });
+
+const changeEvent = (report: Report, change: Change): QuorateEvent => {
+  const { from, because } = change;
+  const every = { ...everyOf(report), from, because };
+  if (change.instanceId === null) {
+    const { core } = report.cluster;
+    const detail = { ...every, to: report.cluster.condition, core: [...core], seats: report.seats };
+    return { name: 'ClusterConditionChanged', detail };
+  }
+  const node = report.nodes.find((one) => one.instanceId === change.instanceId);
+  const detail = {
+    ...every,
+    instanceId: change.instanceId,
+    address: node?.address ?? null,
+    to: node?.condition ?? 'Unknown',
+  };
+  return { name: 'NodeConditionChanged', detail };
+};
+
+/** Both events carry the time of the tick that decided them, so they need no memory. */
+const startEvents = (report: Report): readonly QuorateEvent[] => {
+  const { inFlight, plan } = report;
+  if (inFlight === null || inFlight.startedAtMs !== report.atMs) return [];
+  const detail = {
+    ...everyOf(report),
+    ...evictionOf(inFlight),
+    condition: inFlight.condition,
+    failingSinceMs: inFlight.failingSinceMs,
+    reason: plan.kind === 'act' ? plan.reason : report.sentence,
+  };
+  return [{ name: 'EvictionStarted', detail }];
+};
+
+const proofEvents = (report: Report): readonly QuorateEvent[] => {
+  return evictionsOf(report).flatMap((eviction): QuorateEvent[] => {
+    if (eviction.evictedAtMs !== report.atMs) return [];
+    const afterMs = eviction.evictedAtMs - eviction.failingSinceMs;
+    const detail = { ...everyOf(report), ...evictionOf(eviction), afterMs };
+    return [{ name: 'MemberEvicted', detail }];
+  });
+};
+
+/** Outcomes come in the order of the plan's acts. */
+const stepEvents = (report: Report): readonly QuorateEvent[] => {
+  const { plan, outcome } = report;
+  const evictions = evictionsOf(report);
+  if (plan.kind !== 'act' || outcome?.kind !== 'acted') return [];
+  return outcome.outcomes.flatMap((one, index): QuorateEvent[] => {
+    const act = plan.acts[index];
+    if (act === undefined || act.kind === 'ask') return [];
+    const ofFailover = evictions.length === 0 ? failoverActEvent(report, act, one) : null;
+    if (ofFailover !== null) return [ofFailover];
+    if (!('target' in act)) return [];
+    const { instanceId } = act.target;
+    const detail = {
+      ...everyOf(report),
+      fence: evictions.find((each) => each.instanceId === instanceId)?.fence ?? null,
+      instanceId,
+      address: act.target.address,
+      act: act.kind,
+      outcome: one.outcome,
+      detail: one.detail,
+    };
+    return [{ name: 'EvictionStepped', detail }];
+  });
+};
+
+const endEvents = (report: Report): readonly QuorateEvent[] => {
+  // An eviction that stood down in the tick that decided it was never in flight.
+  const { inFlightBefore: inFlight, finishingBefore: finishing } = report;
+  const before = evictionsOf({ inFlight, finishing });
+  const left = evictionsOf(report);
+  return before
+    .filter(({ fence }) => left.every((each) => each.fence !== fence))
+    .map((ended) => ({
+      name: 'EvictionEnded',
+      detail: {
+        ...everyOf(report),
+        ...evictionOf(ended),
+        ended: ended.confirmedAtMs === null ? ('stoodDown' as const) : ('completed' as const),
+        tookMs: report.atMs - ended.startedAtMs,
+      },
+    }));
+};
+
+const usersFailingEvents = (report: Report): readonly QuorateEvent[] => {
+  const { usersFail, symptoms } = report;
+  if (usersFail?.isNew !== true) return [];
+  const detail = { ...everyOf(report), sinceMs: usersFail.sinceMs, instanceIds: [...symptoms] };
+  return [{ name: 'UsersFailing', detail }];
+};
+
+/** What people are told. @param flags what a command needs to mean this fleet */
+export const messageEvents = (report: Report, flags: string): readonly QuorateEvent[] => {
+  const { fleet, message } = report;
+  if (message === undefined) return [];
+  const told = {
+    moment: message.moment,
+    severity: SEVERITIES[message.moment],
+    incident: `${fleet}-${message.sinceMs}`,
+    ...writeMessage(report, message, flags),
+  };
+  return [{ name: 'Message', detail: { ...everyOf(report), ...told, ...postsOf(told) } }];
+};
+
+export type Every = Pick<Report, 'fleet' | 'atMs' | 'mode'>;
+
+/** As urgent as the worst of them: what it is to prove is that it wakes a person. */
+export const testEvent = (every: Every, by: string, flags: string): QuorateEvent =>
+  noticeOf(every, { moment: 'test', severity: 'critical' }, writeTest(every.fleet, by, flags));
+
+export const adviceEvent = (every: Every, advice: Advice, flags: string): QuorateEvent =>
+  noticeOf(every, { moment: 'advice', severity: 'info' }, writeAdvice(advice, flags));
+
+/** A message that is about no incident. */
+const noticeOf = (
+  every: Every,
+  kind: { readonly moment: 'test' | 'advice'; readonly severity: 'critical' | 'info' },
+  { subject, text }: Written,
+): QuorateEvent => {
+  const incident = `${every.fleet}-${kind.moment}-${every.atMs}`;
+  const told = { ...kind, incident, subject, text };
+  return { name: 'Message', detail: { ...every, ...told, ...postsOf(told) } };
+};
+
+const SEVERITIES = {
+  begun: 'warning',
+  person: 'critical',
+  reminder: 'critical',
+  over: 'info',
+} as const;
+
+/** Once for each member, when it is foreseen. */
+const memoryEvents = (report: Report): readonly QuorateEvent[] =>
+  report.nodes.flatMap(({ instanceId, address, shortage, because }): QuorateEvent[] =>
+    shortage !== undefined && report.changes.some((change) => change.instanceId === instanceId)
+      ? [
+          {
+            name: 'MemoryRunsOut',
+            detail: {
+              ...everyOf(report),
+              instanceId,
+              address,
+              fullInMs: shortage.inMs,
+              because,
+            },
+          },
+        ]
+      : [],
+  );
+
+const holdEvents = (report: Report, told: readonly string[]): readonly QuorateEvent[] =>
+  holdsOf(report)
+    .filter((hold) => !told.includes(keyOf(hold)))
+    .map(({ rail, instanceId, reason, untilMs }) => ({
+      name: 'ActHeld',
+      detail: { ...everyOf(report), rail, instanceId, reason, untilMs },
+    }));
+
+const holdsOf = ({ plan }: Report): readonly Hold[] => (plan.kind === 'hold' ? plan.holds : []);
+
+/** Without the reason, which may count seconds: one event for each new hold, not one a tick. */
+const keyOf = ({ rail, instanceId }: { rail: string; instanceId: string | null }): string =>
+  `${rail} ${instanceId ?? ''}`;

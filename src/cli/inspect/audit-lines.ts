@@ -1,0 +1,96 @@
+/** The audit for people: each finding with its cost and remedy, the one that helps most first; then the worst cases in a table. */
+import { type AuditReport, costWords } from '../../audit/audit.ts';
+import type { Case, Finding } from '../../audit/judge.ts';
+import { labelled, span } from '../shared/layout.ts';
+import { type Colour, paint, type Terminal } from '../shared/terminal.ts';
+
+export const auditLines = (report: AuditReport, terminal: Terminal): readonly string[] => {
+  const { fleet, verdict, cases, unread } = report;
+  const isKnown = verdict !== 'unknown';
+  // What little was read costs nobody knows what.
+  const findings = isKnown ? report.findings : [];
+  const [first] = findings;
+  const count = findings.length === 1 ? '1 finding' : `${findings.length} findings`;
+  const colour = !isKnown ? 'yellow' : first === undefined ? 'green' : 'red';
+  return [
+    `${paint(terminal, 'bold', fleet)}  ${paint(terminal, colour, isKnown ? count : 'cannot tell')}`,
+    ...findings.flatMap((finding) => ['', ...findingLines(finding, terminal)]),
+    ...restartLines(findings),
+    ...(isKnown ? ['', ...caseLines(cases, terminal)] : []),
+    ...(findings.length > 1 ? labelled('begin with', first?.name ?? '') : []),
+    ...(unread.length === 0
+      ? []
+      : ['', isKnown ? 'not read, and taken for well set:' : 'not read:']),
+    ...unread.flatMap(({ what, why }) => labelled('', `${what}: ${why}`, 2)),
+  ];
+};
+
+const caseLines = (cases: readonly Case[], terminal: Terminal): readonly string[] => [
+  paint(terminal, 'dim', rowOf('in the worst case', 'noticed', 'relief', 'whole', 'alone')),
+  ...cases.map((each) =>
+    rowOf(each.fault, ...[each.noticedS, each.relievedS, each.wholeS, each.aloneS].map(timeOf)),
+  ),
+  ...labelled('alone', 'relief while Quorate cannot act'),
+  ...weakestLines(cases),
+];
+
+const rowOf = (fault: string, ...times: readonly string[]): string =>
+  `${fault.padEnd(34)}${times.map((time) => time.padStart(9)).join('')}`;
+
+const timeOf = (seconds: number | null): string =>
+  seconds === null ? 'never' : span(seconds * 1000);
+
+/** The longest stretch of the fault that lasts longest. */
+const weakestLines = (cases: readonly Case[]): readonly string[] => {
+  const endless = cases.find(({ relievedS }) => relievedS === null);
+  if (endless !== undefined) {
+    return labelled('weakest', `nothing ends it when ${endless.fault}`);
+  }
+  const [worst] = cases.toSorted((a, b) => (b.relievedS ?? 0) - (a.relievedS ?? 0));
+  if (worst === undefined || worst.weakest === null) return [];
+  const { what, s } = worst.weakest;
+  return labelled('weakest', `${what}: ${timeOf(s)} of ${timeOf(worst.relievedS)}`);
+};
+
+const COLOURS: Readonly<Record<Finding['severity'], Colour>> = {
+  high: 'red',
+  medium: 'yellow',
+  low: 'dim',
+};
+
+const findingLines = (
+  { name, severity, read, costs, remedy, commands, flags, source }: Finding,
+  terminal: Terminal,
+): readonly string[] => [
+  `${paint(terminal, COLOURS[severity], severity.padEnd(9))}  ${paint(terminal, 'bold', name)}`,
+  ...labelled('read', read),
+  ...costs.flatMap((cost, index) => labelled(index === 0 ? 'costs' : '', costWords(cost, span))),
+  ...labelled('remedy', remedy),
+  ...commands.flatMap(commandLines),
+  ...flags.map(indented),
+  // An address that is broken is of no use.
+  ...(source.includes(' ') ? labelled('source', source) : [`source     ${source}`]),
+];
+
+/** Each member restarts once for all of them. */
+const restartLines = (findings: readonly Finding[]): readonly string[] => {
+  const asking = findings.filter(({ flags }) => flags.length > 0);
+  if (asking.length < 2) return [];
+  const flags = [...new Set(asking.flatMap((finding) => finding.flags))];
+  return [
+    '',
+    'all flags of the JVM together, so that each member restarts once:',
+    ...flags.map(indented),
+  ];
+};
+
+const indented = (text: string): string => `${' '.repeat(11)}${text}`;
+
+/** An option a line, so that it can be copied as it stands: no line is broken inside a word, however long an ARN is. */
+const commandLines = (command: string): readonly string[] => {
+  const parts = command.split(/ (?=--)/);
+  return parts.map((part, index) => {
+    const end = index === parts.length - 1 ? '' : ' \\';
+    return `${' '.repeat(index === 0 ? 11 : 13)}${part}${end}`;
+  });
+};

@@ -1,0 +1,38 @@
+/** `quorate audit`: whether all time-outs and settings from Hazelcast to Auto Scaling fit together, and what each that does not costs. */
+import { isKeptOut } from '../../adapters/aws/sdk/call.ts';
+import { createClients } from '../../adapters/aws/sdk/clients.ts';
+import { whyNoAws } from '../../adapters/aws/sdk/connections.ts';
+import { auditOf } from '../../audit/audit.ts';
+import { readFacts } from '../../audit/read.ts';
+import { refusal } from '../../requests/reply.ts';
+import { tellAnswer } from '../shared/answer.ts';
+import { chooseFleet, type GlobalOptions, openStore, troubleWith } from '../shared/options.ts';
+import { withProgress } from '../shared/progress.ts';
+import { tellRefusal } from '../shared/refusal.ts';
+import { type Exit, exitOf, type Terminal } from '../shared/terminal.ts';
+import { auditLines } from './audit-lines.ts';
+
+export const audit = async (options: GlobalOptions, terminal: Terminal): Promise<Exit> => {
+  const fleet = chooseFleet(options);
+  const clients = createClients();
+  try {
+    const missing = await whyNoAws(clients);
+    if (missing !== null) return tellRefusal(refusal('unknown', missing), terminal);
+    const { store, close } = await openStore(options.store, false);
+    try {
+      const trouble = await troubleWith({ store }, fleet.name);
+      if (isKeptOut(trouble)) {
+        return tellRefusal(refusal('unknown', `${trouble?.message}`), terminal);
+      }
+      const sources = { fleet, clients, store, stage: options.stage, nowMs: terminal.nowMs() };
+      const facts = await withProgress('AWS and the hosts', readFacts(sources), terminal);
+      const report = auditOf(facts);
+      tellAnswer(report, terminal, (shown) => auditLines(shown, terminal));
+      return exitOf(report.verdict);
+    } finally {
+      close();
+    }
+  } finally {
+    clients.destroy();
+  }
+};

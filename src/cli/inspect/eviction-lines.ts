@@ -1,0 +1,50 @@
+/** An eviction that is not ordered: what would be said to an order, read from what `explain` tells of the node. */
+import * as v from 'valibot';
+import { ExplainReport } from '../../report/explain.ts';
+import type { Verdict } from '../../report/verdict.ts';
+import { labelled } from '../shared/layout.ts';
+import { paint, type Terminal } from '../shared/terminal.ts';
+import { headLines, heldLines } from './report-lines.ts';
+
+/** Exit code 1 where a rail would hold it, as with `failover --dry-run`. */
+export const EvictionReport = v.pipe(
+  ExplainReport,
+  v.transform((report) => {
+    // What an order passes names that order.
+    const nodes = report.nodes.map((node) => {
+      const holds = node.holds.filter(
+        ({ reason }) => !/: npx quorate (evict|replace) /.test(reason),
+      );
+      return { ...node, holds };
+    });
+    const isHeld = nodes.some(({ holds }) => holds.length > 0);
+    const verdict: Verdict = isHeld ? 'unhealthy' : 'fine';
+    return { ...report, nodes, verdict };
+  }),
+);
+
+/** @param flags what a command needs to mean this fleet */
+export const evictionLines = (
+  { nodes, atMs, ...head }: v.InferOutput<typeof EvictionReport>,
+  terminal: Terminal,
+  flags: string,
+): readonly string[] => [
+  ...headLines(head, terminal),
+  ...nodes.flatMap(({ instanceId, condition, because, suspected, holds, next }) => [
+    ...labelled(
+      'an order',
+      holds.length === 0
+        ? paint(terminal, 'green', 'would be accepted')
+        : paint(terminal, 'yellow', 'would be refused'),
+    ),
+    ...(holds.length === 0
+      ? labelled('given by', `npx quorate evict ${instanceId} ${flags} --reason "..."`)
+      : heldLines('held by', holds, atMs)),
+    ...labelled('by itself', next),
+    ...labelled('would do', `kill the member of ${instanceId}, and replace its instance`),
+    ...labelled(
+      'the node',
+      `${condition}${suspected === undefined ? '' : `, ${suspected}`}: ${because}`,
+    ),
+  ]),
+];

@@ -1,0 +1,54 @@
+/** A failover that is not done, for people: which way, what would happen, and what would be lost. */
+
+import type { FailoverReport } from '../../report/failover.ts';
+import { labelled, listed } from '../shared/layout.ts';
+import { paint, type Terminal } from '../shared/terminal.ts';
+import { caveatLines, headLines, heldLines } from './report-lines.ts';
+
+/** No reason for a way: an order needs none (core/failover/begin.ts). */
+const ASKED = 'asked for';
+
+const PATHS: Readonly<Record<FailoverReport['path'], string>> = {
+  move: 'a move to the other side',
+  rebuild: 'rebuilt in place',
+};
+
+/** Nothing was ordered: what would be said to an order, and how one is given. */
+const answerWords = (
+  { kind, answer }: FailoverReport,
+  terminal: Terminal,
+  flags: string,
+): string => {
+  switch (answer.status) {
+    case 'accepted': {
+      const command = `npx quorate failover ${flags}${kind === 'move' ? ' --planned' : ''} --reason "..."`;
+      return `${paint(terminal, 'green', 'would be accepted')}: ${command}`;
+    }
+    case 'refused':
+      return `${paint(terminal, 'yellow', 'would be refused')}: ${answer.detail}`;
+    case 'unknown':
+      return `${paint(terminal, 'yellow', 'cannot tell')}: ${answer.detail}`;
+  }
+};
+
+/** @param flags what a command needs to mean this fleet */
+export const failoverLines = (
+  report: FailoverReport,
+  terminal: Terminal,
+  flags: string,
+): readonly string[] => {
+  const { atMs, path, because, expected, steps, against, caveats } = report;
+  return [
+    ...headLines(report, terminal),
+    ...labelled('an order', answerWords(report, terminal, flags)),
+    '',
+    ...labelled('way', PATHS[path]),
+    ...(because === ASKED ? [] : labelled('because', because)),
+    ...(against.length === 0 ? [] : heldLines('no standby', against, atMs)),
+    ...listed('would do', steps),
+    ...labelled('lost', expected),
+    ...(report.vault === null ? [] : labelled('vault', report.vault)),
+    ...listed('not moved', report.notCarried),
+    ...caveatLines(caveats, terminal),
+  ];
+};

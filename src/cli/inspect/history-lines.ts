@@ -1,0 +1,105 @@
+/** Incidents for people: when, how long, whether users felt it; then each member, and what became of it. */
+import type { Affected, Incident } from '../../core/history.ts';
+import { labelled, span, wrapped } from '../shared/layout.ts';
+import { paint, type Terminal } from '../shared/terminal.ts';
+import { caveatLines } from './report-lines.ts';
+
+export interface Past {
+  readonly fleet: string;
+  readonly sinceMs: number;
+  /** Oldest first. */
+  readonly incidents: readonly Incident[];
+  /** What happened later than this is not known; `null`: it is watched. */
+  readonly unwatchedSinceMs: number | null;
+}
+
+export const historyLines = (past: Past, nowMs: number, terminal: Terminal): readonly string[] => {
+  const { fleet, sinceMs, incidents, unwatchedSinceMs } = past;
+  const name = paint(terminal, 'bold', fleet);
+  const since = `since ${timeOf(sinceMs)} ${zoneOf(sinceMs)}`;
+  const feltMs = incidents.reduce((sum, each) => sum + each.feltMs, 0);
+  const count = incidents.length === 1 ? '1 incident' : `${incidents.length} incidents`;
+  const unknown =
+    unwatchedSinceMs === null
+      ? []
+      : [`not watched for ${span(nowMs - unwatchedSinceMs)}: what happened then is not known`];
+  return [
+    ...wrapped(
+      incidents.length === 0
+        ? `${name}  nothing happened ${since}`
+        : `${name}  ${count} ${since}, ${feltWords(feltMs)}`,
+    ),
+    ...incidents.flatMap((incident) => ['', ...incidentLines(incident, nowMs, terminal)]),
+    ...caveatLines(unknown, terminal),
+  ];
+};
+
+/** As wide as a time, and two spaces. */
+const INDENT = 21;
+
+const incidentLines = (
+  { sinceMs, endedMs, quietSinceMs, feltMs, cluster, because, members, failover }: Incident,
+  nowMs: number,
+  terminal: Terminal,
+): readonly string[] => {
+  const endMs = endedMs ?? quietSinceMs;
+  const lasted =
+    endMs === null
+      ? paint(terminal, 'red', `goes on, ${span(nowMs - sinceMs)} so far`)
+      : `lasted ${span(endMs - sinceMs)}`;
+  const isLost = LOST.includes(cluster);
+  const line = (text: string): readonly string[] => labelled('', text, INDENT);
+  return [
+    ...labelled(timeOf(sinceMs), `${lasted}, ${feltWords(feltMs)}`, INDENT),
+    ...(isLost ? line(`${cluster}: ${because}`) : []),
+    ...members.flatMap((member) => line(memberWords(member))),
+    ...(failover === undefined ? [] : line(failoverWords(failover))),
+    ...(members.length === 0 && failover === undefined && !isLost
+      ? line("users' calls failed, and no member was to blame")
+      : []),
+  ];
+};
+
+const LOST: readonly string[] = ['Down', 'QuorumLost', 'Split'];
+
+const feltWords = (feltMs: number): string =>
+  feltMs < 500 ? 'not felt by users' : `felt by users for ${span(feltMs)}`;
+
+const memberWords = (member: Affected): string => {
+  const { instanceId, condition, because, sinceMs, dueAtMs } = member;
+  const due =
+    dueAtMs === undefined
+      ? ''
+      : `; not in shadow mode it would have been evicted after ${span(dueAtMs - sinceMs)}`;
+  return `${instanceId} ${condition}, ${because}: ${fateWords(member)}${due}`;
+};
+
+const fateWords = ({ fate, fateAtMs, sinceMs, askedBy }: Affected): string => {
+  const after = `after ${span(fateAtMs - sinceMs)}`;
+  switch (fate) {
+    case 'recovered':
+      return `recovered by itself ${after}`;
+    case 'evicted':
+      return askedBy === undefined
+        ? `evicted by Quorate ${after}`
+        : `evicted ${after}, asked for by ${askedBy}`;
+    case 'taken':
+      return `taken by others ${after}: Auto Scaling, a person or a program`;
+    default:
+      return 'still sick';
+  }
+};
+
+const failoverWords = ({ path, to, because, end }: NonNullable<Incident['failover']>): string => {
+  const what = path === 'move' ? `moved users to ${to}` : 'rebuilt in place';
+  return `Quorate ${what} (${because}): ${end}`;
+};
+
+/** In the time of this machine: last night is a person's. */
+const timeOf = (ms: number): string =>
+  new Intl.DateTimeFormat('sv-SE', { dateStyle: 'short', timeStyle: 'medium' }).format(ms);
+
+const zoneOf = (ms: number): string =>
+  new Intl.DateTimeFormat('en-GB', { timeZoneName: 'short' })
+    .formatToParts(ms)
+    .find(({ type }) => type === 'timeZoneName')?.value ?? '';

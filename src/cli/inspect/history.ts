@@ -1,0 +1,69 @@
+/** `quorate history`: what happened, incident by incident. It needs the table alone, so it works while everything else is down. */
+import { parseDuration } from '../../config/duration.ts';
+import { activeSide } from '../../core/state.ts';
+import { isStale, statusOf } from '../../report/status.ts';
+import { refusal } from '../../requests/reply.ts';
+import { tellAnswer } from '../shared/answer.ts';
+import { fleetNames, type GlobalOptions, openStore, WrongUsage } from '../shared/options.ts';
+import { withProgress } from '../shared/progress.ts';
+import { tellRefusal } from '../shared/refusal.ts';
+import { EXIT, type Exit, type Terminal } from '../shared/terminal.ts';
+import { historyLines, type Past } from './history-lines.ts';
+import { readIncidents } from './incidents.ts';
+
+export interface HistoryOptions extends GlobalOptions {
+  readonly since: string;
+}
+
+const DAY_MS = 86_400_000;
+/** As long as incidents are kept. */
+const DAYS_MAX = 90;
+
+export const history = async (options: HistoryOptions, terminal: Terminal): Promise<Exit> => {
+  const nowMs = terminal.nowMs();
+  const sinceMs = sinceOf(options.since, nowMs);
+  const { store, close } = await openStore(options.store, false);
+  try {
+    const read = fleetNames(options).map(async (fleet): Promise<Past | string> => {
+      const row = await store.load(fleet);
+      const { state } = row;
+      if (state === null) return fleet;
+      const incidents = await readIncidents(store, { fleet, state }, sinceMs, nowMs);
+      const { lastTickMs } = activeSide(state);
+      const unwatchedSinceMs = isStale(statusOf(fleet, row, nowMs)) ? lastTickMs : null;
+      return { fleet, sinceMs, incidents, unwatchedSinceMs };
+    });
+    const found = await withProgress(options.store, Promise.all(read), terminal);
+    const strangers = found.filter((each) => typeof each === 'string');
+    if (strangers.length > 0) {
+      const why = `nothing is known: fleet ${strangers.join(', ')} was never watched`;
+      return tellRefusal(refusal('unknown', why), terminal);
+    }
+    const pasts = found.filter((each) => typeof each !== 'string');
+    const [only, ...others] = pasts;
+    const answer = others.length === 0 && only !== undefined ? only : { fleets: pasts };
+    tellAnswer(answer, terminal, (shown) =>
+      ('fleets' in shown ? shown.fleets : [shown]).flatMap((past, index) => [
+        ...(index === 0 ? [] : ['']),
+        ...historyLines(past, nowMs, terminal),
+      ]),
+    );
+    return EXIT.fine;
+  } finally {
+    close();
+  }
+};
+
+/** @throws WrongUsage */
+const sinceOf = (text: string, nowMs: number): number => {
+  const [, days] = /^(\d{1,3})d$/.exec(text) ?? [];
+  const forMs = days === undefined ? parseDuration(text) : Number(days) * DAY_MS;
+  const sinceMs = forMs === null ? Date.parse(text) : nowMs - forMs;
+  if (Number.isNaN(sinceMs) || sinceMs > nowMs) {
+    throw new WrongUsage(`--since is 12h, 7d or a time such as 2026-11-23T20:00Z, not ${text}`);
+  }
+  if (nowMs - sinceMs > DAYS_MAX * DAY_MS) {
+    throw new WrongUsage(`--since goes back ${DAYS_MAX} days at most: older incidents are deleted`);
+  }
+  return sinceMs;
+};

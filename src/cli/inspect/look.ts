@@ -1,0 +1,81 @@
+/** `quorate plan`, `explain`, `probe` and `failover --dry-run`: one look, of which nothing is stored. */
+import type * as v from 'valibot';
+import { ExplainReport } from '../../report/explain.ts';
+import { FailoverReport } from '../../report/failover.ts';
+import { PlanReport } from '../../report/plan.ts';
+import { ProbeReport } from '../../report/probe.ts';
+import type { Verdict } from '../../report/verdict.ts';
+import type { Query } from '../../requests/query.ts';
+import { tellAnswer } from '../shared/answer.ts';
+import { type BackendOptions, openBackend, reportIn } from '../shared/backend.ts';
+import { chooseFleetName, flagsOf } from '../shared/options.ts';
+import { tellRefusal } from '../shared/refusal.ts';
+import { type Exit, exitOf, type Terminal } from '../shared/terminal.ts';
+import { EvictionReport, evictionLines } from './eviction-lines.ts';
+import { explainLines } from './explain-lines.ts';
+import { failoverLines } from './failover-lines.ts';
+import { planLines } from './plan-lines.ts';
+import { probeLines } from './probe-lines.ts';
+
+export const plan = async (options: BackendOptions, terminal: Terminal): Promise<Exit> =>
+  await show(options, terminal, { kind: 'plan' }, [PlanReport, planLines]);
+
+/** @param instanceId absent: all nodes */
+export const explain = async (
+  options: BackendOptions,
+  terminal: Terminal,
+  instanceId?: string,
+): Promise<Exit> =>
+  await show(options, terminal, { kind: 'explain', instanceId }, [ExplainReport, explainLines]);
+
+/** @param instanceId absent: all nodes */
+export const probe = async (
+  options: BackendOptions,
+  terminal: Terminal,
+  instanceId?: string,
+): Promise<Exit> =>
+  await show(options, terminal, { kind: 'probe', instanceId }, [ProbeReport, probeLines]);
+
+/** Shows what a failover would do; nothing is ordered. */
+export const failover = async (
+  options: BackendOptions,
+  terminal: Terminal,
+  order: FailoverReport['kind'],
+): Promise<Exit> =>
+  await show(options, terminal, { kind: 'failover', order }, [FailoverReport, failoverLines]);
+
+/** Shows what would be said to an order to evict this node; nothing is ordered. */
+export const eviction = async (
+  options: BackendOptions,
+  terminal: Terminal,
+  instanceId: string,
+): Promise<Exit> =>
+  await show(options, terminal, { kind: 'explain', instanceId }, [EvictionReport, evictionLines]);
+
+/** A query, before its fleet is known. */
+type Asked = Query extends infer Each ? (Each extends Query ? Omit<Each, 'fleet'> : never) : never;
+
+type Shown<T> = readonly [
+  schema: v.GenericSchema<unknown, T>,
+  linesOf: (report: T, terminal: Terminal, flags: string) => readonly string[],
+];
+
+const show = async <T extends { readonly verdict: Verdict }>(
+  options: BackendOptions,
+  terminal: Terminal,
+  asked: Asked,
+  [schema, linesOf]: Shown<T>,
+): Promise<Exit> => {
+  const fleet = chooseFleetName(options);
+  const backend = await openBackend(options, terminal);
+  try {
+    const reply = reportIn(await backend.ask({ ...asked, fleet }), schema);
+    if (!reply.ok) return tellRefusal(reply, terminal);
+    tellAnswer(reply.report, terminal, (report) =>
+      linesOf(report, terminal, flagsOf(fleet, options)),
+    );
+    return exitOf(reply.report.verdict);
+  } finally {
+    backend.close();
+  }
+};

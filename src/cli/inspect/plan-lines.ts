@@ -1,0 +1,71 @@
+/** The plan for people: what would be done, what holds it back, which nodes misbehave. */
+
+import type { PlanReport, Step } from '../../report/plan.ts';
+import { labelled, listed, span } from '../shared/layout.ts';
+import type { Terminal } from '../shared/terminal.ts';
+import { paintCondition } from './colours.ts';
+import { caveatLines, headLines, heldLines, NEVER_EVICTED } from './report-lines.ts';
+
+export const planLines = (report: PlanReport, terminal: Terminal): readonly string[] => {
+  const { atMs, mode, next, unheld, troubles, vault, nextCheckAtMs, caveats } = report;
+  return [
+    ...headLines(report, terminal),
+    ...stepLines(next, atMs),
+    ...(unheld === null ? [] : unheldLines(unheld, mode, atMs)),
+    ...labelled('next look', `in ${span(nextCheckAtMs - atMs)}`),
+    ...(vault === null ? [] : labelled('vault', vault)),
+    ...troubles.flatMap((trouble) => ['', ...troubleLines(trouble, report, terminal)]),
+    ...caveatLines(caveats, terminal),
+  ];
+};
+
+/** What holds it is told only when it does not stand above, where it holds the next step. */
+const troubleLines = (
+  { instanceId, address, condition, because, suspected, holds }: PlanReport['troubles'][number],
+  { next, atMs }: PlanReport,
+  terminal: Terminal,
+): readonly string[] => {
+  const how = suspected === undefined ? '' : `, ${suspected}`;
+  const told = next.holds.map(({ reason }) => reason);
+  const more = holds.filter(({ reason }) => !told.includes(reason));
+  return [
+    `${instanceId}  ${address}  ${paintCondition(terminal, condition)}${how}`,
+    ...labelled('because', because),
+    ...(more.length === 0 || NEVER_EVICTED.includes(condition)
+      ? []
+      : heldLines('held by', more, atMs)),
+  ];
+};
+
+const stepLines = ({ acts, reason, lastLook, holds }: Step, nowMs: number): readonly string[] => {
+  if (acts.length === 0) {
+    const held = holds.length === 0 ? [] : heldLines('held by', holds, nowMs);
+    return [
+      ...labelled('would do', holds.length === 0 ? `nothing: ${reason}` : 'nothing'),
+      ...held,
+    ];
+  }
+  return [
+    ...listed('would do', acts.map(stepWords)),
+    ...labelled('because', reason),
+    ...(lastLook ? labelled('before', 'one more look: if it works again, nothing is done') : []),
+  ];
+};
+
+const stepWords = ({ kind, instanceId, address, side }: Step['acts'][number]): string => {
+  const what = instanceId === null ? (side ?? '') : `${instanceId} (${address ?? ''})`;
+  return `${kind} ${what}`.trim();
+};
+
+/** New fleets are in shadow so that people can compare. */
+const unheldLines = (
+  { acts, holds }: Step,
+  mode: PlanReport['mode'],
+  nowMs: number,
+): readonly string[] => {
+  const label = mode === 'shadow' ? 'act mode' : 'unpaused';
+  if (acts.length === 0) {
+    return holds.length === 0 ? labelled(label, 'nothing either') : heldLines(label, holds, nowMs);
+  }
+  return listed(label, acts.map(stepWords));
+};

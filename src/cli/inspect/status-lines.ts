@@ -1,0 +1,248 @@
+/** The status for people: at most 80 columns, worst nodes first. */
+
+import type { Pause } from '../../core/observation.ts';
+import type { NodeCondition } from '../../core/side.ts';
+import {
+  activeSide,
+  type Eviction,
+  evictionsOf,
+  type Failover,
+  type Fence,
+  type Retirement,
+  type Rung,
+  reasonToUndo,
+  type State,
+} from '../../core/state.ts';
+import type { OrderStory } from '../../report/orders.ts';
+import { adviceWords, situationOf } from '../../report/situation.ts';
+import { isStale, type Status } from '../../report/status.ts';
+import { statusCaveats } from '../../report/status-report.ts';
+import {
+  describeTolerance,
+  describeVault,
+  FAILOVER_WORDS,
+  PHASES,
+} from '../../report/tick-words.ts';
+import { pausesInForce } from '../../requests/pause-list.ts';
+import { quoted } from '../../text/printable.ts';
+import { labelled, span } from '../shared/layout.ts';
+import { paint, type Terminal } from '../shared/terminal.ts';
+import { paintCondition } from './colours.ts';
+import type { Told } from './incidents.ts';
+import { caveatLines, heldLines } from './report-lines.ts';
+
+/** What a person should see first. */
+const WORST_FIRST: readonly NodeCondition[] = [
+  'Zombie',
+  'Stuck',
+  'Ghost',
+  'Dead',
+  'Island',
+  'Severed',
+  'Unreachable',
+  'Impaired',
+  'Retiring',
+  'Unknown',
+  'Starting',
+  'Healthy',
+];
+
+/** @param flags what a command needs to mean this fleet */
+export const statusLines = (told: Told, flags: string, terminal: Terminal): readonly string[] => {
+  const { state, fleet, nowMs } = told;
+  if (state === null) {
+    return [
+      `fleet ${fleet} has not been watched yet`,
+      ...labelled('you', adviceWords(situationOf(told), flags)),
+      ...pauseLines(told.pause, nowMs),
+    ];
+  }
+  return [
+    ...firstLines({ ...told, state }, flags, terminal),
+    ...reasonLines(state, nowMs),
+    '',
+    ...nodeLines(state, nowMs, terminal),
+    '',
+    ...flightLines(evictionsOf(state), nowMs),
+    ...retirementLines(state.retirement, nowMs),
+    ...failoverLines(state.failover, nowMs),
+    ...vaultLines(state, nowMs),
+    ...shadowLines(told.shadow),
+    ...state.fences.flatMap(fenceLines),
+    ...orderLines(told.orders, nowMs),
+    ...pauseLines(told.pause, nowMs),
+    told.lease === null
+      ? 'lease      free'
+      : `lease      ${told.lease.holder}, ${span(Math.max(0, told.lease.untilMs - nowMs))} left`,
+    `last tick  ${span(nowMs - activeSide(state).lastTickMs)} ago`,
+    ...caveatLines(statusCaveats(told), terminal),
+  ];
+};
+
+/** How it is, what Quorate does, and what to do: a person who is paged needs no more than these three. */
+const firstLines = (
+  told: Status & { readonly state: State },
+  flags: string,
+  terminal: Terminal,
+): readonly string[] => {
+  const { state, fleet, nowMs } = told;
+  const situation = situationOf(told);
+  const age = span(nowMs - activeSide(state).lastTickMs);
+  const mode = state.summary === undefined ? '' : `, mode ${state.summary.mode}`;
+  return [
+    `${paint(terminal, 'bold', fleet)}  ${paintCondition(terminal, activeSide(state).cluster)}${lasting(told)}${mode}`,
+    ...(isStale(told)
+      ? [paint(terminal, 'red', `Not watched for ${age}: what follows is that old.`)]
+      : labelled('now', situation.now)),
+    ...labelled('you', adviceWords(situation, flags)),
+  ];
+};
+
+/** A fleet whose condition never changed has been like that since before the first tick. */
+const lasting = ({ state, nowMs }: Status): string =>
+  state !== null && activeSide(state).clusterSinceMs > 0
+    ? ` for ${span(nowMs - activeSide(state).clusterSinceMs)}`
+    : '';
+
+const reasonLines = (state: State, nowMs: number): readonly string[] => {
+  const { summary } = state;
+  const { seats } = activeSide(state);
+  const held = seats.filter(({ instanceId }) => instanceId !== null).length;
+  return [
+    ...labelled('because', summary?.because ?? `${held} of ${seats.length} seats are held`),
+    ...(summary === undefined || summary.holds.length === 0
+      ? []
+      : heldLines('held by', summary.holds, nowMs)),
+  ];
+};
+
+/** Of several fleets one line each. */
+export const overviewLines = (
+  fleets: readonly (Status | Unreadable)[],
+  terminal: Terminal,
+): readonly string[] => {
+  const width = Math.max(...fleets.map(({ fleet }) => fleet.length)) + 2;
+  return fleets.flatMap((told) => {
+    const name = told.fleet.padEnd(width);
+    if ('error' in told) return labelled(name, `cannot be read: ${told.error}`, width);
+    const { state } = told;
+    if (state === null) return labelled(name, situationOf(told).now, width);
+    const mode = state.summary === undefined ? '' : `, mode ${state.summary.mode}`;
+    const how = `${paintCondition(terminal, activeSide(state).cluster)}${lasting(told)}${mode}`;
+    return labelled(name, `${how}: ${situationOf(told).now}`, width);
+  });
+};
+
+/** A row that this version cannot understand. */
+export interface Unreadable {
+  readonly fleet: string;
+  readonly error: string;
+}
+
+const nodeLines = (state: State, nowMs: number, terminal: Terminal): readonly string[] => {
+  const nodes = Object.entries(activeSide(state).nodes).toSorted(
+    ([a, one], [b, other]) =>
+      WORST_FIRST.indexOf(one.condition) - WORST_FIRST.indexOf(other.condition) ||
+      a.localeCompare(b),
+  );
+  if (nodes.length === 0) return ['no nodes'];
+  const header = `${'node'.padEnd(21)}${'address'.padEnd(17)}${'condition'.padEnd(13)}since`;
+  const rows = nodes.flatMap(([instanceId, { address, condition, conditionSinceMs }]) => {
+    const place = `${instanceId.padEnd(21)}${address.padEnd(17)}`;
+    const word = paintCondition(terminal, condition);
+    const suspect = state.summary?.suspects.find((each) => each.instanceId === instanceId);
+    return suspect === undefined
+      ? `${place}${word}${' '.repeat(13 - condition.length)}${span(nowMs - conditionSinceMs)}`
+      : labelled(
+          place,
+          `${word}, ${describeTolerance(suspect, activeSide(state).lastTickMs)}`,
+          place.length,
+        );
+  });
+  return [paint(terminal, 'dim', header), ...rows];
+};
+
+const flightLines = (evictions: readonly Eviction[], nowMs: number): readonly string[] => {
+  if (evictions.length === 0) return ['in flight  nothing'];
+  return evictions.flatMap(({ fence, instanceId, condition, startedAtMs, evictedAtMs, rungs }) => {
+    const proof = evictedAtMs === null ? '' : ', gone from every list';
+    return [
+      `in flight  eviction ${fence} of ${instanceId} (${condition}), ${span(nowMs - startedAtMs)}${proof}`,
+      ...rungs.flatMap((rung) => labelled('', rungText(rung, nowMs))),
+    ];
+  });
+};
+
+const retirementLines = (retirement: Retirement | null, nowMs: number): readonly string[] => {
+  if (retirement === null) return [];
+  const { instanceId, phase, startedAtMs, because } = retirement;
+  return [
+    ...labelled('retiring', `${instanceId}, ${span(nowMs - startedAtMs)}: ${PHASES[phase]}`),
+    ...labelled('', because),
+  ];
+};
+
+const failoverLines = (failover: Failover | null, nowMs: number): readonly string[] => {
+  if (failover === null) return [];
+  const { fence, path, from, to, phase, phaseSinceMs, startedAtMs } = failover;
+  const way = path === 'move' ? `from ${from} to ${to}` : 'in place';
+  return [
+    ...labelled('failover', `${fence} ${way}, ${span(nowMs - startedAtMs)}`),
+    ...labelled('', `${phase} for ${span(nowMs - phaseSinceMs)}: ${FAILOVER_WORDS[phase]}`),
+    ...labelled('', reasonToUndo(failover) ?? failover.because),
+    ...labelled('', `expected to be lost: ${failover.expected}`),
+  ];
+};
+
+const vaultLines = ({ vault }: State, nowMs: number): readonly string[] => {
+  const told = describeVault(vault, nowMs);
+  return told === null ? [] : labelled('vault', told);
+};
+
+/** Whether it would have been right to act. */
+const shadowLines = (score: Told['shadow']): readonly string[] => {
+  if (score === undefined) return [];
+  if (typeof score === 'string') return labelled('shadow', score);
+  const { recovered, stayedSick, replaced, sickNow } = score;
+  const count = recovered + stayedSick + replaced + sickNow;
+  if (count === 0) return labelled('shadow', 'in 30 days it would have evicted no member');
+  const members = count === 1 ? '1 member' : `${count} members`;
+  const fates = `${recovered} recovered alone within 10 min, ${stayedSick} stayed sick, ${replaced} replaced by others${sickNow === 0 ? '' : `, ${sickNow} sick now`}`;
+  return labelled('shadow', `in 30 days it would have evicted ${members}: ${fates}`);
+};
+
+/** What stands on other hosts and must be taken back. */
+const fenceLines = ({ fence, instanceId, hosts }: Fence): readonly string[] => {
+  const words = hosts.map((host) => `${host.instanceId} ${host.wanted} ${host.status}`).join(', ');
+  return labelled('fenced', `${instanceId} by number ${fence}: ${words || 'no peer yet'}`);
+};
+
+const rungText = ({ rung, outcome, detail, deadlineMs }: Rung, nowMs: number): string => {
+  const left = deadlineMs - nowMs;
+  const end = left > 0 ? `, ${span(left)} left` : ', past its deadline';
+  const text = `${rung.padEnd(10)} ${outcome}${outcome === 'pending' ? end : ''}`;
+  return detail === '' ? text : `${text}: ${detail}`;
+};
+
+const pauseLines = (pause: Pause | null, nowMs: number): readonly string[] => {
+  const pauses = pausesInForce(pause, nowMs);
+  if (pauses.length === 0) return ['pause      none'];
+  return pauses.flatMap(({ by, reason, atMs, untilMs }) => {
+    const end = untilMs === null ? 'until resumed' : `${span(untilMs - nowMs)} more`;
+    return [
+      ...labelled('pause', `${end}, by ${quoted(by)}, ${span(nowMs - atMs)} ago`),
+      ...labelled('', quoted(reason)),
+    ];
+  });
+};
+
+/** Waiting orders, and the recent results of others. */
+const orderLines = (orders: readonly OrderStory[], nowMs: number): readonly string[] =>
+  orders
+    .filter(({ status, atMs }) => status === 'waiting' || nowMs - atMs < ORDER_SHOWN_MS)
+    .flatMap(({ kind, instanceId, status, by, detail, atMs }) => {
+      const who = `${instanceId === null ? kind : `${kind} ${instanceId}`} ${status}, by ${by}, ${span(nowMs - atMs)} ago`;
+      return [...labelled('order', who), ...labelled('', detail)];
+    });
+
+const ORDER_SHOWN_MS = 600_000;

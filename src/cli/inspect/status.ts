@@ -1,0 +1,121 @@
+/** `quorate status`: what the last tick knew. Reads the table alone, so it works while everything else is down. */
+import { byHand } from '../../adapters/aws/sdk/failure.ts';
+import { StateUnreadable, StoreUnavailable } from '../../loop/errors.ts';
+import { situationOf } from '../../report/situation.ts';
+import { type Status, statusOf, withUnwatched } from '../../report/status.ts';
+import { severityOf, statusReport, statusVerdict } from '../../report/status-report.ts';
+import { type Verdict, worstOf } from '../../report/verdict.ts';
+import { tellAnswer } from '../shared/answer.ts';
+import {
+  flagsOf,
+  fleetNames,
+  type GlobalOptions,
+  type OpenStore,
+  openStore,
+} from '../shared/options.ts';
+import { withProgress } from '../shared/progress.ts';
+import { EXIT, type Exit, exitOf, type Terminal } from '../shared/terminal.ts';
+import { readIncidents, scoreOf, type Told } from './incidents.ts';
+import { overviewLines, statusLines, type Unreadable } from './status-lines.ts';
+
+const DEADLINE_MS = 5_000;
+
+export const status = async (options: GlobalOptions, terminal: Terminal): Promise<Exit> => {
+  const names = fleetNames(options);
+  const [fleet = '', ...others] = names;
+  return others.length === 0
+    ? await one(fleet, options, terminal)
+    : await all(names, options, terminal);
+};
+
+const one = async (fleet: string, options: GlobalOptions, terminal: Terminal): Promise<Exit> => {
+  try {
+    const [told] = await load([fleet], options, terminal, withScore);
+    if (told === undefined || 'error' in told) throw new StateUnreadable(told?.error);
+    if (terminal.isJson === true) tellAnswer(reportOf(told), terminal);
+    else {
+      const flags = flagsOf(fleet, options);
+      tellAnswer(told, terminal, (shown) => statusLines(shown, flags, terminal));
+    }
+    return exitOf(statusVerdict(told));
+  } catch (error) {
+    if (!(error instanceof StoreUnavailable || error instanceof StateUnreadable)) throw error;
+    if (terminal.isJson !== true) throw error;
+    const because = byHand(error.message);
+    tellAnswer({ fleet, verdict: 'unknown', because }, terminal);
+    return EXIT.unknown;
+  }
+};
+
+const SCORED_MS = 30 * 86_400_000;
+
+const withScore = async (told: Status, store: OpenStore['store']): Promise<Told> => {
+  const { fleet, state, nowMs } = told;
+  if (state?.summary?.mode !== 'shadow') return told;
+  try {
+    const incidents = await readIncidents(store, { fleet, state }, nowMs - SCORED_MS, nowMs);
+    return { ...told, shadow: scoreOf(incidents, nowMs) };
+  } catch (error) {
+    if (!(error instanceof StoreUnavailable)) throw error;
+    return { ...told, shadow: byHand(error.message) };
+  }
+};
+
+/** For programs that page people: what these would read first, too. */
+const reportOf = (told: Told) => ({
+  ...statusReport(told),
+  situation: situationOf(told),
+  ...(typeof told.shadow === 'object' && { shadow: told.shadow }),
+});
+
+/** One line for each, the worst first. */
+const all = async (
+  names: readonly string[],
+  options: GlobalOptions,
+  terminal: Terminal,
+): Promise<Exit> => {
+  const told = await load(names, options, terminal);
+  const fleets = told.toSorted((a, b) => rankOf(a) - rankOf(b));
+  const verdict = worstOf(fleets.map(verdictOf));
+  if (terminal.isJson === true) {
+    const reports = fleets.map((each) =>
+      'error' in each
+        ? { fleet: each.fleet, verdict: 'unknown', because: each.error }
+        : reportOf(each),
+    );
+    tellAnswer({ verdict, fleets: reports }, terminal);
+  } else tellAnswer(fleets, terminal, (shown) => overviewLines(shown, terminal));
+  return exitOf(verdict);
+};
+
+const verdictOf = (told: Status | Unreadable): Verdict =>
+  'error' in told ? 'unknown' : statusVerdict(told);
+
+const rankOf = (told: Status | Unreadable): number => severityOf('error' in told ? null : told);
+
+/** @throws StoreUnavailable */
+const load = async (
+  names: readonly string[],
+  options: GlobalOptions,
+  terminal: Terminal,
+  complete: (told: Status, store: OpenStore['store']) => Promise<Told> | Told = (told) => told,
+): Promise<readonly (Told | Unreadable)[]> => {
+  const { store, close } = await openStore(options.store, false);
+  try {
+    const signal = AbortSignal.timeout(DEADLINE_MS);
+    const rows = Promise.all(
+      names.map(async (fleet) => {
+        try {
+          const told = statusOf(fleet, await store.load(fleet, signal), terminal.nowMs());
+          return await complete(await withUnwatched(told, store), store);
+        } catch (error) {
+          if (!(error instanceof StateUnreadable)) throw error;
+          return { fleet, error: error.message };
+        }
+      }),
+    );
+    return await withProgress(options.store, rows, terminal);
+  } finally {
+    close();
+  }
+};

@@ -1,0 +1,103 @@
+/** Watches an accepted order from outside until it is over. Progress goes to stderr, one line for each thing that changed. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import {
+  type FailoverStory,
+  type Flight,
+  type OrderStory,
+  OrdersReport,
+} from '../../report/orders.ts';
+import { type Refusal, refusal } from '../../requests/reply.ts';
+import { reportIn } from '../shared/backend.ts';
+import type { Backend } from '../shared/deployed.ts';
+import type { Session } from '../shared/terminal.ts';
+
+interface Followed {
+  readonly fleet: string;
+  readonly requestId: string;
+  readonly terminal: Session;
+}
+
+export type Ended =
+  | {
+      readonly ok: true;
+      readonly answer: 'done';
+      readonly requestId: string;
+      readonly message: string;
+    }
+  | Refusal;
+
+const POLL_MS = 2_000;
+/** A minute of silence: three invocations would have answered. */
+const FAILURES_MAX = 30;
+/** Two scheduled invocations were lost: no function continues the order. */
+const STALE_MS = 150_000;
+
+export const follow = async (
+  backend: Pick<Backend, 'ask'>,
+  { fleet, requestId, terminal }: Followed,
+): Promise<Ended> => {
+  const { signal } = terminal;
+  const told = new Set<string>();
+  let failures = 0;
+  while (!signal.aborted) {
+    const reply = reportIn(await backend.ask({ kind: 'orders', fleet }), OrdersReport);
+    failures = reply.ok ? 0 : failures + 1;
+    const lines = reply.ok ? progressOf(reply.report, requestId) : [`waiting: ${reply.message}`];
+    for (const line of lines.filter((each) => !told.has(each))) terminal.error(line);
+    for (const line of lines) told.add(line);
+    const end = reply.ok ? endOf(reply.report, requestId, terminal.nowMs()) : null;
+    if (end !== null) return end;
+    if (!reply.ok && failures >= FAILURES_MAX) return reply;
+    await sleep(POLL_MS, undefined, { signal }).catch(() => undefined);
+  }
+  return refusal('unknown', 'not waited for: it goes on, and npx quorate status shows how');
+};
+
+/** A function of an earlier version names the newest eviction only. */
+const evictionsIn = ({ inFlight, evictions }: OrdersReport): readonly Flight[] =>
+  evictions.length > 0 || inFlight === null ? evictions : [inFlight];
+
+const progressOf = (report: OrdersReport, requestId: string): readonly string[] => {
+  const { orders, failover } = report;
+  const order = orders.find(({ id }) => id === requestId);
+  if (order === undefined) return [];
+  if (failover !== null && failover.orderId === requestId) return [failoverLine(failover)];
+  const flight = evictionsIn(report).find(({ instanceId }) => instanceId === order.instanceId);
+  return flight === undefined ? [`${order.status}: ${order.detail}`] : flightLines(flight);
+};
+
+const failoverLine = ({ fence, words, undoneFor }: FailoverStory): string =>
+  `failover ${fence}: ${words}${undoneFor === null ? '' : `, because ${undoneFor}`}`;
+
+const flightLines = ({ fence, isOut, rungs }: Flight): readonly string[] => [
+  ...rungs.map(({ rung, outcome, detail }) => {
+    const words = detail === '' ? outcome : `${outcome}: ${detail}`;
+    return `eviction ${fence}: ${rung} ${words}`;
+  }),
+  ...(isOut ? [`eviction ${fence}: gone from every list`] : []),
+];
+
+const endOf = (report: OrdersReport, requestId: string, nowMs: number): Ended | null => {
+  const { orders, retirement, failover, lastTickMs } = report;
+  const order: OrderStory | undefined = orders.find(({ id }) => id === requestId);
+  if (order === undefined) {
+    return refusal('unknown', `nothing is known of request ${requestId} any more`);
+  }
+  if (order.status === 'done') {
+    return { ok: true, answer: 'done', requestId, message: order.detail };
+  }
+  if (order.status === 'refused') return refusal('refused', order.detail);
+  if (lastTickMs !== null && nowMs - lastTickMs > STALE_MS) {
+    return refusal('unknown', 'the fleet is no longer watched: npx quorate status says since when');
+  }
+  const isUnderWay =
+    order.instanceId === null
+      ? failover?.orderId === requestId
+      : [...evictionsIn(report), retirement].some((each) => each?.instanceId === order.instanceId);
+  return order.status === 'waiting' || isUnderWay
+    ? null
+    : refusal(
+        'unknown',
+        'nothing of it is under way any more: npx quorate explain says how it stands',
+      );
+};

@@ -1,0 +1,137 @@
+/** `quorate keep`: one instance is left alone for a time, whatever its member does. It is a tag, so that other tools can do the same. */
+import { EC2Client } from '@aws-sdk/client-ec2';
+import * as v from 'valibot';
+import {
+  type Found,
+  findInstance,
+  keepInstance,
+  releaseInstance,
+  TAG_VALUE_MAX,
+} from '../../adapters/aws/actions/keep-tags.ts';
+import { createConnections, RETRIED_ATTEMPTS } from '../../adapters/aws/sdk/connections.ts';
+import { parseDuration } from '../../config/duration.ts';
+import { QuorateError } from '../../loop/errors.ts';
+import { type Refusal, refusal } from '../../requests/reply.ts';
+import { InstanceName } from '../../requests/words.ts';
+import { printable } from '../../text/printable.ts';
+import { tellAnswer } from '../shared/answer.ts';
+import { caller } from '../shared/caller.ts';
+import { type GlobalOptions, WrongUsage } from '../shared/options.ts';
+import { withProgress } from '../shared/progress.ts';
+import { tellRefusal } from '../shared/refusal.ts';
+import { EXIT, type Exit, paint, type Terminal } from '../shared/terminal.ts';
+import { reasonOf } from './pausing.ts';
+
+export interface KeepOptions extends GlobalOptions {
+  readonly for: string;
+  readonly reason?: string;
+  /** No longer. */
+  readonly end?: boolean;
+}
+
+/** A sick member that is kept hurts the others for as long as that lasts. */
+const LONGEST = '168h';
+
+interface Wanted {
+  readonly untilMs: number;
+  readonly reason: string;
+}
+
+export const keep = async (
+  instanceId: string,
+  options: KeepOptions,
+  terminal: Terminal,
+): Promise<Exit> => {
+  const isEnd = options.end === true;
+  const lead = isEnd ? 'STILL KEPT' : 'NOT KEPT';
+  try {
+    const wanted = isEnd ? null : wantedBy(options, terminal);
+    if (!v.is(InstanceName, instanceId)) {
+      const given = JSON.stringify(printable(instanceId, 100));
+      throw new WrongUsage(`it takes an instance id such as i-0a1b2c3d4e5f60002, not ${given}`);
+    }
+    const asked = change(instanceId, options.fleet, wanted);
+    const changed = await withProgress('EC2', asked, terminal);
+    if ('ok' in changed) return refuse(changed, lead, terminal);
+    const { fleet, isKept: wasKept } = changed;
+    const kept = wanted && { ...wanted, until: new Date(wanted.untilMs).toISOString() };
+    tellAnswer({ fleet, instanceId, kept }, terminal, () => [
+      wordsOf({ instanceId, isEnd, wasKept }, options, terminal),
+    ]);
+    return EXIT.fine;
+  } catch (error) {
+    if (error instanceof WrongUsage) return refuse(refusal('wrong', error.message), lead, terminal);
+    if (error instanceof QuorateError)
+      return refuse(refusal('unknown', error.message), lead, terminal);
+    throw error;
+  }
+};
+
+/** In capitals and first: people rely on it. */
+const refuse = (reply: Refusal, lead: string, terminal: Terminal): Exit =>
+  tellRefusal({ ...reply, message: `${lead}: ${reply.message}` }, terminal, '');
+
+/** @throws WrongUsage */
+const wantedBy = ({ for: text, reason = '' }: KeepOptions, { nowMs }: Terminal): Wanted => {
+  if (reason.trim() === '') {
+    throw new WrongUsage('--reason is needed: others see a sick member that nothing is done about');
+  }
+  const forMs = parseDuration(text);
+  if (forMs === null || forMs === 0) {
+    throw new WrongUsage(`--for is a duration such as 30m or 2h, not ${text}`);
+  }
+  if (forMs > (parseDuration(LONGEST) ?? 0)) {
+    throw new WrongUsage(
+      `--for is at most ${LONGEST}, not ${text}: keep it again when that is over`,
+    );
+  }
+  const told = `${caller()}: ${reasonOf(reason)}`;
+  return { untilMs: nowMs() + forMs, reason: printable(told, TAG_VALUE_MAX) };
+};
+
+/**
+ * @param fleet if one was named. The instance says itself which one it is of, so no fleets file is needed.
+ * @param wanted `null`: it is no longer kept.
+ * @returns how it was. @throws CallFailed
+ */
+const change = async (
+  instanceId: string,
+  fleet: string | undefined,
+  wanted: Wanted | null,
+): Promise<Found | Refusal> => {
+  const { options, destroy } = createConnections();
+  const ec2 = new EC2Client(options(RETRIED_ATTEMPTS));
+  try {
+    const found = await findInstance(ec2, instanceId);
+    const why = againstIt(found, fleet);
+    if (found === null || why !== null) return refusal('refused', `${instanceId} ${why ?? ''}`);
+    if (wanted !== null) await keepInstance(ec2, instanceId, wanted);
+    else if (found.isKept) await releaseInstance(ec2, instanceId);
+    return found;
+  } finally {
+    destroy();
+  }
+};
+
+const againstIt = (found: Found | null, fleet: string | undefined): string | null => {
+  if (found === null) return 'is no instance of this account and region';
+  if (found.state === 'terminated' || found.state === 'shutting-down') return `is ${found.state}`;
+  if (found.fleet === null)
+    return 'is of no fleet (no tag quorate:fleet): Quorate never touches it';
+  return fleet === undefined || fleet === found.fleet
+    ? null
+    : `is of fleet ${found.fleet}, not ${fleet}`;
+};
+
+const wordsOf = (
+  { instanceId, isEnd, wasKept }: Record<'isEnd' | 'wasKept', boolean> & { instanceId: string },
+  options: KeepOptions,
+  terminal: Terminal,
+): string => {
+  if (!isEnd) {
+    const kept = paint(terminal, 'yellow', `${instanceId} is kept`);
+    return `${kept} for ${options.for}: Quorate does not kill, fence or replace it`;
+  }
+  const how = wasKept ? 'is no longer kept' : 'was not kept';
+  return `${paint(terminal, 'green', `${instanceId} ${how}`)}: Quorate treats it like the others`;
+};

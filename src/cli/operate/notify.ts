@@ -1,0 +1,51 @@
+/** `quorate notify --test`: a message that people get as they get those about incidents, so that they know before one that it arrives. */
+import { randomUUID } from 'node:crypto';
+import type { Command } from 'commander';
+import { tellAnswer } from '../shared/answer.ts';
+import { type BackendOptions, commandReplyIn, openBackend } from '../shared/backend.ts';
+import { caller } from '../shared/caller.ts';
+import { wrapped } from '../shared/layout.ts';
+import { chooseFleetName, WrongUsage } from '../shared/options.ts';
+import { tellRefusal } from '../shared/refusal.ts';
+import { EXIT, type Exit, type Terminal } from '../shared/terminal.ts';
+import { LOCAL, type Run } from './order-commands.ts';
+
+/** As long as a function has for its answer. */
+const ANSWER_MS = 25_000;
+
+const MISSING = 'Nothing came? docs/deploy.md, "Who is told", has what to look at.';
+
+export const addNotify = (program: Command, { terminal, setExit, optionsOf }: Run): void => {
+  program
+    .command('notify')
+    .description('send people a test message, to see whether it arrives')
+    .option('--test', 'needed: real ones are sent without being asked for')
+    .option(...LOCAL)
+    .action(async ({ test, ...own }: { test?: boolean; local?: boolean }) => {
+      if (test !== true) {
+        throw new WrongUsage(
+          'nobody was told: messages about incidents go by themselves, and --test sends one to try',
+        );
+      }
+      setExit(await notify({ ...optionsOf(), ...own }, terminal));
+    });
+};
+
+const notify = async (options: BackendOptions, terminal: Terminal): Promise<Exit> => {
+  const fleet = chooseFleetName(options);
+  const backend = await openBackend(options, terminal);
+  try {
+    const command = { kind: 'notify', fleet, by: caller(), requestId: randomUUID() } as const;
+    const reply = commandReplyIn(
+      await backend.order(command, { untilMs: terminal.nowMs() + ANSWER_MS }),
+    );
+    if (!reply.ok) return tellRefusal(reply, terminal);
+    tellAnswer(reply, terminal, ({ answer, message }) => [
+      ...wrapped(`${answer}: ${message}.`),
+      ...wrapped(MISSING),
+    ]);
+    return EXIT.fine;
+  } finally {
+    backend.close();
+  }
+};

@@ -1,0 +1,138 @@
+/** `quorate evict`, `replace`, `failover` and `abort`: asked of the loop, answered when it has decided, followed until it is over. */
+import { randomUUID } from 'node:crypto';
+import * as v from 'valibot';
+import type { Command } from '../../requests/command.ts';
+import { InstanceName, Reason, RequestId } from '../../requests/words.ts';
+import { printable } from '../../text/printable.ts';
+import { tellAnswer } from '../shared/answer.ts';
+import { type BackendOptions, commandReplyIn, openBackend } from '../shared/backend.ts';
+import { caller } from '../shared/caller.ts';
+import { chooseFleetName, flagsOf, WrongUsage } from '../shared/options.ts';
+import { tellRefusal } from '../shared/refusal.ts';
+import { EXIT, type Exit, paint, type Session, type Terminal } from '../shared/terminal.ts';
+import { follow } from './follow.ts';
+
+export interface OrderOptions extends BackendOptions {
+  readonly reason: string;
+  readonly requestId?: string;
+  /** Do not ask the person again. */
+  readonly yes?: boolean;
+  /** Follow it until it is over. */
+  readonly wait: boolean;
+}
+
+/** As long as a function has for its answer. */
+const DECIDE_MS = 25_000;
+
+/** The order, and the instance that it is about; `null`: the whole fleet. */
+export type Asked =
+  | { readonly kind: 'evict' | 'replace'; readonly instanceId: string }
+  | { readonly kind: 'failover' | 'move' | 'abort'; readonly instanceId: null };
+
+const MEANS: Readonly<Record<Asked['kind'], string>> = {
+  evict: 'kills its member and replaces its instance, whatever its health',
+  replace: 'takes it out in good order once a spare has taken its place',
+  failover: 'moves all users to a new cluster, or rebuilds it in place; --dry-run says which',
+  move: 'moves all users to a new cluster on the other side, and retires this one',
+  abort: 'undoes the failover that is under way',
+};
+
+const verbOf = ({ kind, instanceId }: Asked): string =>
+  instanceId === null ? WORDS[kind] : `${kind} ${instanceId}`;
+
+const WORDS: Readonly<Record<'failover' | 'move' | 'abort', string>> = {
+  failover: 'fail over',
+  move: 'move to the other side',
+  abort: 'abort the failover under way',
+};
+
+export const order = async (
+  asked: Asked,
+  options: OrderOptions,
+  terminal: Session,
+): Promise<Exit> => {
+  const { reason, requestId = randomUUID() } = options;
+  const fleet = chooseFleetName(options);
+  const { instanceId } = asked;
+  if (instanceId !== null) check(InstanceName, instanceId);
+  check(Reason, reason);
+  check(RequestId, requestId);
+  const verb = verbOf(asked);
+  const what = instanceId === null ? `${verb}: fleet ${fleet}` : `${verb} of fleet ${fleet}`;
+  const name = instanceId ?? fleet;
+  const confirmed = await confirm(what, MEANS[asked.kind], { name, options, terminal });
+  if (!confirmed) {
+    return tellRefusal({ ok: false, why: 'refused', message: 'not confirmed' }, terminal);
+  }
+  terminal.error(`asking fleet ${fleet} to ${verb}, request id ${requestId}`);
+  const backend = await openBackend(options, terminal);
+  try {
+    const command = commandOf(asked, { fleet, reason, by: caller(), requestId });
+    // A loop on this machine runs until the eviction is over, because no function may be there to finish it.
+    const isOurs = options.local === true && options.wait;
+    const untilMs = isOurs ? Number.MAX_SAFE_INTEGER : Date.now() + DECIDE_MS;
+    const reply = commandReplyIn(
+      await backend.order(command, { untilMs, signal: terminal.signal }),
+    );
+    if (!reply.ok) return tellRefusal(reply, terminal);
+    const { answer, message } = reply;
+    if (answer === 'done' || !options.wait) {
+      const exit = tellEnd({ ok: true, answer, requestId, message }, terminal);
+      if (answer === 'accepted')
+        terminal.error(`how it goes: npx quorate status ${flagsOf(fleet, options)}`);
+      return exit;
+    }
+    terminal.error(`accepted: ${message}`);
+    const end = await follow(backend, { fleet, requestId, terminal });
+    return end.ok ? tellEnd(end, terminal) : tellRefusal(end, terminal);
+  } finally {
+    backend.close();
+  }
+};
+
+const commandOf = (
+  { kind, instanceId }: Asked,
+  every: Readonly<Record<'fleet' | 'reason' | 'by' | 'requestId', string>>,
+): Command =>
+  kind === 'evict' || kind === 'replace' ? { kind, instanceId, ...every } : { kind, ...every };
+
+/** @throws WrongUsage */
+const check = (schema: v.GenericSchema<string, string>, value: string): void => {
+  const parsed = v.safeParse(schema, value);
+  if (!parsed.success) {
+    throw new WrongUsage(
+      `needs ${parsed.issues[0].message}, not ${JSON.stringify(printable(value, 100))}`,
+    );
+  }
+};
+
+export interface Confirming {
+  /** What has to be typed. */
+  readonly name: string;
+  readonly options: Pick<OrderOptions, 'yes'>;
+  readonly terminal: Session;
+}
+
+/** @throws WrongUsage without a terminal to ask on */
+export const confirm = async (
+  what: string,
+  means: string,
+  { name, options, terminal }: Confirming,
+): Promise<boolean> => {
+  if (options.yes === true) return true;
+  if (terminal.ask === null) {
+    throw new WrongUsage(`--yes is needed without a terminal to ask on: this would ${what}`);
+  }
+  terminal.error(`${what}: this ${means}.`);
+  const typed = await terminal.ask(`Type ${name} to go on: `, terminal.signal);
+  return typed.trim() === name;
+};
+
+type End = { readonly answer: string; readonly requestId: string; readonly message: string };
+
+const tellEnd = (end: End & { readonly ok: true }, terminal: Terminal): Exit => {
+  tellAnswer(end, terminal, ({ answer, message }) => [
+    `${paint(terminal, 'green', answer)}: ${message}`,
+  ]);
+  return EXIT.fine;
+};

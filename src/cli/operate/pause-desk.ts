@@ -1,0 +1,106 @@
+/**
+ * Who pauses: the function of the deployment, which may do nothing else; the row itself when it does not answer, and where
+ * another store is named. Both are asked the same.
+ */
+import { randomUUID } from 'node:crypto';
+import * as v from 'valibot';
+import { isAbsent } from '../../adapters/aws/sdk/call.ts';
+import { Pause } from '../../core/observation.ts';
+import { QuorateError } from '../../loop/errors.ts';
+import {
+  answerPause,
+  type Changing,
+  type Fleets,
+  type Paused,
+  type PauseEvent,
+  type PauseReply,
+} from '../../requests/pauses.ts';
+import { Refusal, refusal } from '../../requests/reply.ts';
+import { type GlobalOptions, openStore } from '../shared/options.ts';
+import type { Terminal } from '../shared/terminal.ts';
+
+/** A cold start takes a second; after a longer wait the row is written directly. */
+const PATIENCE = { connectMs: 1_500, answerMs: 3_000 };
+
+const Reply: v.GenericSchema<unknown, PauseReply> = v.union([
+  Refusal,
+  v.object({
+    ok: v.literal(true),
+    message: v.string(),
+    pause: v.nullable(Pause),
+    lifted: v.array(Pause),
+  }),
+  v.object({ ok: v.literal(true), fleets: v.array(v.string()) }),
+]);
+
+export interface PauseDesk {
+  readonly change: (asked: Changing) => Promise<Paused | Refusal>;
+  readonly fleets: () => Promise<Fleets | Refusal>;
+  /** Why the function did not do it, in a line; `null`: it did, or was not to be asked. */
+  readonly detour: () => string | null;
+}
+
+export const createPauseDesk = (options: GlobalOptions, terminal: Terminal): PauseDesk => {
+  const { stage, store } = options;
+  const isDeployed = store === `dynamodb:quorate-${stage}-state`;
+  let detour: string | null = null;
+  const ask = async (event: PauseEvent): Promise<PauseReply> => {
+    if (isDeployed && detour === null) {
+      const reply = await askFunction(`quorate-${stage}-pause`, event);
+      if (reply.ok || reply.why !== 'unknown') return reply;
+      detour = reply.message;
+    }
+    const reply = await askStore(options, terminal, event);
+    const isLost = detour !== null && !reply.ok && reply.why === 'unknown';
+    if (!isLost) return reply;
+    // Without credentials both fail for the same reason.
+    const isSame = reply.message.endsWith(detour ?? '');
+    return {
+      ...reply,
+      message: isSame ? (detour ?? '') : `${detour}; and the row: ${reply.message}`,
+    };
+  };
+  return {
+    change: async (asked) => {
+      const reply = await ask({ ...asked, requestId: randomUUID() });
+      return 'fleets' in reply ? NONSENSE : reply;
+    },
+    fleets: async () => {
+      const reply = await ask({ kind: 'fleets' });
+      return 'pause' in reply ? NONSENSE : reply;
+    },
+    detour: () => detour,
+  };
+};
+
+const NONSENSE = refusal('unknown', 'its answer makes no sense here');
+
+/** `unknown` whatever is wrong with it: the row may be written all the same. */
+const askFunction = async (name: string, event: PauseEvent): Promise<PauseReply> => {
+  // Loading takes half a second, which other commands need not wait for.
+  const { createFunctionCaller } = await import('../../adapters/aws/lambda/function-call.ts');
+  const { invoke, close } = createFunctionCaller(PATIENCE);
+  try {
+    const reply = v.safeParse(Reply, await invoke(name, event));
+    return reply.success ? reply.output : NONSENSE;
+  } catch (error) {
+    if (!(error instanceof QuorateError)) throw error;
+    return refusal('unknown', isAbsent(error) ? `there is no function ${name}` : error.message);
+  } finally {
+    close();
+  }
+};
+
+/** @throws WrongUsage, StoreUnavailable */
+const askStore = async (
+  { store: where }: GlobalOptions,
+  { nowMs }: Terminal,
+  event: PauseEvent,
+): Promise<PauseReply> => {
+  const { store, fleets, close } = await openStore(where, false);
+  try {
+    return await answerPause(event, fleets, { store, clock: { nowMs } });
+  } finally {
+    close();
+  }
+};

@@ -1,0 +1,116 @@
+/** `quorate pause`: a person stops every act. */
+import { parseDuration } from '../../config/duration.ts';
+import type { Pause } from '../../core/observation.ts';
+import { ConfigInvalid } from '../../loop/errors.ts';
+import { pausesInForce } from '../../requests/pause-list.ts';
+import type { Paused } from '../../requests/pauses.ts';
+import { type Refusal, refusal } from '../../requests/reply.ts';
+import { tellAnswer } from '../shared/answer.ts';
+import { caller } from '../shared/caller.ts';
+import { wrapped } from '../shared/layout.ts';
+import { WrongUsage } from '../shared/options.ts';
+import { tellInvalid, tellRefusal } from '../shared/refusal.ts';
+import { EXIT, type Exit, paint, type Terminal } from '../shared/terminal.ts';
+import { createPauseDesk } from './pause-desk.ts';
+import { describe, endOf, fleetsOf, reasonOf, refusedFor, type Which, worst } from './pausing.ts';
+
+export interface PauseOptions extends Which {
+  readonly reason: string;
+  readonly for?: string;
+}
+
+type Wanted = Pick<Pause, 'by' | 'reason' | 'untilMs'>;
+
+export const pause = async (options: PauseOptions, terminal: Terminal): Promise<Exit> => {
+  const desk = createPauseDesk(options, terminal);
+  try {
+    const wanted = wantedBy(options, terminal);
+    const fleets = await fleetsOf(options, desk);
+    if (!fleets.ok) return notPaused(fleets, terminal);
+    const exits: Exit[] = [];
+    for (const fleet of fleets.fleets) {
+      const reply = await desk.change({ kind: 'pause', fleet, ...wanted });
+      if (reply.ok) tellPaused({ fleet, reply, wanted }, options, terminal);
+      exits.push(reply.ok ? EXIT.fine : notPaused(refusedFor(reply, fleet, options), terminal));
+    }
+    const detour = desk.detour();
+    if (detour !== null && exits.includes(EXIT.fine)) {
+      terminal.error(`written to the row itself: ${detour}`);
+    }
+    return worst(exits);
+  } catch (error) {
+    return error instanceof ConfigInvalid
+      ? notRead(error, terminal)
+      : notPaused(refusalOf(error), terminal);
+  }
+};
+
+/** @throws WrongUsage */
+const wantedBy = ({ reason: given, for: text }: PauseOptions, { nowMs }: Terminal): Wanted => {
+  const forMs = text === undefined ? null : parseDuration(text);
+  if (text !== undefined && (forMs === null || forMs === 0)) {
+    throw new WrongUsage(`--for is a duration such as 30m or 2h, not ${text}`);
+  }
+  const reason = reasonOf(given);
+  return { by: caller(), reason, untilMs: forMs === null ? null : nowMs() + forMs };
+};
+
+/** Whatever went wrong, the reader must learn that the fleet is not paused. */
+const refusalOf = (error: unknown): Refusal =>
+  error instanceof WrongUsage
+    ? refusal('wrong', error.message)
+    : refusal('unknown', error instanceof Error ? error.message : String(error));
+
+const NO_FILE =
+  'NOT PAUSED: name the fleet with --fleet, or take --all: then no fleets file is needed';
+
+/** Which fleet is meant stands in a file that is wrong. */
+const notRead = (error: ConfigInvalid, terminal: Terminal): Exit => {
+  if (terminal.isJson === true) {
+    const { message, problems } = error;
+    const reply = { ...refusal('wrong', `${NO_FILE}; ${message}`), problems };
+    return tellRefusal(reply, terminal);
+  }
+  terminal.error(paint(terminal, 'red', NO_FILE));
+  tellInvalid(error, terminal);
+  return EXIT.usage;
+};
+
+/** When nothing answers here. */
+const BY_HAND = 'Without this command: README, "Stop it"';
+
+/** In capitals and first: people rely on it. */
+const notPaused = (reply: Refusal, terminal: Terminal): Exit => {
+  const message = `NOT PAUSED: ${reply.message}`;
+  if (terminal.isJson === true) return tellRefusal({ ...reply, message }, terminal, '');
+  const exit = tellRefusal({ ...reply, message: paint(terminal, 'red', message) }, terminal, '');
+  if (reply.why === 'unknown') terminal.error(BY_HAND);
+  return exit;
+};
+
+interface Told {
+  readonly fleet: string;
+  readonly reply: Paused;
+  readonly wanted: Wanted;
+}
+
+const tellPaused = (
+  { fleet, reply, wanted }: Told,
+  options: PauseOptions,
+  terminal: Terminal,
+): void =>
+  tellAnswer({ fleet, pause: reply.pause }, terminal, () => {
+    const nowMs = terminal.nowMs();
+    const isOwn = ({ by, reason }: Pause): boolean => by === wanted.by && reason === wanted.reason;
+    const pauses = pausesInForce(reply.pause, nowMs);
+    const own = pauses.find(isOwn);
+    const end = options.for === undefined ? 'until npx quorate resume' : `for ${options.for}`;
+    const words =
+      own === undefined || own.untilMs === wanted.untilMs
+        ? `${paint(terminal, 'yellow', `fleet ${fleet} is paused`)} ${end}: it only watches and tells`
+        : `${paint(terminal, 'yellow', `fleet ${fleet} stays paused`)} ${endOf(own, nowMs)}, as you asked before: no pause is shortened`;
+    const others = pauses.filter((each) => !isOwn(each));
+    return [words, ...others.map((each) => `it is also paused ${describe(each, nowMs)}`)].flatMap(
+      (each) => wrapped(each),
+    );
+  });

@@ -1,0 +1,52 @@
+/** What `pause` and `resume` have in common: which fleets are meant, and a pause in a line. */
+import * as v from 'valibot';
+import type { Pause } from '../../core/observation.ts';
+import { NO_REASON } from '../../requests/pause-list.ts';
+import type { Fleets } from '../../requests/pauses.ts';
+import { type Refusal, refusal } from '../../requests/reply.ts';
+import { REASON_MAX, Reason } from '../../requests/words.ts';
+import { printable, quoted } from '../../text/printable.ts';
+import { span } from '../shared/layout.ts';
+import { chooseFleet, type GlobalOptions, WrongUsage } from '../shared/options.ts';
+import { EXIT, type Exit } from '../shared/terminal.ts';
+import type { PauseDesk } from './pause-desk.ts';
+
+export interface Which extends GlobalOptions {
+  /** Every fleet that there is. */
+  readonly all?: boolean;
+}
+
+/** A fleet that is named needs no fleets file: a mistake in it must not prevent a pause. @throws WrongUsage, ConfigInvalid */
+export const fleetsOf = async (options: Which, desk: PauseDesk): Promise<Fleets | Refusal> => {
+  if (options.all !== true) {
+    return { ok: true, fleets: [options.fleet ?? chooseFleet(options).name] };
+  }
+  if (options.fleet !== undefined) throw new WrongUsage('take --fleet or --all, not both');
+  const known = await desk.fleets();
+  return known.ok && known.fleets.length === 0
+    ? refusal('refused', 'deploy it first: no fleet has ever been watched')
+    : known;
+};
+
+/** Where all fleets are meant, a call that failed says of itself nothing of the one that it was for. */
+export const refusedFor = (reply: Refusal, fleet: string, { all }: Which): Refusal =>
+  all === true && reply.why === 'unknown'
+    ? { ...reply, message: `fleet ${fleet}: ${reply.message}` }
+    : reply;
+
+export const worst = (exits: readonly Exit[]): Exit =>
+  exits.reduce((one, other) => (other > one ? other : one), EXIT.fine);
+
+/** As it is kept: on one line. Who gives an empty one, as a script with an unset variable does, pauses all the same. @throws WrongUsage */
+export const reasonOf = (given: string): string => {
+  const reason = printable(given).trim() || NO_REASON;
+  if (v.is(Reason, reason)) return reason;
+  throw new WrongUsage(`--reason takes up to ${REASON_MAX} printable characters`);
+};
+
+export const endOf = ({ untilMs }: Pause, nowMs: number): string =>
+  untilMs === null ? 'until resumed' : `for ${span(untilMs - nowMs)} more`;
+
+/** Whose it is, for how long, and why. */
+export const describe = (pause: Pause, nowMs: number): string =>
+  `by ${quoted(pause.by)} ${endOf(pause, nowMs)}: ${quoted(pause.reason)}`;

@@ -1,0 +1,184 @@
+/** `quorate rehearse hung-member`: a member of a staging fleet hangs, Quorate cures it, and people read in seconds what users felt. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { readGroup } from '../../adapters/aws/inventory/group.ts';
+import { CallFailed } from '../../adapters/aws/sdk/call.ts';
+import { createClients } from '../../adapters/aws/sdk/clients.ts';
+import { holdMemberStill } from '../../adapters/aws/ssm/hang-order.ts';
+import { parseDuration } from '../../config/duration.ts';
+import type { Fleet } from '../../config/fleet.ts';
+import type { InstanceId } from '../../core/observation.ts';
+import { activeSide } from '../../core/state.ts';
+import { QuorateError, StoreUnavailable } from '../../loop/errors.ts';
+import type { StateStore } from '../../loop/ports.ts';
+import { isStale, type Status, statusOf } from '../../report/status.ts';
+import { type Refusal, refusal } from '../../requests/reply.ts';
+import { tellAnswer } from '../shared/answer.ts';
+import { span, wrapped } from '../shared/layout.ts';
+import { chooseFleet, type GlobalOptions, openStore, WrongUsage } from '../shared/options.ts';
+import { withProgress } from '../shared/progress.ts';
+import { tellRefusal } from '../shared/refusal.ts';
+import { EXIT, type Exit, type Session } from '../shared/terminal.ts';
+import { confirm } from './order.ts';
+
+export interface RehearseOptions extends GlobalOptions {
+  readonly for: string;
+  /** The member that hangs; absent: one that works. */
+  readonly node?: string | undefined;
+  readonly yes?: boolean;
+}
+
+/** A staging fleet has it, on its group and on each instance: a person who rehearses needs rights on those alone (docs/deploy.md). */
+const TAG = 'quorate:rehearsal';
+/** As the host has it, too (infra/documents/hang-member.sh). */
+const LONGEST_MS = 600_000;
+const LOOK_MS = 1_000;
+/** With slow boots: then the newcomer has its seat, or something is wrong with the group. */
+const PATIENCE_MS = 1_200_000;
+const READ_MS = 15_000;
+
+interface Stand {
+  readonly fleet: Fleet;
+  readonly store: StateStore;
+  readonly options: RehearseOptions;
+  readonly terminal: Session;
+}
+
+export const rehearse = async (options: RehearseOptions, terminal: Session): Promise<Exit> => {
+  const forMs = parseDuration(options.for);
+  if (forMs === null || forMs < 1_000 || forMs > LONGEST_MS) {
+    throw new WrongUsage(`nothing was begun: --for is 1s to 10m, not ${options.for}`);
+  }
+  const fleet = chooseFleet(options);
+  const { store, close } = await openStore(options.store, false);
+  try {
+    const end = await play({ fleet, store, options, terminal }, Math.ceil(forMs / 1_000));
+    if ('why' in end) return tellRefusal(end, terminal, '');
+    tellAnswer(end, terminal, (shown) => wrapped(endWords(shown)));
+    return EXIT.fine;
+  } finally {
+    close();
+  }
+};
+
+interface Cured {
+  readonly ok: true;
+  readonly fleet: string;
+  readonly instanceId: InstanceId;
+  /** Since the probers noticed that it hangs. */
+  readonly evictedAfterMs: number;
+  readonly wholeAfterMs: number;
+  /** As the probers saw it: calls waited for the member. */
+  readonly feltMs: number;
+}
+
+const endWords = ({ instanceId, evictedAfterMs, wholeAfterMs, feltMs }: Cured): string =>
+  `cured: users felt it for ${span(feltMs)}. ${instanceId} was out after ${span(evictedAfterMs)}, and another one had its place after ${span(wholeAfterMs)}`;
+
+const play = async (stand: Stand, seconds: number): Promise<Cured | Refusal> => {
+  const { fleet, store, options, terminal } = stand;
+  const clients = createClients();
+  let asked: InstanceId | null = null;
+  try {
+    const status = statusOf(fleet.name, await store.load(fleet.name), terminal.nowMs());
+    const unfit = whyNot(status);
+    if (unfit !== null) return refusal('refused', `nothing was begun: ${unfit}`);
+    const group = await readGroup(clients.retried.autoScaling, fleet, AbortSignal.timeout(READ_MS));
+    if (!group.tagged || group.tags.every(({ Key }) => Key !== TAG)) {
+      const remedy = `only a staging fleet may carry it, on its group and its instances`;
+      const why = `Auto Scaling group ${fleet.group} does not carry the tag ${TAG}: ${remedy}`;
+      return refusal('refused', `nothing was begun: ${why}`);
+    }
+    const working = workingIn(status, new Set(group.members.map(({ instanceId }) => instanceId)));
+    const victim = options.node === undefined ? working.at(-1) : options.node;
+    if (victim === undefined || !working.includes(victim)) {
+      const who = options.node === undefined ? 'no member' : `${options.node} is no member that`;
+      return refusal('refused', `nothing was begun: ${who} works in ${fleet.group}`);
+    }
+    const means = `holds ${victim} still for ${span(seconds * 1_000)} at most; Quorate will replace it`;
+    const who = { name: fleet.name, options, terminal };
+    if (!(await confirm(`rehearse a hung member in fleet ${fleet.name}`, means, who))) {
+      return refusal('refused', 'nothing was begun: not confirmed');
+    }
+    const held = { member: fleet.member, stage: options.stage, seconds, nowMs: terminal.nowMs() };
+    asked = victim;
+    const holding = holdMemberStill(clients.retried.ssm, victim, held);
+    await withProgress('the host', holding, terminal);
+    return await follow(stand, victim);
+  } catch (error) {
+    if (!(error instanceof QuorateError)) throw error;
+    const isLost = error instanceof CallFailed && error.failure.kind === 'lost';
+    const how =
+      asked !== null && isLost
+        ? `it is not known whether ${asked} hangs, which would go on by itself after ${span(seconds * 1_000)}`
+        : 'nothing was begun';
+    return refusal('unknown', `${how}: ${error.message}`);
+  } finally {
+    clients.destroy();
+  }
+};
+
+/** Whether Quorate would cure it now; else the rehearsal would only hurt. */
+const whyNot = (status: Status): string | null => {
+  const { state, pause } = status;
+  if (state === null || isStale(status))
+    return 'nothing watches the fleet, so nothing would cure it';
+  if (state.summary?.mode !== 'act') return 'the fleet is in shadow mode, so nothing would cure it';
+  if (pause !== null) return 'the fleet is paused: npx quorate resume';
+  const { cluster } = activeSide(state);
+  if (cluster !== 'Quorate') return `the cluster is ${cluster}, and must be Quorate`;
+  if (state.incident !== undefined) {
+    return 'the last incident was over less than 5 min ago: try again in 5 min';
+  }
+  return activeSide(state).seats.length < 3 ? 'it takes three members or more' : null;
+};
+
+/** Members that AWS lists as well. */
+const workingIn = ({ state }: Status, listed: ReadonlySet<InstanceId>): readonly InstanceId[] =>
+  Object.entries(state === null ? {} : activeSide(state).nodes)
+    .filter(([id, { condition }]) => condition === 'Healthy' && listed.has(id))
+    .map(([id]) => id)
+    .toSorted();
+
+const follow = async (stand: Stand, instanceId: InstanceId): Promise<Cured | Refusal> => {
+  const { fleet, terminal } = stand;
+  const { signal } = terminal;
+  const beganMs = terminal.nowMs();
+  let told = '';
+  const tell = (words: string): void => {
+    if (words !== told) terminal.error(`${span(terminal.nowMs() - beganMs).padEnd(8)}${words}`);
+    told = words;
+  };
+  tell(`${instanceId} hangs, and goes on by itself when the time is over`);
+  while (!signal.aborted && terminal.nowMs() - beganMs < PATIENCE_MS) {
+    const incident = await incidentOf(stand);
+    const member = incident?.members.find((each) => each.instanceId === instanceId);
+    if (incident !== undefined && member !== undefined) {
+      const { fate, fateAtMs, sinceMs } = member;
+      const { quietSinceMs, feltMs } = incident;
+      if (fate === 'recovered') {
+        const why = 'it went on by itself before Quorate had it out; npx quorate history says more';
+        return refusal('refused', `NOT CURED: ${why}`);
+      }
+      tell(fate === 'evicted' ? `${instanceId} is out; its place is empty` : 'Quorate has noticed');
+      if (fate === 'evicted' && quietSinceMs !== null) {
+        const [evictedAfterMs, wholeAfterMs] = [fateAtMs - sinceMs, quietSinceMs - sinceMs];
+        return { ok: true, fleet: fleet.name, instanceId, evictedAfterMs, wholeAfterMs, feltMs };
+      }
+    }
+    await sleep(LOOK_MS, undefined, { signal }).catch(() => {});
+  }
+  return refusal(
+    'unknown',
+    `the end was not seen: ${instanceId} goes on by itself, and npx quorate status --fleet ${fleet.name} says how it is`,
+  );
+};
+
+const incidentOf = async ({ store, fleet }: Stand) => {
+  try {
+    return (await store.load(fleet.name)).state?.incident;
+  } catch (error) {
+    // It is asked again in a second.
+    if (error instanceof StoreUnavailable) return undefined;
+    throw error;
+  }
+};

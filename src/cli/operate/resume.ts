@@ -1,0 +1,99 @@
+/** `quorate resume`: lifts the caller's pause, and others once the caller has read whose they are. */
+import type { Pause } from '../../core/observation.ts';
+import { pausesInForce } from '../../requests/pause-list.ts';
+import type { Paused } from '../../requests/pauses.ts';
+import { type Refusal, refusal } from '../../requests/reply.ts';
+import { tellAnswer } from '../shared/answer.ts';
+import { caller } from '../shared/caller.ts';
+import { wrapped } from '../shared/layout.ts';
+import { tellRefusal } from '../shared/refusal.ts';
+import { EXIT, type Exit, paint, type Session, type Terminal } from '../shared/terminal.ts';
+import { createPauseDesk, type PauseDesk } from './pause-desk.ts';
+import { describe, fleetsOf, reasonOf, refusedFor, type Which, worst } from './pausing.ts';
+
+export interface ResumeOptions extends Which {
+  /** Lift all without asking. */
+  readonly yes?: boolean;
+  /** Of the one that is meant. */
+  readonly reason?: string;
+}
+
+export const resume = async (options: ResumeOptions, terminal: Session): Promise<Exit> => {
+  const desk = createPauseDesk(options, terminal);
+  const fleets = await fleetsOf(options, desk);
+  if (!fleets.ok) return notResumed(fleets, terminal);
+  const exits: Exit[] = [];
+  for (const fleet of fleets.fleets) {
+    exits.push(await resumeOne(fleet, desk, options, terminal));
+  }
+  return worst(exits);
+};
+
+const notResumed = (reply: Refusal, terminal: Terminal): Exit =>
+  tellRefusal(reply, terminal, 'not resumed: ');
+
+/** The caller's own pause at once; others, or one of several, when the caller has read whose they are. */
+const resumeOne = async (
+  fleet: string,
+  desk: PauseDesk,
+  options: ResumeOptions,
+  terminal: Session,
+): Promise<Exit> => {
+  const by = caller();
+  const which = options.reason === undefined ? {} : { reason: reasonOf(options.reason) };
+  let reply = await desk.change({ kind: 'resume', fleet, by, own: true, ...which });
+  if (!reply.ok) return notResumed(refusedFor(reply, fleet, options), terminal);
+  const { lifted } = reply;
+  const left = pausesInForce(reply.pause, terminal.nowMs()).filter(
+    ({ reason }) => (which.reason ?? reason) === reason,
+  );
+  const tell = (what: string, pauses: readonly Pause[]): void => {
+    for (const each of pauses) terminal.error(`${what} ${describe(each, terminal.nowMs())}`);
+  };
+  tell('lifted the pause', lifted);
+  if (left.length > 0) {
+    tell(`fleet ${fleet} is paused`, left);
+    const answer = await mayLift(fleet, options, terminal);
+    if (answer !== 'yes' && lifted.length === 0) {
+      return tellRefusal(refusal('refused', answer), terminal);
+    }
+    for (const { atMs } of answer === 'yes' ? left : []) {
+      reply = await desk.change({ kind: 'resume', fleet, by, pausedAtMs: atMs });
+      if (!reply.ok) return notResumed(refusedFor(reply, fleet, options), terminal);
+    }
+  }
+  tellResumed({ fleet, reply, wasPaused: lifted.length + left.length > 0 }, terminal);
+  return EXIT.fine;
+};
+
+/** @returns `yes`, or why not */
+const mayLift = async (
+  fleet: string,
+  { yes }: ResumeOptions,
+  terminal: Session,
+): Promise<string> => {
+  if (yes === true) return 'yes';
+  if (terminal.ask === null || terminal.isJson === true) {
+    return `fleet ${fleet} stays paused: --yes lifts every pause, --yes --reason "..." the one with that reason`;
+  }
+  const typed = await terminal.ask(`Type ${fleet} to lift what is listed: `, terminal.signal);
+  return typed.trim() === fleet ? 'yes' : `not confirmed: fleet ${fleet} stays paused`;
+};
+
+interface Resumed {
+  readonly fleet: string;
+  readonly reply: Paused;
+  readonly wasPaused: boolean;
+}
+
+const tellResumed = (
+  { fleet, reply: { pause: left }, wasPaused }: Resumed,
+  terminal: Terminal,
+): void =>
+  tellAnswer({ fleet, pause: left }, terminal, () =>
+    wrapped(
+      left === null
+        ? `${paint(terminal, 'green', `fleet ${fleet} ${wasPaused ? 'resumed' : 'was not paused'}`)}: Quorate acts as its mode says`
+        : `${paint(terminal, 'yellow', `fleet ${fleet} stays paused`)} ${describe(left, terminal.nowMs())}`,
+    ),
+  );

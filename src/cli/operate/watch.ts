@@ -1,0 +1,63 @@
+/** `quorate watch`: the loop as a process, on a machine that reaches the nodes and may act on AWS. Each tick is a line of JSON. */
+import { isAbsent, isKeptOut } from '../../adapters/aws/sdk/call.ts';
+import { createClients } from '../../adapters/aws/sdk/clients.ts';
+import { whyNoAws } from '../../adapters/aws/sdk/connections.ts';
+import { createLog } from '../../adapters/system/log.ts';
+import { watch as watchFleet } from '../../loop/watch.ts';
+import { refusal } from '../../requests/reply.ts';
+import { deployedParts, localDeps, watcherId } from '../shared/local.ts';
+import { chooseFleet, type GlobalOptions, openStore, troubleWith } from '../shared/options.ts';
+import { tellRefusal } from '../shared/refusal.ts';
+import { EXIT, type Exit, type Session } from '../shared/terminal.ts';
+
+interface WatchOptions extends GlobalOptions {
+  readonly eventBus: string;
+  readonly documents: string;
+}
+
+const NOT_WATCHING = 'not watching: ';
+
+export const watch = async (options: WatchOptions, terminal: Session): Promise<Exit> => {
+  const fleet = chooseFleet(options);
+  // It ends after the tick that is under way.
+  const { signal } = terminal;
+  const clients = createClients();
+  const unable = await whyNoAws(clients);
+  if (unable !== null) {
+    clients.destroy();
+    return tellRefusal(refusal('unknown', unable), terminal, NOT_WATCHING);
+  }
+  const { store, close } = await openStore(options.store, true);
+  try {
+    const trouble = await troubleWith({ store }, fleet.name);
+    // No later tick would mend these.
+    if (trouble !== null && (isKeptOut(trouble) || isAbsent(trouble))) {
+      return tellRefusal(refusal('unknown', trouble.message), terminal, NOT_WATCHING);
+    }
+    const { eventBus, documents } = options;
+    const log = createLog();
+    const names = { eventBus, documents, ...deployedParts(options) };
+    const deps = await localDeps(fleet, { store, clients, log, ...names });
+    const id = watcherId();
+    terminal.error(`watching fleet ${fleet.name} in mode ${fleet.policy.mode} as ${id}`);
+    while (!signal.aborted) {
+      const { ended } = await watchFleet(deps, {
+        fleet: fleet.name,
+        policy: fleet.policy,
+        id,
+        untilMs: Number.MAX_SAFE_INTEGER,
+        signal,
+      });
+      if (ended === 'superseded') {
+        terminal.error(`another watcher took over fleet ${fleet.name}`);
+        return EXIT.unhealthy;
+      }
+      // A fleet that ticks once a minute or more rarely comes back after each tick.
+      await deps.clock.sleep(fleet.policy.tickEveryMs, signal);
+    }
+    return EXIT.fine;
+  } finally {
+    close();
+    clients.destroy();
+  }
+};

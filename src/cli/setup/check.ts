@@ -1,0 +1,121 @@
+/** `quorate check [FILE]`: is the fleets file right, and what does it mean? */
+
+import type { Deployment } from '../../config/deploy-field.ts';
+import { formatDuration } from '../../config/duration.ts';
+import type { Fleet, FleetRouting } from '../../config/fleet.ts';
+import { readDeployment, readFleetsFile } from '../../config/read-fleets.ts';
+import type { Policy } from '../../core/policy.ts';
+import { ConfigInvalid } from '../../loop/errors.ts';
+import { tellAnswer } from '../shared/answer.ts';
+import { tellInvalid } from '../shared/refusal.ts';
+import { EXIT, type Exit, paint, type Terminal } from '../shared/terminal.ts';
+
+export const check = (file: string, terminal: Terminal): Exit => {
+  try {
+    const fleets = readFleetsFile(file);
+    const deploy = readDeployment(file);
+    tellAnswer({ ok: true, fleets, deploy }, terminal, (shown) => [
+      ...fleetsLines(file, shown.fleets, terminal),
+      ...deployLines(shown.deploy, terminal),
+    ]);
+    return EXIT.fine;
+  } catch (error) {
+    if (!(error instanceof ConfigInvalid)) throw error;
+    const { problems } = error;
+    tellInvalid(error, terminal);
+    if (terminal.isJson !== true) {
+      terminal.error(`${problems.length} ${problems.length === 1 ? 'problem' : 'problems'}`);
+    }
+    return EXIT.unhealthy;
+  }
+};
+
+const fleetsLines = (
+  file: string,
+  fleets: readonly Fleet[],
+  terminal: Terminal,
+): readonly string[] => {
+  const count = fleets.length === 1 ? '1 fleet' : `${fleets.length} fleets`;
+  return [
+    `${paint(terminal, 'green', `${file} is fine`)}: ${count}`,
+    ...fleets.flatMap((fleet) => ['', ...fleetLines(fleet, terminal)]),
+  ];
+};
+
+const fleetLines = (fleet: Fleet, terminal: Terminal): readonly string[] => {
+  const { name, group, member, application, networks, policy, standby, routing } = fleet;
+  const place = standby === null ? 'rebuilt in place' : `moved to ${standby.group}`;
+  const how = policy.failover === 'act' ? 'by itself' : 'when a person orders it';
+  return [
+    `${paint(terminal, 'bold', name)}  ${actsWords(policy)}`,
+    `  group        ${group}, tag quorate:fleet=${name}`,
+    `  networks     ${networks.join(', ')}`,
+    `  member       port ${member.port}, ${member.service}, Hazelcast ${member.version}`,
+    `  canary       ${canaryWords(member)}`,
+    `  application  ${application === null ? 'none' : `port ${application.port}, ${application.path}${application.https === true ? ', HTTPS' : ''}`}`,
+    `  tolerances   silence ${formatDuration(policy.silenceToleranceMs)}, wrong answers ${formatDuration(policy.faultToleranceMs)}`,
+    `  grace        ${formatDuration(policy.startupGraceMs)} to start, until five boots have shown how long it takes here`,
+    `  lost         ${place}, ${how} (failover: ${policy.failover})`,
+    ...(routing === null ? [] : [`  led by       ${ledBy(routing)}`]),
+    ...besideWords(fleet),
+    `  at most      ${policy.seatKillsMax} per seat in ${formatDuration(policy.seatBudgetWindowMs)}, ${policy.fleetKillsMax} in ${formatDuration(policy.fleetBudgetWindowMs)}`,
+  ];
+};
+
+/** Those of the example, which deploying refuses. */
+const PLACEHOLDER = /-0{7}/;
+
+/** Nothing where the file says nothing of it: Quorate may run on a machine, or be told by `--param`. */
+const deployLines = (deploy: Deployment, terminal: Terminal): readonly string[] => {
+  const { region, stage = 'prod', subnets, securityGroup } = deploy;
+  if (Object.keys(deploy).length === 0) return [];
+  const network = [...(subnets ?? []), ...(securityGroup === undefined ? [] : [securityGroup])];
+  const isOwn = network.length === 3 && !network.some((id) => PLACEHOLDER.test(id));
+  return [
+    '',
+    `${paint(terminal, 'bold', 'deploy')}  stage ${stage}, ${region ?? 'in the region of the AWS CLI'}`,
+    `  network      ${isOwn ? network.join(', ') : 'still to be written: your subnets and securityGroup, without which deploying is refused'}`,
+  ];
+};
+
+const actsWords = ({ mode, fleetKillsMax, seatKillsMax }: Policy): string => {
+  if (mode === 'shadow') return 'shadow: decides and tells, acts on nothing';
+  const none = fleetKillsMax === 0 ? 'fleetKillsMax' : seatKillsMax === 0 ? 'seatKillsMax' : null;
+  return none === null ? 'acts' : `never evicts a member: mode is act, but policy.${none} is 0`;
+};
+
+/** What is carried over when users are moved, and who is told. */
+const besideWords = ({ standby, sessions, announce }: Fleet): readonly string[] => {
+  const vault = sessions?.vault ?? null;
+  const left =
+    standby === null ? 'there is no standby' : 'users who are moved to the standby are logged out';
+  return [
+    `  sessions     ${sessions === null ? `not carried: ${left}` : `carried: ${sessions.maps.join(', ')}`}`,
+    `  vault        ${vault === null ? 'none' : `${vault.bucket}, every ${formatDuration(vault.everyMs)}, used until ${formatDuration(vault.maxAgeMs)} old`}`,
+    `  webhook      ${announce === null ? 'none' : `${announce.webhook}, with the secret ${announce.secret}`}`,
+  ];
+};
+
+/** Whether stuck members can be named, and what that needs. */
+const canaryWords = ({ canary, version, cluster }: Fleet['member']): string => {
+  if (version === '3.x') return 'none: no probe names a stuck member of 3.x';
+  if (canary === null) return 'off: stuck members cannot be named';
+  const way = version === '2.x' ? 'by REST' : `as a client of cluster ${cluster}`;
+  return `map ${canary}, ${way}`;
+};
+
+/** Marks features that were never tested with real members and a real load balancer. */
+const UNPROVEN = 'unproven: see docs/deploy.md';
+
+const ledBy = (routing: FleetRouting): string => {
+  switch (routing.kind) {
+    case 'application':
+      return `Application Load Balancer, ${routing.arn}`;
+    case 'network':
+      return `Network Load Balancer (${UNPROVEN}), ${routing.arn}`;
+    case 'classic':
+      return `Classic Load Balancer (${UNPROVEN}), ${routing.balancer}`;
+    case 'record':
+      return `Route 53 (${UNPROVEN}), ${routing.type} ${routing.name} in ${routing.zone}`;
+  }
+};

@@ -1,0 +1,109 @@
+/** `quorate check --cost`: what each fleet of a fleets file costs in a month, line by line. */
+import { readFleetsFile } from '../../config/read-fleets.ts';
+import { type CostLine, fleetCost, isFrugal, sharedCost, sumOf } from '../../cost/cost.ts';
+import { PRICES, PRICES_AS_OF } from '../../cost/prices.ts';
+import { readDeployed } from '../../cost/template.ts';
+import { ConfigInvalid, fileInvalid } from '../../loop/errors.ts';
+import { tellAnswer } from '../shared/answer.ts';
+import { WrongUsage } from '../shared/options.ts';
+import { tellInvalid } from '../shared/refusal.ts';
+import { EXIT, type Exit, paint, type Terminal } from '../shared/terminal.ts';
+
+/** The largest fleet: a prober looks at 50 nodes at a time, and has room for four such looks (infra/fleets.cjs). */
+const NODES_MAX = 200;
+
+export interface CostOptions {
+  /** As packaging leaves it. */
+  readonly template: string;
+  readonly region: string;
+  /** In each fleet. */
+  readonly nodes: string;
+}
+
+/** @throws WrongUsage */
+export const cost = (file: string, options: CostOptions, terminal: Terminal): Exit => {
+  try {
+    return reckon(file, options, terminal);
+  } catch (error) {
+    if (!(error instanceof ConfigInvalid)) throw error;
+    // As in any check: the answer is that something is not as it should be.
+    tellInvalid(error, terminal);
+    return EXIT.unhealthy;
+  }
+};
+
+const reckon = (file: string, options: CostOptions, terminal: Terminal): Exit => {
+  const { template, region } = options;
+  const prices = PRICES[region];
+  if (prices === undefined) {
+    throw new WrongUsage(
+      `there are prices for ${Object.keys(PRICES).join(' and ')}, not for ${region}`,
+    );
+  }
+  const nodes = Number(options.nodes);
+  if (!/^[1-9][0-9]*$/.test(options.nodes) || nodes > NODES_MAX) {
+    throw new WrongUsage(`--nodes is a number from 1 to ${NODES_MAX}, not ${options.nodes}`);
+  }
+  const known = readFleetsFile(file);
+  const deployed = readDeployed(template);
+  const unknown = known.filter(({ name }) => deployed.alarms[name] === undefined);
+  if (unknown.length > 0) {
+    const names = unknown.map(({ name }) => name).join(', ');
+    throw fileInvalid(template, `was packaged without ${names}; run npx quorate package`);
+  }
+  const fleets = known.map((fleet) => {
+    const lines = fleetCost({ fleet, nodes, deployed, prices });
+    const kind = isFrugal(fleet) ? 'frugal' : 'watchful';
+    return { fleet: fleet.name, kind, lines, usd: sumOf(lines) };
+  });
+  const shared = sharedCost(deployed, prices);
+  const deployment = { lines: shared, usd: sumOf(shared) };
+  const usd = deployment.usd + fleets.reduce((sum, fleet) => sum + fleet.usd, 0);
+  const answer = { region, pricesAsOf: PRICES_AS_OF, nodes, fleets, deployment, usd };
+  tellAnswer(answer, terminal, (shown) => costLines(shown, terminal));
+  return EXIT.fine;
+};
+
+interface Answer {
+  readonly region: string;
+  readonly pricesAsOf: string;
+  readonly nodes: number;
+  readonly fleets: readonly {
+    readonly fleet: string;
+    readonly kind: string;
+    readonly lines: readonly CostLine[];
+    readonly usd: number;
+  }[];
+  readonly deployment: { readonly lines: readonly CostLine[]; readonly usd: number };
+  /** All fleets and the deployment. */
+  readonly usd: number;
+}
+
+const costLines = (answer: Answer, terminal: Terminal): readonly string[] => {
+  const { region, pricesAsOf, nodes, fleets, deployment, usd } = answer;
+  return [
+    `US dollars a month in ${region}, ${nodes} nodes a fleet, list prices of ${pricesAsOf}, no free tier`,
+    ...fleets.flatMap((each) => [
+      '',
+      `${paint(terminal, 'bold', each.fleet)}  ${each.kind}`,
+      ...sumLines(each.lines, each.usd),
+    ]),
+    '',
+    `${paint(terminal, 'bold', 'once')}  whatever the number of fleets`,
+    ...sumLines(deployment.lines, deployment.usd),
+    '',
+    `${paint(terminal, 'bold', 'in all'.padEnd(WHAT_WIDTH + 2))} ${dollars(usd)}`,
+  ];
+};
+
+const sumLines = (lines: readonly CostLine[], usd: number): readonly string[] => [
+  ...lines.map(
+    ({ what, arithmetic, usd: part }) =>
+      `  ${what.padEnd(WHAT_WIDTH)} ${dollars(part)}  = ${arithmetic}`,
+  ),
+  `  ${'together'.padEnd(WHAT_WIDTH)} ${dollars(usd)}`,
+];
+
+const WHAT_WIDTH = 24;
+
+const dollars = (usd: number): string => usd.toFixed(2).padStart(6);

@@ -1,0 +1,70 @@
+/** Commands that package Quorate, deploy it and take it away again. */
+import { type Command, InvalidArgumentError } from 'commander';
+import { ConfigInvalid, QuorateError } from '../../loop/errors.ts';
+import type { Run } from '../operate/order-commands.ts';
+import type { GlobalOptions } from '../shared/options.ts';
+import type { RemoveOptions } from './deploying.ts';
+
+/** Ignored by git. */
+const FOLDER = '.quorate';
+
+/** Those of serverless.yml, with an example of each. */
+const PARAMS: Readonly<Record<string, readonly [shape: RegExp, example: string]>> = {
+  subnetA: [/^subnet-[0-9a-f]+$/, 'subnet-0123456789abcdef0'],
+  subnetB: [/^subnet-[0-9a-f]+$/, 'subnet-0123456789abcdef1'],
+  securityGroup: [/^sg-[0-9a-f]+$/, 'sg-0123456789abcdef0'],
+  watchers: [/^arn:/, 'arn:aws:iam::123456789012:role/ops'],
+  dashboard: [/^(yes|no)$/, 'yes'],
+  watcherMemory: [/^[1-9]\d{2,4}$/, '320'],
+};
+
+/** Serverless ignores what it does not know, a typing mistake too. */
+const readParam = (pair: string, before: readonly string[] = []): readonly string[] => {
+  const [name = '', ...value] = pair.split('=');
+  const [shape, example] = PARAMS[name] ?? [];
+  if (shape === undefined)
+    throw new InvalidArgumentError(`There are ${Object.keys(PARAMS).join(', ')}.`);
+  if (!shape.test(value.join('=')))
+    throw new InvalidArgumentError(`Write it as ${name}=${example}.`);
+  return [...before, pair];
+};
+
+const withPackage = (command: Command): Command =>
+  command
+    .option('--out <folder>', 'where the package is', FOLDER)
+    .option(
+      '--param <name=value>',
+      'in place of what the fleets file says, such as subnetA=subnet-...; may be repeated',
+      readParam,
+    )
+    .option('--verbose', 'show what the Serverless Framework says');
+
+export const addDeploying = (program: Command, { terminal, setExit, optionsOf }: Run): void => {
+  type Doing = 'packageFleets' | 'deploy' | 'remove';
+  /** What fails begins with what did not happen; mistakes in a file say where they are. */
+  const begin =
+    (doing: Doing, lead: string) =>
+    async (own: Omit<RemoveOptions, keyof GlobalOptions | 'param'>): Promise<void> => {
+      // Loading them takes longer than the answer of most commands.
+      const commands = await import('./deploying.ts');
+      try {
+        setExit(await commands[doing]({ ...optionsOf(), param: [], ...own }, terminal));
+      } catch (error) {
+        if (error instanceof QuorateError && !(error instanceof ConfigInvalid)) {
+          error.message = `${lead}: ${error.message}`;
+        }
+        throw error;
+      }
+    };
+  withPackage(program.command('package'))
+    .description('make what is deployed, offline and without credentials')
+    .action(begin('packageFleets', 'nothing was packaged'));
+  withPackage(program.command('deploy'))
+    .description('package, and deploy to AWS; the same again changes nothing')
+    .action(begin('deploy', 'nothing was deployed'));
+  withPackage(program.command('remove'))
+    .description('take Quorate away; the table with what it remembers stays')
+    .option('--state', 'delete the table, too')
+    .option('--yes', 'do not ask again')
+    .action(begin('remove', 'not removed'));
+};

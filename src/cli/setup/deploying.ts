@@ -1,0 +1,156 @@
+/** `quorate package`, `deploy` and `remove`. */
+import { join, resolve } from 'node:path';
+import { isAbsent } from '../../adapters/aws/sdk/call.ts';
+import { createTableClients, whyNoAws } from '../../adapters/aws/sdk/connections.ts';
+import { deleteTable } from '../../adapters/aws/store/state-table.ts';
+import { readFleetsFile } from '../../config/read-fleets.ts';
+import { evictionsOf } from '../../core/state.ts';
+import { framework, type Running } from '../../deploy/framework.ts';
+import { packageService } from '../../deploy/package.ts';
+import { PLAIN_FOLDER } from '../../deploy/plain-template.ts';
+import { type WatchedFleets, watchedFleets } from '../../deploy/watched-fleets.ts';
+import { QuorateError } from '../../loop/errors.ts';
+import { refusal } from '../../requests/reply.ts';
+import { confirm } from '../operate/order.ts';
+import { tellAnswer } from '../shared/answer.ts';
+import { type GlobalOptions, openStore } from '../shared/options.ts';
+import { withProgress } from '../shared/progress.ts';
+import { tellRefusal } from '../shared/refusal.ts';
+import { EXIT, type Exit, paint, type Session } from '../shared/terminal.ts';
+
+interface PackageOptions extends GlobalOptions {
+  readonly out: string;
+  readonly param: readonly string[];
+  readonly verbose?: boolean;
+}
+
+export interface RemoveOptions extends PackageOptions {
+  readonly state?: boolean;
+  /** Do not ask the person again. */
+  readonly yes?: boolean;
+}
+
+const running = ({ out, verbose }: PackageOptions, { signal }: Session): Running => ({
+  folder: resolve(out),
+  isVerbose: verbose === true,
+  signal,
+});
+
+const argumentsOf = ({ stage, param }: PackageOptions): readonly string[] => [
+  '--stage',
+  stage,
+  ...param.map((pair) => `--param=${pair}`),
+];
+
+/** @throws ConfigInvalid, QuorateError */
+const packaged = async (options: PackageOptions, terminal: Session): Promise<WatchedFleets> => {
+  const watched = watchedFleets(options.fleets);
+  const packaging = { ...running(options, terminal), options: argumentsOf(options) };
+  await withProgress('the package', packageService(watched, packaging), terminal);
+  return watched;
+};
+
+const fleetsOf = ({ fleets }: WatchedFleets): readonly string[] => fleets.map(({ name }) => name);
+
+export const packageFleets = async (options: PackageOptions, terminal: Session): Promise<Exit> => {
+  const fleets = fleetsOf(await packaged(options, terminal));
+  const { out, stage } = options;
+  const template = join(out, PLAIN_FOLDER, 'template.json');
+  tellAnswer({ ok: true, stage, fleets, folder: out, template }, terminal, () => [
+    `${paint(terminal, 'green', 'packaged')}  stage ${stage}, ${fleets.join(', ')}: ${out}`,
+    `next      npx quorate deploy; or by other means with ${template} (docs/deploy.md)`,
+  ]);
+  return EXIT.fine;
+};
+
+/** As the Serverless Framework prints it: when it deploys something, or is asked. */
+const TOPIC = /\bPeopleTopic: (arn:\S+)/;
+
+export const deploy = async (options: PackageOptions, terminal: Session): Promise<Exit> => {
+  const clients = createTableClients();
+  // Packaging takes longer than a person who has forgotten to sign in should wait.
+  const unable = await whyNoAws(clients);
+  clients.destroy();
+  if (unable !== null) {
+    return tellRefusal(refusal('unknown', `nothing was deployed: ${unable}`), terminal);
+  }
+  const fleets = fleetsOf(await packaged(options, terminal));
+  const { stage } = options;
+  const deploying = framework(
+    ['deploy', '--verbose', ...argumentsOf(options)],
+    running(options, terminal),
+  );
+  const output = await withProgress('the deployment', deploying, terminal);
+  const told = async (): Promise<string> =>
+    await framework(['info', '--verbose', ...argumentsOf(options)], running(options, terminal));
+  const topic = (TOPIC.exec(output) ?? TOPIC.exec(await told()))?.[1] ?? null;
+  tellAnswer({ ok: true, stage, fleets, topic }, terminal, () => [
+    `${paint(terminal, 'green', 'deployed')}  stage ${stage}, ${fleets.join(', ')}`,
+    ...(topic === null
+      ? []
+      : [
+          `people    aws sns subscribe --topic-arn ${topic} --protocol email --notification-endpoint YOU`,
+        ]),
+    'next      npx quorate status, after a minute',
+  ]);
+  return EXIT.fine;
+};
+
+/** Never in the middle of an act: nobody would end it, or undo it. */
+export const remove = async (options: RemoveOptions, terminal: Session): Promise<Exit> => {
+  const name = `quorate-${options.stage}`;
+  const underWay = await actsUnderWay(options);
+  if (underWay !== null) {
+    const remedy = 'npx quorate pause, and wait until npx quorate status shows none';
+    return tellRefusal(refusal('refused', `${underWay}: ${remedy}`), terminal);
+  }
+  const means = `leaves its fleets without a watcher${options.state === true ? ', and deletes what it remembers' : ''}`;
+  if (!(await confirm(`remove ${name}`, means, { name, options, terminal }))) {
+    return tellRefusal(refusal('refused', 'not confirmed'), terminal);
+  }
+  // The folder may hold the package of another fleets file, for another region.
+  await packaged(options, terminal);
+  const removing = framework(['remove', ...argumentsOf(options)], running(options, terminal));
+  try {
+    await withProgress('CloudFormation', removing, terminal);
+  } catch (error) {
+    // The table may be all that is left.
+    const isGone = error instanceof QuorateError && /does not exist/.test(error.message);
+    if (!isGone || options.state !== true) throw error;
+  }
+  const table = `${name}-state`;
+  if (options.state === true) {
+    const { retried, destroy } = createTableClients();
+    await deleteTable(table, retried.dynamo);
+    destroy();
+  }
+  const kept = options.state === true ? null : table;
+  tellAnswer({ ok: true, stage: options.stage, kept }, terminal, () => [
+    `${paint(terminal, 'green', 'removed')}  ${name}`,
+    ...(kept === null
+      ? []
+      : [
+          `kept     table ${kept}, with what Quorate remembers: delete it before stage ${options.stage} is deployed again (npx quorate remove --state)`,
+        ]),
+  ]);
+  return EXIT.fine;
+};
+
+/** The first act that is under way, in words; `null`: none, or there is no table any more. */
+const actsUnderWay = async (options: RemoveOptions): Promise<string | null> => {
+  const { store, close } = await openStore(options.store, false);
+  try {
+    for (const { name } of readFleetsFile(options.fleets)) {
+      const { state } = await store.load(name);
+      if (state === null) continue;
+      if (evictionsOf(state).length > 0) return `an eviction of fleet ${name} is under way`;
+      if (state.failover !== null) return `a failover of fleet ${name} is under way`;
+    }
+    return null;
+  } catch (error) {
+    if (isAbsent(error)) return null;
+    throw error;
+  } finally {
+    close();
+  }
+};

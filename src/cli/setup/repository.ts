@@ -1,0 +1,79 @@
+/** What a team's repository has beside its fleets file. Nothing that is there is changed. */
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { basename, isAbsolute, join, relative, resolve } from 'node:path';
+import * as v from 'valibot';
+import { HOME, versionOf } from '../../deploy/home.ts';
+
+const Installed = v.object({
+  packages: v.object({ 'node_modules/quorate': v.object({ resolved: v.string() }) }),
+});
+
+/** What to install in `folder`, to have the Quorate that runs now: as npm was asked for it, or the checkout itself. */
+const specFor = (folder: string): string => {
+  const modules = resolve(HOME, '..');
+  const record = join(modules, '.package-lock.json');
+  if (basename(modules) !== 'node_modules' || !existsSync(record)) {
+    return `file:${relative(folder, HOME)}`;
+  }
+  const parsed = v.safeParse(Installed, JSON.parse(readFileSync(record, 'utf8')));
+  if (!parsed.success) return versionOf(HOME);
+  const { resolved } = parsed.output.packages['node_modules/quorate'];
+  if (!resolved.startsWith('file:')) {
+    return resolved.startsWith('git') ? resolved : versionOf(HOME);
+  }
+  const path = resolved.slice('file:'.length);
+  return `file:${relative(folder, isAbsolute(path) ? path : resolve(modules, '..', path))}`;
+};
+
+/** @returns the files that it wrote */
+export const writeRepository = (folder: string): readonly string[] => [
+  ...writePackage(folder),
+  ...writeReadme(folder),
+  ...writeIgnored(folder),
+];
+
+const writePackage = (folder: string): readonly string[] =>
+  writeNew(join(folder, 'package.json'), () => {
+    const content = {
+      name: basename(resolve(folder)).toLowerCase(),
+      private: true,
+      devDependencies: { quorate: specFor(folder) },
+    };
+    return `${JSON.stringify(content, null, 2)}\n`;
+  });
+
+const README = `# What Quorate watches
+
+\`fleets.yml\` says which clusters Quorate keeps, and where it runs. After each change: \`npx quorate check\`.
+
+CI deploys what is on the main branch, with Node 24 and credentials of the account:
+
+\`\`\`
+npm ci
+npx quorate check
+npx quorate deploy
+\`\`\`
+
+How the clusters are: \`npx quorate status\`. All pages: \`node_modules/quorate/docs\`.
+`;
+
+const writeReadme = (folder: string): readonly string[] =>
+  writeNew(join(folder, 'README.md'), () => README);
+
+const writeNew = (file: string, content: () => string): readonly string[] => {
+  if (existsSync(file)) return [];
+  writeFileSync(file, content());
+  return [file];
+};
+
+const IGNORED = ['node_modules/', '.quorate/'];
+
+const writeIgnored = (folder: string): readonly string[] => {
+  const file = join(folder, '.gitignore');
+  const before = existsSync(file) ? readFileSync(file, 'utf8') : '';
+  const missing = IGNORED.filter((line) => !before.split(/\r?\n/).includes(line));
+  if (missing.length === 0) return [];
+  const end = before === '' || before.endsWith('\n') ? '' : '\n';
+  writeFileSync(file, `${before}${end}${missing.join('\n')}\n`);
+  return [file];
+};

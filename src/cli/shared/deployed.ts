@@ -1,0 +1,80 @@
+/** Asks the functions of a deployment. What cannot be reached is an answer, and says what to do about it. */
+import { CallFailed, isAbsent, isKeptOut } from '../../adapters/aws/sdk/call.ts';
+import { isLate, notDeployed } from '../../adapters/aws/sdk/failure.ts';
+import { QuorateError } from '../../loop/errors.ts';
+import type { Command } from '../../requests/command.ts';
+import type { DecideContext } from '../../requests/decide.ts';
+import type { Query } from '../../requests/query.ts';
+import { type Refusal, refusal } from '../../requests/reply.ts';
+
+export interface Backend {
+  readonly ask: (query: Query) => Promise<unknown>;
+  /** @param context used when this machine carries the order out; a function has its own. */
+  readonly order: (command: Command, context: Omit<DecideContext, 'id'>) => Promise<unknown>;
+  readonly close: () => void;
+}
+
+/** From a person's computer, over a VPN. */
+const CONNECT_MS = 5_000;
+/** A slow look takes 13 s, an order 25 s and the act under way then (serverless.yml); and both may start cold. */
+const ANSWER_MS = { look: 20_000, order: 45_000 } as const;
+
+/** @param stage of `quorate-STAGE-query` and `quorate-STAGE-command` */
+export const deployed = async (stage: string): Promise<Backend> => {
+  // Loading takes half a second, which other commands need not wait for.
+  const { createFunctionCaller } = await import('../../adapters/aws/lambda/function-call.ts');
+  const callers = {
+    look: createFunctionCaller({ connectMs: CONNECT_MS, answerMs: ANSWER_MS.look }),
+    order: createFunctionCaller({ connectMs: CONNECT_MS, answerMs: ANSWER_MS.order }),
+  };
+  const [query, orders] = [`quorate-${stage}-query`, `quorate-${stage}-command`];
+  return {
+    ask: async (asked) => {
+      try {
+        return await callers.look.invoke(query, asked);
+      } catch (error) {
+        const told = unreached(query, error);
+        const remedy = isSilent(error) ? ': ask again; npx quorate status asks no function' : '';
+        return { ...told, message: `${told.message}${remedy}` };
+      }
+    },
+    order: async (command) => {
+      try {
+        return await callers[command.kind === 'notify' ? 'look' : 'order'].invoke(orders, command);
+      } catch (error) {
+        return unordered(unreached(orders, error), error, command);
+      }
+    },
+    close: () => {
+      for (const { close } of Object.values(callers)) close();
+    },
+  };
+};
+
+/** @throws whatever is a fault of the program */
+const unreached = (name: string, error: unknown): Refusal => {
+  if (!(error instanceof QuorateError)) throw error;
+  const { message } = error;
+  if (isAbsent(error)) return refusal('unknown', notDeployed(`function ${name}`));
+  if (isSilent(error)) return refusal('unknown', `function ${name} gave no answer in time`);
+  if (!(error instanceof CallFailed)) return refusal('unknown', message);
+  return refusal('unknown', isKeptOut(error) ? message : `${name}: ${message}`);
+};
+
+const isSilent = (error: unknown): boolean => error instanceof CallFailed && isLate(error.failure);
+
+/** What became of an order whose answer did not come. */
+const unordered = (told: Refusal, error: unknown, command: Command): Refusal => {
+  const { message } = told;
+  const isCertain = error instanceof CallFailed && error.failure.kind !== 'lost';
+  if (command.kind === 'notify') {
+    const how = isCertain ? `nobody was told: ${message}` : `${message}; it may have been sent`;
+    return { ...told, message: how };
+  }
+  return isCertain
+    ? { ...told, message: `nothing was begun: ${message}` }
+    : {
+        ...told,
+        message: `${message}; it may have been ordered: ask again with --request-id ${command.requestId}`,
+      };
+};
