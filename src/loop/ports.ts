@@ -9,6 +9,7 @@ import type {
   InstanceId,
   Inventory,
   Known,
+  Observation,
   Order,
   Pause,
   Preview,
@@ -20,6 +21,7 @@ import type {
   Target,
   VaultReport,
 } from '../core/observation.ts';
+import type { Policy } from '../core/policy.ts';
 import type {
   ClusterDiagnosis,
   Diagnosis,
@@ -287,6 +289,25 @@ export interface Advice {
   readonly command: string;
 }
 
+/** The input and the result of one tick. */
+export interface TickRecord {
+  readonly policy: Policy;
+  /** The state that `step` was given. */
+  readonly before: State;
+  readonly observation: Observation;
+  /** What `step` returned. The report's plan differs from it while the store is unavailable. */
+  readonly stepped: { readonly state: State; readonly plan: Plan };
+  readonly report: Report;
+}
+
+/** The flight recorder. Neither method throws, and no decision depends on it. */
+export interface Recorder {
+  /** Called after the tick's actions. Returns at once: storage is written in the background. */
+  record(tick: TickRecord): void;
+  /** Stores what is still buffered. Called after the lease is released, and ends within seconds. */
+  finish(): Promise<void>;
+}
+
 export interface Deps {
   readonly clock: Clock;
   readonly inventory: InventoryReader;
@@ -295,4 +316,6 @@ export interface Deps {
   readonly actuator: Actuator;
   readonly store: StateStore;
   readonly reporter: Reporter;
+  /** Absent: nothing is recorded. */
+  readonly recorder?: Recorder;
 }

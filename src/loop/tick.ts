@@ -76,8 +76,12 @@ export const tick = async (context: TickContext, held: Held): Promise<Ticked> =>
       ? { state: stepped.state, message: null }
       : tellPeople(telling, stepped.state);
   const committed = await commit(context, held, { plan, state: next.state });
-  const report = (outcome: Outcome | null, state: State, message: Message | null): Report =>
-    reportOf(context, observation, { ...stepped, state }, { outcome, before: held.state, message });
+  const report = (outcome: Outcome | null, state: State, message: Message | null): Report => {
+    const ending = { outcome, before: held.state, message };
+    const result = reportOf(context, observation, { ...stepped, state }, ending);
+    deps.recorder?.record({ policy, before: held.state, observation, stepped, report: result });
+    return result;
+  };
   if (committed === null) {
     return {
       held: null,
@@ -116,7 +120,9 @@ export const tickWithoutStore = async (
   const state = stepped.learnt;
   const plan: Plan = { kind: 'hold', holds, nextCheckAtMs };
   const ending = { outcome: null, before, message: null };
-  return { report: reportOf(context, observation, { ...stepped, state, plan }, ending), state };
+  const report = reportOf(context, observation, { ...stepped, state, plan }, ending);
+  context.deps.recorder?.record({ policy: context.policy, before, observation, stepped, report });
+  return { report, state };
 };
 
 /** Writes before acting, on change, and to renew the lease; otherwise memory is enough. */

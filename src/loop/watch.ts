@@ -40,6 +40,14 @@ const REPORT_DEADLINE_MS = 2_000;
 const FRUGAL_TICK_MS = 60_000;
 
 export const watch = async (deps: Deps, options: WatchOptions): Promise<Watched> => {
+  try {
+    return await runTicks(deps, options);
+  } finally {
+    await deps.recorder?.finish();
+  }
+};
+
+const runTicks = async (deps: Deps, options: WatchOptions): Promise<Watched> => {
   const { clock } = deps;
   const cache = new InventoryCache();
   const filling = createFillingNotes(deps.store, options.fleet);
