@@ -171,8 +171,14 @@ export type Plan =
       /** Probe the victim once more first; stand down if it works (ladder, rung 0). */
       readonly lastLook: boolean;
       readonly reason: string;
+      /** What is blocked while these actions run. Absent: nothing. */
+      readonly holds?: readonly Hold[];
       readonly nextCheckAtMs: number;
     };
+
+/** Everything that a plan reports as blocked, whether or not it has actions as well. */
+export const blocksOf = (plan: Plan): readonly Hold[] =>
+  plan.kind === 'watch' ? [] : (plan.holds ?? []);
 
 /** Acts that are due beside the plan, whatever it is. */
 export interface Upkeep {

@@ -32,6 +32,14 @@ export const Summary = v.looseObject({
   fills: v.exactOptional(
     v.array(v.looseObject({ instanceId: InstanceId, of: v.string(), atMs: Ms })),
   ),
+  /** The commands that would be accepted now. Present only while something is blocked, slow or without quorum. */
+  accepted: v.exactOptional(
+    v.looseObject({
+      evict: v.array(InstanceId),
+      replace: v.array(InstanceId),
+      failover: v.boolean(),
+    }),
+  ),
   /** Members within their tolerance. */
   suspects: v.array(
     v.looseObject({ instanceId: InstanceId, cause: v.string(), sinceMs: Ms, ripeAtMs: Ms }),

@@ -139,6 +139,8 @@ export interface Failure {
   readonly cause: string;
   /** No process listens on the port: it is gone, or has not started yet. */
   readonly isRefused?: true;
+  /** With the evidence `stuck`: other partitions of the member still answer. */
+  readonly isPartial?: true;
   /** It never answered, and cannot be read: what fails is its application. Then there is a remedy, too. */
   readonly isUnread?: true;
   readonly remedy?: string;
@@ -175,8 +177,10 @@ export interface Finding {
   readonly cluster?: { readonly chosen: string | null };
   /** Work of its own, which some faults alone keep it from. `barred`: the prober is not let in to ask for any. Absent: not known. */
   readonly work?: 'done' | 'barred';
-  /** Whether its data has all its copies, measured so long ago. Absent: it was not asked. */
-  readonly copies?: { readonly areMade: boolean; readonly ageMs: number };
+  /** How long the canary replies of this round took, in ms. Absent: no reply arrived. */
+  readonly latency?: { readonly fastestMs: number; readonly slowestMs: number };
+  /** Whether the member's backups are in sync, measured `ageMs` ago. Absent: it was not asked. `isUntold`: it was asked and did not say. */
+  readonly copies?: { readonly areMade: boolean; readonly ageMs: number; readonly isUntold?: true };
   /** What users get. A symptom, never a verdict on the member. */
   readonly application: Probe<null>;
   /** `null`: the fleet has no metrics to read. */

@@ -44,6 +44,10 @@ export interface Diagnosis {
   readonly shortage?: Shortage;
   /** The others wait for it, and people have taken it out of the group's service: they decide. */
   readonly isLeftToPeople?: true;
+  /** The member gives Hazelcast-level answers, even if it is stalled or an island. The gate protects its data. */
+  readonly isResponsive?: true;
+  /** The member's canary replies have been late for some time. `tookMs` is the latest such reply. */
+  readonly slow?: { readonly sinceMs: number; readonly tookMs: number };
 }
 
 /** Conditions in which a member is taken out. */
@@ -81,6 +85,8 @@ export interface ClusterDiagnosis {
   readonly because: string;
   /** The largest set whose members work and list each other, by instance id. */
   readonly core: readonly InstanceId[];
+  /** Quorum is lost only because responsive members that list each other are stalled. */
+  readonly isStalled?: true;
 }
 
 /** It has its majority, so a sick member can be evicted. */
@@ -402,6 +408,19 @@ const VaultMemory = v.looseObject({
 });
 export type VaultMemory = DataOf<typeof VaultMemory>;
 
+/** The previous group, left running after a failover without a verified copy of its sessions (failover/retained.ts). */
+const Retained = v.looseObject({
+  side: SideName,
+  sinceMs: Ms,
+  /** The Auto Scaling processes that Quorate keeps suspended there. */
+  processes: v.array(v.string()),
+  /** When a schedule resumes those processes, unless Quorate postpones it. */
+  untilMs: Ms,
+  /** The command that retires the group. Absent: none was given. */
+  retiring: v.exactOptional(v.looseObject({ orderId: v.string(), sinceMs: Ms })),
+});
+export type Retained = DataOf<typeof Retained>;
+
 /** What is remembered of a fleet beside its sides: everything that was begun. */
 export const FleetMemory = v.looseObject({
   /** The side that carries the traffic. */
@@ -421,6 +440,7 @@ export const FleetMemory = v.looseObject({
   retireAfterMs: v.optional(Ms, 0),
   fences: v.optional(v.array(Fence), []),
   failover: v.optional(v.nullable(Failover), null),
+  retained: v.exactOptional(Retained),
   /** No automatic failover before this time: the last one failed, or a person aborted it. */
   failoverAfterMs: v.optional(Ms, 0),
   /** No automatic move to the standby before this time: the last one failed, and the fleet is rebuilt in place. */

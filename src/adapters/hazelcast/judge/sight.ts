@@ -89,12 +89,20 @@ const Canary = v.variant('answer', [
     answer: v.literal('ok'),
     partition: Partition,
     tookMs: Milliseconds,
+    /** The fastest reply of this round, where several partitions were sampled. `tookMs` is then the slowest. */
+    fastestMs: v.exactOptional(Milliseconds),
     /** How long its peers took, when that was much less (slow.ts). */
     peersMs: v.exactOptional(Milliseconds),
   }),
   v.object({ answer: v.literal('outOfMemory'), partition: Partition, detail: Words }),
   /** Asked `forMs` ago and not answered yet. */
-  v.object({ answer: v.literal('silent'), partition: Partition, forMs: Milliseconds }),
+  v.object({
+    answer: v.literal('silent'),
+    partition: Partition,
+    forMs: Milliseconds,
+    /** The fastest reply of another partition in this round. Absent: no other partition replied. */
+    fastestMs: v.exactOptional(Milliseconds),
+  }),
   /**
    * It says nothing of the member:
    * - off: the fleets file switches it off, or the member's line of Hazelcast has none
