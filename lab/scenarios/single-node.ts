@@ -117,7 +117,7 @@ const stuckMember: Scenario = {
   strikes: 'member',
   strike: async ({ faults }, { victim }) =>
     await at(faults.blockPartitionThreads(victim.instanceId, 'all')),
-  expect: (played) => named(played, 'Stuck: answers, but does no work in partition'),
+  expect: (played) => named(played, 'Stuck: responds, but partition'),
 };
 
 const oneStuckThread: Scenario = {

@@ -11,8 +11,8 @@
 
 import type { Questions, Target } from '../../core/observation.ts';
 import type { OpenQuestions, Told } from './client/open-questions.ts';
+import { SLOW_FROM_MS } from './judge/latency.ts';
 import type { Canary } from './judge/sight.ts';
-import { SLOW_FROM_MS } from './judge/slow.ts';
 
 export interface CanaryBounds {
   readonly deadlineMs: number;

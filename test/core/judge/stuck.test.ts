@@ -26,7 +26,7 @@ describe('a member that is stuck', () => {
     expect(act?.plan).toMatchObject({ acts: [{ kind: 'deregister' }, { kind: 'kill' }] });
     expect(act?.nodes[2]).toMatchObject({
       condition: 'Stuck',
-      because: 'answers, but does no work in partition 17, yet the core lists it',
+      because: 'responds, but partition 17 is stalled, yet the core lists it',
     });
   });
 
@@ -104,39 +104,5 @@ describe('a member that is stuck', () => {
       confirm: { 'i-3': 17 },
       isLast: true,
     });
-  });
-});
-
-describe('a member whose partitions crawl', () => {
-  const canaryOf = (tookMs: number): Sight => ({
-    ...works,
-    canary: { answer: 'ok', partition: 17, tookMs },
-  });
-  const sceneOf = (first: number, second: number, third: number): w.Scene => ({
-    sights: { 1: canaryOf(first), 2: canaryOf(second), 3: canaryOf(third) },
-  });
-  const warm = () => w.play([{ fromMs: T0 - 90_000, scene: sceneOf(2, 3, 4) }], T0).at(-1)!.state;
-  const playOn = (scene: w.Scene, state = warm()) =>
-    w.play([{ fromMs: T0 + 1_000, scene }], T0 + 60_000, { state });
-
-  it('is stuck after its tolerance, with its peers for comparison', () => {
-    const act = playOn(sceneOf(2, 3, 240)).find(({ plan }) => plan.kind === 'act');
-    expect(act?.nowMs).toBe(T0 + 1_000 + POLICY.faultToleranceMs);
-    expect(act?.nodes[2]).toMatchObject({
-      condition: 'Stuck',
-      because: 'answers, but takes 240 ms for a read that takes its peers 3, yet the core lists it',
-    });
-  });
-
-  it.each([
-    ['all are slow: the network or the observer is busy', sceneOf(200, 220, 400), warm()],
-    ['it is an order slower, and fast all the same', sceneOf(1, 1, 150), warm()],
-    ['it has just started', sceneOf(2, 3, 240), w.quorate()],
-  ])('is left alone when %s', (_name, scene, state) => {
-    expect(
-      playOn(scene, state)
-        .slice(0, 30)
-        .every(({ plan }) => plan.kind !== 'act'),
-    ).toBe(true);
   });
 });

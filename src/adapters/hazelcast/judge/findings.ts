@@ -8,8 +8,8 @@ import type {
   Round,
 } from '../../../core/observation.ts';
 import { judge, noListWords } from './judge.ts';
-import type { Canary, Names, Sight, SightedRound, Sights } from './sight.ts';
-import { stillSlow, withSlow } from './slow.ts';
+import { latencyFailure, latencyOf } from './latency.ts';
+import type { Names, Sight, SightedRound, Sights } from './sight.ts';
 import { toldBy } from './told.ts';
 import { HOST_NAMES, healthOf, namesOf, viewOf, withNamedView } from './ways.ts';
 
@@ -23,7 +23,7 @@ export const findingsOf = (
   Object.fromEntries(
     Object.entries(sights).map(([id, sight]) => [
       id,
-      findingOf(sight, withSlow(id, withNamedView(sight), sights, known[id]), known[id]),
+      findingOf(sight, withNamedView(sight), known[id]),
     ]),
   );
 
@@ -44,12 +44,12 @@ const findingOf = (given: Sight, sight: Sight, known: Known | undefined): Findin
   const hasWorked = known?.hasWorked ?? known !== undefined;
   const judgement = judge(sight, answered, hasWorked);
   const ifNew = judge(sight, NOTHING, hasWorked);
-  const ifStuck = judge(stillSlow(sight), answered, hasWorked);
+  const latency = latencyOf(canary);
+  const ifStuck = (judgement.says === 'works' ? latencyFailure(latency) : null) ?? judgement;
   const view = viewOf(sight);
   const names = namesOf(sight);
   const isNameless = view.answer === 'wrong' && view.detail === HOST_NAMES;
   const noList = isNameless ? NAMELESS : noListWords(sight);
-  const again = stuckPartition(canary);
   const work = workIn(sight);
   const remark = remarkOn(sight, judgement);
   const health = healthOf(sight);
@@ -63,16 +63,15 @@ const findingOf = (given: Sight, sight: Sight, known: Known | undefined): Findin
       ...(client?.health.answer === 'ok' && { client: true }),
       ...portAnswered(sight, answered),
     },
-    ...(again !== null && { again }),
+    ...(canary.answer === 'silent' && { again: canary.partition }),
     members: view.answer === 'ok' ? view.value.members : null,
     ...selfIn(sight, names),
     ...(noList !== null && { noList }),
     ...(health.answer === 'ok' &&
       !hidesState(sight) && { cluster: { chosen: chosenIn(health.value.clusterState) } }),
     ...(work !== null && { work }),
-    ...(safe !== null && {
-      copies: { areMade: safe.answer === 'ok' && safe.value, ageMs: safe.tookMs },
-    }),
+    ...(latency !== undefined && { latency }),
+    ...(safe !== null && { copies: copiesOf(safe) }),
     application,
     memory,
     ...(remark !== null && { remark }),
@@ -107,11 +106,10 @@ const isSame = (one: Judgement, other: Judgement): boolean =>
 const causeOf = (judgement: Judgement): string | null =>
   'cause' in judgement ? judgement.cause : null;
 
-/** The partition whose canary was not answered, or much later than those of its peers; `null`: none. */
-const stuckPartition = (canary: Canary): number | null =>
-  canary.answer === 'silent' || (canary.answer === 'ok' && canary.peersMs !== undefined)
-    ? canary.partition
-    : null;
+const copiesOf = (safe: NonNullable<Sight['safe']>): NonNullable<Finding['copies']> =>
+  safe.answer === 'ok'
+    ? { areMade: safe.value, ageMs: safe.tookMs }
+    : { areMade: false, ageMs: safe.tookMs, isUntold: true };
 
 /** A missing connection says nothing where the member does not answer either. */
 const workIn = (sight: Sight): 'done' | 'barred' | null => {

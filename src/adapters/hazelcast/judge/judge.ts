@@ -89,18 +89,12 @@ const canaryFailure = (canary: Canary): Failure | null => {
       return {
         says: 'fails',
         evidence: 'stuck',
-        cause: `answers, but does no work in partition ${canary.partition}`,
+        cause: `responds, but partition ${canary.partition} is stalled`,
+        ...(canary.fastestMs !== undefined && { isPartial: true }),
       };
     case 'outOfMemory':
       return { says: 'fails', evidence: 'fault', cause: 'is out of memory' };
     case 'ok':
-      return canary.peersMs === undefined
-        ? null
-        : {
-            says: 'fails',
-            evidence: 'stuck',
-            cause: `answers, but takes ${canary.tookMs} ms for a read that takes its peers ${canary.peersMs}`,
-          };
     case 'none':
       return null;
   }

@@ -91,8 +91,6 @@ const Canary = v.variant('answer', [
     tookMs: Milliseconds,
     /** The fastest reply of this round, where several partitions were sampled. `tookMs` is then the slowest. */
     fastestMs: v.exactOptional(Milliseconds),
-    /** How long its peers took, when that was much less (slow.ts). */
-    peersMs: v.exactOptional(Milliseconds),
   }),
   v.object({ answer: v.literal('outOfMemory'), partition: Partition, detail: Words }),
   /** Asked `forMs` ago and not answered yet. */
