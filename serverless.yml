@@ -17,7 +17,7 @@ params:
     # `yes` draws one of all watched fleets: $3 a month, or nothing in an account with fewer than four.
     dashboard: 'no'
     # MB of the function that watches: more for a fleet of more than 20 nodes.
-    watcherMemory: 160
+    watcherMemory: 192
 
 plugins: [./infra/refuse.cjs]
 custom:
@@ -57,8 +57,8 @@ functions:
       description: Watches one fleet until the next invocation takes over
       handler: dist/schedule/index.handler
       role: ScheduleRole
-      # It is billed for every second of the month and waits in most of them. Measured with the CPU of 160 MB: it needs 90 MB,
-      # a tick takes 0.14 s (at most 0.7 s), and cures as fast as with all the CPU there is (docs/deploy.md).
+      # It is billed for every second of the month and waits in most of them. `npm run bench` reports its peak memory.
+      # Even with the CPU share of 160 MB a tick takes 0.14 s (at most 0.7 s), which does not slow remediation (docs/deploy.md).
       memorySize: ${param:watcherMemory}
       # It watches for 120 s; what is left is for the act under way.
       timeout: 150
@@ -75,7 +75,7 @@ functions:
         DOCUMENTS: ${self:service}-${sls:stage}
         COURIER: ${file(infra/fleets.cjs):courierName}
         RESUMER: !GetAtt ResumerRole.Arn
-      package: { patterns: ['dist/schedule/*.{js,json}'] }
+      package: { patterns: ['dist/schedule/*'] }
     # The same, woken by alarms and notices of EC2 (infra/entries.yml).
     alarm:
       description: Looks when an alarm says so, and watches if no other function does
@@ -87,7 +87,7 @@ functions:
       maximumEventAge: 60
       destinations: { onFailure: { type: sqs, arn: !GetAtt DeadLetters.Arn } }
       environment: *controller
-      package: { patterns: ['dist/alarm/*.{js,json}'] }
+      package: { patterns: ['dist/alarm/*'] }
     # People ask: quorate plan, explain, probe; any program with the right to invoke it. It may change nothing.
     query:
       description: Answers questions about the fleets
@@ -99,7 +99,7 @@ functions:
       maximumRetryAttempts: 0
       maximumEventAge: 60
       environment: *controller
-      package: { patterns: ['dist/query/*.{js,json}'] }
+      package: { patterns: ['dist/query/*'] }
     # People order: quorate evict, replace, failover, abort. It pauses, too, for programs that ask it to.
     command:
       description: Hands orders to the loop and answers with its decision
@@ -111,7 +111,7 @@ functions:
       maximumRetryAttempts: 0
       maximumEventAge: 60
       environment: *controller
-      package: { patterns: ['dist/command/*.{js,json}'] }
+      package: { patterns: ['dist/command/*'] }
     # People stop it: quorate pause, resume. IAM cannot look into a request, so who may do this and no more has a function of its own.
     pause:
       description: Pauses fleets and resumes them
@@ -123,7 +123,7 @@ functions:
       maximumRetryAttempts: 0
       maximumEventAge: 60
       environment: { TABLE: !Ref StateTable }
-      package: { patterns: ['dist/pause/*.{js,json}'] }
+      package: { patterns: ['dist/pause/*'] }
     # Inside the VPC, one a zone: they reach the nodes, and have no rights.
     probe-a: &probe
       description: Tells how the nodes look from its zone
@@ -134,7 +134,7 @@ functions:
       maximumRetryAttempts: 0
       maximumEventAge: 60
       vpc: { securityGroupIds: ['${param:securityGroup}'], subnetIds: ['${param:subnetA}'] }
-      package: { patterns: ['dist/probe/*.{js,json}'] }
+      package: { patterns: ['dist/probe/*'] }
     probe-b:
       <<: *probe
       role: ProbeBRole

@@ -153,7 +153,7 @@ const courierFunction = (carrying, { securityGroup, subnets }) => ({
   maximumEventAge: 60,
   environment: { TABLE: { Ref: 'StateTable' } },
   vpc: { securityGroupIds: [securityGroup], subnetIds: subnets },
-  package: { patterns: ['dist/courier/*.{js,json}'] },
+  package: { patterns: ['dist/courier/*'] },
 });
 
 /** @returns the function by name, or nothing */

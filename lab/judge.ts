@@ -60,6 +60,7 @@ export const judge = async (
   return {
     ...measured,
     ...rightsOf(stage),
+    ...(options.controller === 'on' && { functions: memoryOf(stage) }),
     ...(unexpected.length === 0 ? {} : { unexpected: [...unexpected] }),
   };
 };
@@ -87,6 +88,13 @@ const addressesElsewhere = ({ region }: Stage): readonly string[] =>
     .all()
     .filter(({ group }) => group !== GROUP)
     .map(({ address }) => address);
+
+const memoryOf = ({ region }: Stage): NonNullable<ScenarioResult['functions']> =>
+  Object.fromEntries(
+    [...region.lambda.functions.values()]
+      .map(({ spec, peakMb }) => [spec.name, { peakMb: peakMb(), limitMb: spec.memoryMb }] as const)
+      .filter(([, { peakMb }]) => peakMb > 0),
+  );
 
 const rightsOf = ({ region: { rights } }: Stage): Pick<ScenarioResult, 'rights'> => {
   const granted = [...rights.granted()];

@@ -43,14 +43,9 @@ export const buildAll = async (fleets: WatchedFleets, dir: string): Promise<read
   return bundles;
 };
 
-const kib = (bytes: number): string => (bytes / 1024).toFixed(1);
-
 const tableOf = (bundles: readonly Bundle[]): string =>
-  [
-    ['function', 'KiB', 'gzip'] as const,
-    ...bundles.map(({ name, bytes, gzipBytes }) => [name, kib(bytes), kib(gzipBytes)] as const),
-  ]
-    .map(([name, ...sizes]) => name.padEnd(12) + sizes.map((size) => size.padStart(8)).join(''))
+  bundles
+    .map(({ name, bytes }) => `${name.padEnd(12)}${(bytes / 1024).toFixed(0).padStart(6)} KiB`)
     .join('\n');
 
 if (import.meta.main) {

@@ -1,66 +1,38 @@
 /**
- * Builds what the package ships in place of the source, in lib/: the command line and the deployed functions, with all that they use
- * in them. So users install no library of ours, and no lock file of theirs changes a function.
+ * Builds what the package ships in place of the source: the command line and the Lambda functions, each with its libraries.
+ * Users therefore install none of these libraries, and their lock file cannot change a function.
  *
- * npm calls it (`prepare`) before it packs, and after `npm ci`.
+ * `node tools/ship.ts [DIR]` writes to DIR, by default lib/. npm runs it (`prepare`) before it packs, and after `npm ci`.
  */
 import { existsSync } from 'node:fs';
-import { readdir, readFile, rm, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
-import { build } from 'esbuild';
-import { HOME } from '../src/deploy/home.ts';
-import { buildFunctions } from './build.ts';
-import { ESM_OPTIONS, versionsOnly } from './bundle.ts';
-import { pureSchemas } from './pure-schemas.ts';
+import { rm, writeFile } from 'node:fs/promises';
+import { join, resolve } from 'node:path';
 
-const LIB = join(HOME, 'lib');
+const CHECKOUT = resolve(import.meta.dirname, '..');
 
-/** @returns the files that it was made of */
-const buildCommandLine = async (): Promise<readonly string[]> => {
-  const { metafile } = await build({
-    ...ESM_OPTIONS,
-    entryPoints: { main: 'src/cli/main.ts' },
-    outdir: join(LIB, 'cli'),
-    // What a command does not need is not loaded.
-    splitting: true,
-    target: 'node22',
-    // Names stay, for whoever reads a stack.
-    minifySyntax: true,
-    minifyWhitespace: true,
-    metafile: true,
-    plugins: [pureSchemas, versionsOnly],
+const ship = async (lib: string): Promise<void> => {
+  const { build } = await import('rolldown');
+  const { buildFunctions } = await import('./build.ts');
+  const { INPUT_OPTIONS, OUTPUT_OPTIONS, modulesOf } = await import('./bundle.ts');
+  const { billOfMaterials, librariesOf, licenceTexts } = await import('./libraries.ts');
+
+  await rm(lib, { recursive: true, force: true });
+  const functions = await buildFunctions(join(lib, 'functions'));
+  const commandLine = await build({
+    ...INPUT_OPTIONS,
+    input: { main: 'src/cli/main.ts' },
+    output: { ...OUTPUT_OPTIONS, dir: join(lib, 'cli'), format: 'esm' },
   });
-  return Object.keys(metafile.inputs);
+  const libraries = librariesOf([
+    ...modulesOf(commandLine),
+    ...functions.flatMap(({ modules }) => modules),
+  ]);
+  await writeFile(join(lib, 'LICENSES'), licenceTexts(libraries));
+  const sbom = JSON.stringify(billOfMaterials(libraries), null, 2);
+  await writeFile(join(lib, 'sbom.cdx.json'), `${sbom}\n`);
 };
 
-/** The licences of all libraries that are in the bundles: most ask for that. */
-const licencesOf = async (inputs: readonly string[]): Promise<string> => {
-  const folders = new Set(
-    inputs.flatMap((input) => /^.*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(input)?.[0] ?? []),
-  );
-  const texts = await Promise.all(
-    [...folders].toSorted().map(async (folder) => {
-      const path = join(HOME, folder);
-      const files = (await readdir(path)).filter((file) => /^(licen[cs]e|notice)/i.test(file));
-      const parts = await Promise.all(
-        files.map(async (file) => await readFile(join(path, file), 'utf8')),
-      );
-      return [folder.replace(/^.*node_modules\//, ''), parts.join('\n').trim()] as const;
-    }),
-  );
-  const owners = Map.groupBy(texts, ([, text]) => text);
-  return [...owners]
-    .map(([text, own]) => `${own.map(([name]) => name).join('\n')}\n\n${text}\n`)
-    .join(`\n${'-'.repeat(80)}\n\n`);
-};
-
-// `npm ci --omit=dev`: there is nothing to build with, and nothing to pack.
-if (existsSync(join(HOME, 'node_modules/esbuild'))) {
-  await rm(LIB, { recursive: true, force: true });
-  const functions = await buildFunctions(join(LIB, 'functions'));
-  const inputs = [
-    ...(await buildCommandLine()),
-    ...functions.flatMap((each) => Object.keys(each.inputs)),
-  ];
-  await writeFile(join(LIB, 'LICENSES'), await licencesOf(inputs));
+// After `npm ci --omit=dev` there is no bundler, and nothing to pack.
+if (existsSync(join(CHECKOUT, 'node_modules/rolldown'))) {
+  await ship(resolve(process.argv[2] ?? join(CHECKOUT, 'lib')));
 }

@@ -65,6 +65,10 @@ const resultSchema = v.strictObject({
   rights: v.exactOptional(
     v.strictObject({ granted: v.array(v.string()), used: v.array(v.string()) }),
   ),
+  /** Peak resident memory and limit of each Lambda function that ran. */
+  functions: v.exactOptional(
+    v.record(v.string(), v.strictObject({ peakMb: count, limitMb: count })),
+  ),
   /** Real Hazelcast processes that took part; 0 in the simulator. */
   realMembers: count,
   seed: v.number(),

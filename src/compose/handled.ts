@@ -1,46 +1,91 @@
-/**
- * What every function does around its own work, once for all: the request's id on each line of the log, the event against
- * its schema, a refusal as an answer, what others wrote made printable, and the answer in the log.
- */
+/** The middy stack around every Lambda handler: log context, event parsing, errors and the early timeout (ADR 0014). */
+// oxlint-disable-next-line import/no-named-as-default -- middy's types declare only the default export
+import middy, { type MiddlewareObj } from '@middy/core';
 import type { Context } from 'aws-lambda';
+import type { FunctionLog } from '../adapters/system/log.ts';
 import { printable, printableIn } from '../text/printable.ts';
 
-/** Longer than any request that is right: a reason has 200 characters. */
+/** Characters of an event that are logged. This is longer than any valid request: a reason has 200. */
 const EVENT_MAX = 1_000;
+/** Time to write one log line before Lambda ends the process, with a tenth of a CPU. */
+const TIMEOUT_WARNING_MS = 200;
 
-/** An event that was understood, or what its caller is told instead. */
+/** A parsed event, or the answer that the caller gets instead. */
 export type Understood<Event, Answer> = { readonly event: Event } | { readonly answer: Answer };
 
+type Log = Pick<FunctionLog, 'begin' | 'info' | 'error'>;
+
+type Middleware = MiddlewareObj<unknown, unknown, Error, Context, { rawEvent?: unknown }>;
+
 interface Around<Event, Answer> {
-  /** @throws where no caller waits for an answer: Lambda puts the event into the dead-letter queue */
+  /** @throws where no caller waits for an answer, so that Lambda puts the event into the dead-letter queue */
   readonly read: (event: unknown) => Understood<Event, Answer>;
-  /** Absent for the probers: they are asked every second, load in no time, and only Quorate reads what they answer. */
-  readonly log?: FunctionLog;
-  /** What the log says of each answer; absent: nothing. */
+  /** The probers have no log: they are invoked every second, and only Quorate reads their answers. */
+  readonly log?: Log;
+  /** The log message for each answer. Without it, answers are not logged. */
   readonly told?: string;
 }
 
-interface FunctionLog {
-  readonly begin: (requestId: string) => void;
-  readonly info: (message: string, fields: Readonly<Record<string, unknown>>) => void;
-}
-
-/** For work that reads its event itself, because the command line asks it as well. */
+/** For handlers whose work parses the event itself, because the command line calls it too. */
 export const asItIs = (event: unknown): { readonly event: unknown } => ({ event });
 
-export const handled =
-  <Event, Answer>(
-    { read, log, told }: Around<Event, Answer>,
-    work: (event: Event, context: Context) => Promise<Answer>,
-  ): ((event: unknown, context: Context) => Promise<Answer>) =>
-  async (event, context) => {
-    log?.begin(context.awsRequestId);
-    const understood = read(event);
-    const answer =
-      'answer' in understood ? understood.answer : await work(understood.event, context);
-    if (log === undefined) return answer;
-    const reply = printableIn(answer);
-    const asked = printable(JSON.stringify(event) ?? 'nothing', EVENT_MAX);
-    if (told !== undefined) log.info(told, { event: asked, reply });
-    return reply;
-  };
+export const handled = <Event, Answer>(
+  { read, log, told }: Around<Event, Answer>,
+  work: (event: Event, context: Context) => Promise<Answer>,
+): ((event: unknown, context: Context) => Promise<Answer>) => {
+  const stack = middy<unknown, Answer>({
+    timeoutEarlyInMillis: TIMEOUT_WARNING_MS,
+    timeoutEarlyResponse: async () => await reportTimeout(log),
+  });
+  if (log !== undefined) stack.use([logContext(log), logAnswer(log, told), logError(log)]);
+  return stack.use(parseEvent(read)).handler(async (event, context) => {
+    // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- parseEvent has replaced the event
+    const understood = event as Understood<Event, Answer>;
+    return 'answer' in understood ? understood.answer : await work(understood.event, context);
+  });
+};
+
+/** A refusal is passed on as the event, not as an early response, which would skip `logAnswer`. */
+const parseEvent = (read: (event: unknown) => unknown): Middleware => ({
+  before: (request) => {
+    request.internal.rawEvent = request.event;
+    request.event = read(request.event);
+  },
+});
+
+const logContext = (log: Log): Middleware => ({
+  before: ({ context }) => {
+    log.begin(context.awsRequestId);
+  },
+});
+
+const eventText = (event: unknown): string =>
+  printable(JSON.stringify(event) ?? 'nothing', EVENT_MAX);
+
+/** Answers can contain text from members and hosts, so control characters are removed from them. */
+const logAnswer = (log: Log, message: string | undefined): Middleware => ({
+  after: (request) => {
+    request.response = printableIn(request.response);
+    if (message === undefined) return;
+    log.info(message, { event: eventText(request.internal.rawEvent), reply: request.response });
+  },
+});
+
+/** The error stays unhandled, so that Lambda counts it and keeps the event. */
+const logError = (log: Log): Middleware => ({
+  onError: ({ error, internal }) => {
+    log.error('the invocation failed', {
+      event: eventText(internal.rawEvent),
+      error: { name: error?.name, message: error?.message, stack: error?.stack?.split('\n') },
+    });
+  },
+});
+
+/**
+ * Logs the timeout and never answers, so that Lambda ends the process. After an answer Lambda would only freeze it, and the
+ * unfinished work would continue during the next invocation, with stale observations.
+ */
+const reportTimeout = async (log: Log | undefined): Promise<never> => {
+  log?.error('the invocation is about to time out', {});
+  return await new Promise<never>(() => {});
+};

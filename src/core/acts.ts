@@ -134,6 +134,8 @@ export interface Performed {
   readonly outcome: 'done' | 'failed' | 'deferred' | 'unknown' | 'skipped';
   readonly detail: string;
   readonly commandId: string | null;
+  /** A suspension succeeded, but the call that schedules its end timed out or was throttled. */
+  readonly needsSchedule?: true;
 }
 
 /** The same, with the node that it was about, and the fence number and the hosts that an order to peers was for. */

@@ -9,7 +9,7 @@
  * Before they are suspended, a schedule of AWS is made that resumes them: it comes when no watcher is left to do so, and is put off
  * while one is. What a failover suspends besides is its own.
  */
-import type { MoveAct, Tick, Upkeep } from './acts.ts';
+import type { ActOutcome, MoveAct, Tick, Upkeep } from './acts.ts';
 import {
   failingApplications,
   type Instance,
@@ -144,8 +144,10 @@ const hold = (still: Still, inventory: Inventory): Kept => {
   const processes = isNew
     ? HASTY.filter((each) => !inventory.suspended.includes(each))
     : still.processes;
-  const restsMs = isInForce(still, inventory) ? HELD_MS / 2 : AGAIN_MS;
-  const isDue = isNew || nowMs - (untilMs - HELD_MS) >= restsMs;
+  const { scheduleMisses = 0 } = still;
+  const restsMs = isInForce(still, inventory) && scheduleMisses === 0 ? HELD_MS / 2 : AGAIN_MS;
+  // The first miss is retried in the next tick. Later ones wait, because each costs the tick a second.
+  const isDue = isNew || scheduleMisses === 1 || nowMs - (untilMs - HELD_MS) >= restsMs;
   if (processes.length === 0 || !isDue) return kept(still);
   const next = { ...still, processes, untilMs: nowMs + HELD_MS };
   return {
@@ -154,6 +156,13 @@ const hold = (still: Still, inventory: Inventory): Kept => {
     reason:
       'Auto Scaling would replace members that work or start again: its health checks are held still',
   };
+};
+
+/** Records whether the schedule that resumes the processes still has to be made. */
+export const withScheduleOutcome = (still: Still, { kind, needsSchedule }: ActOutcome): Still => {
+  if (kind !== 'suspend') return still;
+  const { scheduleMisses = 0, ...scheduled } = still;
+  return needsSchedule === true ? { ...still, scheduleMisses: scheduleMisses + 1 } : scheduled;
 };
 
 const letGo = ({ side, processes }: Still): Kept => ({

@@ -1,5 +1,6 @@
 /** Records the result of a plan: what each act came to. Acts that were planned and not tried are forgotten. */
 import type { Outcome } from './acts.ts';
+import { withScheduleOutcome } from './auto-scaling.ts';
 import { asidesAfter, isUndone } from './evict/aside.ts';
 import { withOutcome } from './evict/fence.ts';
 import { record } from './evict/ladder.ts';
@@ -74,7 +75,8 @@ const acted = (
     outcomes.filter(isSame(eviction)).reduce(record, eviction);
   const finishing = state.finishing.map(settled);
   const aside = asidesAfter(state.aside, outcomes);
-  const told = { ...state, fences, retirement, failover, finishing, aside };
+  const still = state.still && outcomes.reduce(withScheduleOutcome, state.still);
+  const told = { ...state, fences, retirement, failover, finishing, aside, still };
   if (inFlight === null) return told;
   const isBack = outcomes.some((each) => isUndone(each) && isSame(inFlight)(each));
   if (isBack) return { ...told, inFlight: null };

@@ -218,6 +218,8 @@ const Still = v.looseObject({
   callsFailedAtMs: v.exactOptional(Ms),
   /** When a schedule of AWS lets them go, if no watcher does before. */
   untilMs: Ms,
+  /** How often in a row the call that makes this schedule timed out or was throttled. */
+  scheduleMisses: v.exactOptional(Whole),
 });
 export type Still = DataOf<typeof Still>;
 

@@ -55,4 +55,4 @@ export const roundMs = (nodes: number, memoryMb: number): number => {
 export const rowBytes = (nodes: number): number => 700 + 104 * nodes;
 
 /** A tick's line in the log, with the 26 bytes that CloudWatch adds. */
-export const lineBytes = (nodes: number): number => 280 + 36 * nodes;
+export const lineBytes = (nodes: number): number => 360 + 36 * nodes;

@@ -30,8 +30,8 @@ export const putFleets = async (
   dir: string,
 ): Promise<void> => {
   const module = [
-    `export const bundledFleets = ${JSON.stringify(watched.fleets)};`,
-    `export const fleetsSource = ${JSON.stringify(watched.source)};`,
+    `exports.bundledFleets = ${JSON.stringify(watched.fleets)};`,
+    `exports.fleetsSource = ${JSON.stringify(watched.source)};`,
     '',
   ].join('\n');
   const functions = await readdir(dir, { withFileTypes: true });

@@ -69,6 +69,7 @@ describe('processes that are suspended for a time', () => {
     answer({ CreateSchedule: jsonError('AccessDeniedException', 'no', 403) });
     const denied = await perform(suspend);
     expect(denied).toMatchObject({ outcome: 'done' });
+    expect(denied.needsSchedule).toBeUndefined();
     expect(denied.detail).toContain(
       'only Quorate will resume them: AWS denied scheduler:CreateSchedule',
     );
@@ -85,6 +86,7 @@ describe('processes that are suspended for a time', () => {
     expect(await perform(suspend)).toMatchObject({
       outcome: 'done',
       detail: expect.stringContaining('only Quorate will resume them'),
+      needsSchedule: true,
     });
   });
 

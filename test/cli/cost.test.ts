@@ -66,8 +66,8 @@ describe('quorate check --cost', () => {
         '  metrics                    1.50  = 5 x $0.3',
         '  metrics, calls             0.48  = 43,800 minutes x 1.1 x $0.01 a thousand',
         '  alarms                     0.20  = 2 x $0.1',
-        '  log                        0.09  = 525,600 lines x 388 bytes x $0.5 a GB',
-        '  together                   7.82',
+        '  log                        0.11  = 525,600 lines x 468 bytes x $0.5 a GB',
+        '  together                   7.84',
         '',
         'slow  frugal',
         '  schedule                   0.04  = 43,800 x $1 a million',
@@ -80,7 +80,7 @@ describe('quorate check --cost', () => {
         '  metrics                    0.30  = 1 x $0.3',
         '  metrics, calls             0.09  = 43,800 minutes x 0.2 x $0.01 a thousand',
         '  alarms                     0.10  = 1 x $0.1',
-        '  log                        0.01  = 43,800 lines x 388 bytes x $0.5 a GB',
+        '  log                        0.01  = 43,800 lines x 468 bytes x $0.5 a GB',
         '  together                   0.86',
         '',
         'once  whatever the number of fleets',
@@ -88,7 +88,7 @@ describe('quorate check --cost', () => {
         '  alarms of the deployment   0.10  = 1 x $0.1',
         '  together                   0.10',
         '',
-        'in all                       8.78',
+        'in all                       8.80',
       ].join('\n'),
     );
   });
@@ -98,7 +98,7 @@ describe('quorate check --cost', () => {
 
     expect(out).toContain('43,800 minutes x 14 x 3 of 1 KB x $0.7625 a million');
     expect(out).toContain('525,600 x 0.259 s x 1 GB');
-    expect(out).toContain('525,600 lines x 1,000 bytes');
+    expect(out).toContain('525,600 lines x 1,080 bytes');
   });
 
   it('answers in JSON', async () => {
@@ -109,11 +109,11 @@ describe('quorate check --cost', () => {
       pricesAsOf: '2026-11',
       nodes: 3,
       fleets: [
-        { fleet: 'tiny', kind: 'watchful', usd: expect.closeTo(7.826, 2) },
+        { fleet: 'tiny', kind: 'watchful', usd: expect.closeTo(7.844, 2) },
         { fleet: 'slow', kind: 'frugal', usd: expect.closeTo(0.854, 2) },
       ],
       deployment: { usd: expect.closeTo(0.1, 6) },
-      usd: expect.closeTo(8.78, 2),
+      usd: expect.closeTo(8.8, 2),
     });
   });
 

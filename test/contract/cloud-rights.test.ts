@@ -29,12 +29,18 @@ import {
 } from '@aws-sdk/client-elastic-load-balancing-v2';
 import { PutEventsCommand } from '@aws-sdk/client-eventbridge';
 import { InvokeCommand } from '@aws-sdk/client-lambda';
+import {
+  CreateScheduleCommand,
+  type CreateScheduleInput,
+  DeleteScheduleCommand,
+  SchedulerClient,
+  UpdateScheduleCommand,
+} from '@aws-sdk/client-scheduler';
 import { SendCommandCommand } from '@aws-sdk/client-ssm';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { parseDocument } from '../../lab/cloud/ssm/ssm-document.ts';
 import { createWorld, type World } from '../../lab/cloud/world/world.ts';
 import { createConnections } from '../../src/adapters/aws/sdk/connections.ts';
-import { callSigned } from '../../src/adapters/aws/sdk/signed-call.ts';
 import { packageInto, Template } from '../package/template.ts';
 import { type Bench, clientsOf, skipWithoutMoto, startBench, until } from './cloud-bench.ts';
 import { functionOf, roleOf, writeEcho } from './cloud-functions.ts';
@@ -211,14 +217,15 @@ describe.skipIf(skipWithoutMoto)('the roles of the template', () => {
     vi.stubEnv('AWS_ENDPOINT_URL', bench.endpoint);
     const { options, destroy } = createConnections();
     const credentials = { accessKeyId, secretAccessKey: 'x' };
-    const clients = { options: () => ({ ...options(1), region: 'eu-central-1', credentials }) };
+    const scheduler = new SchedulerClient({ ...options(1), region: 'eu-central-1', credentials });
     const ask = async (
       method: 'POST' | 'PUT' | 'DELETE',
       name: string,
       ms = 600_000,
       more = {},
     ) => {
-      const body = {
+      const input: CreateScheduleInput = {
+        Name: name,
         ScheduleExpression: `at(${new Date(Date.now() + ms).toISOString().slice(0, 19)})`,
         FlexibleTimeWindow: { Mode: 'OFF' },
         ActionAfterCompletion: 'DELETE',
@@ -229,12 +236,9 @@ describe.skipIf(skipWithoutMoto)('the roles of the template', () => {
           ...more,
         },
       };
-      const call = { service: 'scheduler', method, path: `/schedules/${name}` };
-      const asked =
-        method === 'DELETE'
-          ? { ...call, query: { clientToken: 't' } }
-          : { ...call, body: { ...body, ClientToken: 't' } };
-      await callSigned(clients, asked, AbortSignal.timeout(10_000));
+      if (method === 'POST') await scheduler.send(new CreateScheduleCommand(input));
+      else if (method === 'PUT') await scheduler.send(new UpdateScheduleCommand(input));
+      else await scheduler.send(new DeleteScheduleCommand({ Name: name }));
     };
     const suspended = async () => {
       const { AutoScalingGroups = [] } = await watcher.autoScaling.send(

@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest';
 import type { Sight } from '../../src/adapters/hazelcast/judge/sight.ts';
 import type { Act } from '../../src/core/acts.ts';
 import { withReading } from '../../src/core/judge/memory.ts';
+import { settle } from '../../src/core/settle.ts';
 import type { Fullness } from '../../src/core/side.ts';
 import { activeSide, type State } from '../../src/core/state.ts';
 import * as w from './world.ts';
@@ -26,6 +27,8 @@ interface Course {
   readonly unhealthy?: (s: number) => readonly number[];
   readonly untilS?: number;
   readonly before?: State;
+  /** Whether the call to EventBridge Scheduler times out, by second. */
+  readonly missesSchedule?: (s: number) => boolean;
 }
 
 /** Auto Scaling does what it is asked, and every reading is fresh. */
@@ -59,6 +62,8 @@ const play = ({
     state = stepped!.state;
     for (const act of stepped!.plan.kind === 'act' ? stepped!.plan.acts : []) {
       acts.push([s, act]);
+      if (act.kind === 'suspend' && more.missesSchedule)
+        state = suspendedAt(s, state, more.missesSchedule(s));
       if (act.kind === 'suspend') suspended = [...new Set([...suspended, ...act.processes])];
       if (act.kind === 'unsuspend') {
         suspended = suspended.filter((each) => !act.processes.includes(each));
@@ -68,6 +73,22 @@ const play = ({
     }
   }
   return { acts, state, words: acts.map(([s, { kind }]) => `${s} ${kind}`) };
+};
+
+const suspendedAt = (s: number, state: State, isMissed: boolean): State => {
+  const outcome = {
+    kind: 'suspend',
+    outcome: 'done',
+    detail: '',
+    commandId: null,
+    startedAtMs: atS(s),
+    finishedAtMs: atS(s),
+    instanceId: null,
+    fence: null,
+    hosts: [],
+    ...(isMissed && ({ needsSchedule: true } as const)),
+  } as const;
+  return settle(w.POLICY, state, { kind: 'acted', confirmed: false, outcomes: [outcome] }, atS(s));
 };
 
 const from = (fromS: number, toS: number) => (s: number) =>
@@ -81,6 +102,11 @@ describe("Auto Scaling's health checks", () => {
       [29, { kind: 'unsuspend', side: 'blue', processes: HASTY, isScheduled: true }],
     ]);
     expect(state.still).toBeNull();
+  });
+
+  it('retry a schedule that timed out in the next tick, then every 5 s until it is made', () => {
+    const { words } = play({ failing: from(5, 40), missesSchedule: (s) => s < 15, untilS: 35 });
+    expect(words).toEqual(['6 suspend', '7 suspend', '12 suspend', '17 suspend']);
   });
 
   it('stay still over a good round, and the schedule that would end it is put off', () => {

@@ -46,6 +46,8 @@ const ENVELOPE = {
   level: 'INFO',
   timestamp: '2026-11-25T23:50:29.635Z',
   service: 'quorate',
+  sampling_rate: 0,
+  xray_trace_id: '1-5759e988-bd862e3fe1be46a994272793',
 };
 const SENTENCE = 'Quorate: 3 of 3 seats work together; watching.';
 

@@ -4,7 +4,7 @@ import { describe, expect, it, vi } from 'vitest';
 import { asItIs, handled } from '../../src/compose/handled.ts';
 
 const CONTEXT = { awsRequestId: 'request-1' } as Context;
-const newLog = () => ({ begin: vi.fn(), info: vi.fn() });
+const newLog = () => ({ begin: vi.fn(), info: vi.fn(), error: vi.fn() });
 
 describe('a handled request', () => {
   it('has its id in the log before it is read, and its answer there afterwards', async () => {
@@ -40,9 +40,27 @@ describe('a handled request', () => {
   it('fails as its work does, so that Lambda keeps the event', async () => {
     const work = async () => await Promise.reject(new Error('out of sight'));
 
-    await expect(handled({ read: asItIs, log: newLog() }, work)({}, CONTEXT)).rejects.toThrow(
-      'out of sight',
-    );
+    const log = newLog();
+
+    await expect(handled({ read: asItIs, log }, work)({}, CONTEXT)).rejects.toThrow('out of sight');
+    expect(log.error).toHaveBeenCalledExactlyOnceWith('the invocation failed', {
+      event: '{}',
+      error: expect.objectContaining({ message: 'out of sight' }),
+    });
+  });
+
+  it('logs a timeout before Lambda ends it, and gives no answer in place of the work', async () => {
+    const log = newLog();
+    const context = { ...CONTEXT, getRemainingTimeInMillis: () => 0 };
+    const work = Promise.withResolvers<string>();
+
+    const answer = handled({ read: asItIs, log }, async () => await work.promise)({}, context);
+    await vi.waitFor(() => {
+      expect(log.error).toHaveBeenCalledWith('the invocation is about to time out', {});
+    });
+    work.resolve('late');
+
+    expect(await answer).toBe('late');
   });
 
   it('makes what others wrote printable, but for the probers, whose answers only Quorate reads', async () => {

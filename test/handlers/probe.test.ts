@@ -1,12 +1,13 @@
 /** The prober as it is deployed: bundled with its fleets, imported, asked. */
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { fileURLToPath, pathToFileURL } from 'node:url';
-import { type BuildResult, build, type Plugin } from 'esbuild';
+import { join, relative } from 'node:path';
+import { pathToFileURL } from 'node:url';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { lambdaObserver } from '../../src/adapters/aws/lambda/lambda-observer.ts';
 import { readReply } from '../../src/adapters/observation-wire.ts';
+import { putFleets } from '../../src/deploy/watched-fleets.ts';
+import { type Bundle, bundle } from '../../tools/bundle.ts';
 import { lambdaEndpoint } from '../adapters/lambda-endpoint.ts';
 import { fleetAt, floods, healthy, type Node, Nodes } from '../adapters/nodes.ts';
 import { NO_QUESTIONS } from '../questions.ts';
@@ -18,33 +19,17 @@ const perTest = new Nodes();
 let folder = '';
 let node: Node;
 let handler: Handler;
-let built: BuildResult<{ metafile: true }>;
-
-/** What packaging does with the fleets file. */
-const packagedFleets: Plugin = {
-  name: 'packaged-fleets',
-  setup: (bundler) => {
-    bundler.onLoad({ filter: /bundled-fleets\.ts$/ }, () => ({
-      contents: `export const bundledFleets = ${JSON.stringify([fleetAt(node.port)])}; export const fleetsSource = 'test.yml';`,
-    }));
-  },
-};
+let built: Bundle;
 
 beforeAll(async () => {
   node = await nodes.start(healthy);
   folder = await mkdtemp(join(tmpdir(), 'quorate-prober-'));
-  const outfile = join(folder, 'index.mjs');
-  built = await build({
-    entryPoints: [fileURLToPath(new URL('../../handlers/probe.ts', import.meta.url))],
-    bundle: true,
-    minify: true,
-    platform: 'node',
-    format: 'esm',
-    target: 'node24',
-    metafile: true,
-    outfile,
-    plugins: [packagedFleets],
-  });
+  built = (await bundle(['probe'], folder))[0]!;
+  await putFleets(
+    { source: 'test.yml', path: '', sha256: '', fleets: [fleetAt(node.port)] },
+    folder,
+  );
+  const outfile = join(folder, 'probe/index.js');
   ({ handler } = (await import(pathToFileURL(outfile).href)) as { handler: Handler });
 });
 afterEach(async () => {
@@ -77,7 +62,7 @@ describe('the deployed prober', () => {
   });
 
   it('carries no AWS client: it has no rights to use one with', () => {
-    const inputs = Object.keys(built.metafile.inputs);
+    const inputs = built.modules.map((path) => relative('.', path));
     expect(inputs).toContain('src/adapters/hazelcast/sight.ts');
     expect(inputs.filter((input) => /@aws-sdk|@smithy|adapters\/aws/.test(input))).toEqual([]);
   });

@@ -150,8 +150,6 @@ describe.skipIf(missingTools().length > 0)('Quorate in a repository of its own',
   it(
     `is installed from ${source}, deployed, ${isThorough ? 'cures a member that hangs' : 'watches'}, and is removed`,
     async () => {
-      const own = readdirSync(join(folder, 'node_modules/quorate'), { recursive: true });
-      expect(own.length).toBeLessThanOrEqual(300);
       expect(readdirSync(join(folder, 'node_modules/.bin'))).not.toContain('node');
 
       expect(await quorate('init')).toEqual(fine);

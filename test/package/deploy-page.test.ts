@@ -19,8 +19,8 @@ const page = (): string => readFileSync(PAGE, 'utf8');
 
 describe('the page on deploying', () => {
   it.each([
-    ['watchful', 'example', 12, 12],
-    ['frugal', 'frugal', 1, 1.1],
+    ['watchful', 'example', 13, 13],
+    ['frugal', 'frugal', 1.1, 1.2],
   ] as const)(
     'shows what a %s fleet costs, which is within its goal',
     async (kind, fleets, goalUsd, inAllUsd) => {

@@ -1,4 +1,4 @@
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { cp } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
@@ -113,24 +113,26 @@ describe('deploying', () => {
 });
 
 describe('the zips', () => {
-  const OWN = ['fleets.js', 'index.js', 'package.json'];
-  const LEADER = [...OWN, 'route-53.js'];
-
   it.each([
-    ['schedule', 'schedule', LEADER],
-    ['alarm', 'alarm', ['audits.js', ...LEADER]],
-    ['query', 'query', LEADER],
-    ['command', 'command', LEADER],
-    ['probe-a', 'probe', OWN],
-    ['probe-b', 'probe', OWN],
-  ])(
-    '%s holds its bundle, its fleets, what it loads on demand and nothing else',
-    (zip, name, files) => {
-      expect(zipEntries(join(out, `${zip}.zip`))).toEqual(
-        files.map((file) => `dist/${name}/${file}`),
-      );
-    },
-  );
+    ['schedule', 'schedule'],
+    ['alarm', 'alarm'],
+    ['query', 'query'],
+    ['command', 'command'],
+    ['pause', 'pause'],
+    ['probe-a', 'probe'],
+    ['probe-b', 'probe'],
+  ])('%s holds its bundle, its fleets, its licences and nothing else', (zip, name) => {
+    const files = readdirSync(join(out, 'dist', name)).toSorted();
+    expect(files.filter((file) => !file.startsWith('chunk-'))).toEqual([
+      'LICENSES',
+      'fleets.js',
+      'index.js',
+      'package.json',
+    ]);
+    expect(zipEntries(join(out, `${zip}.zip`))).toEqual(
+      files.map((file) => `dist/${name}/${file}`),
+    );
+  });
 
   it('are built for as many fleets as there are, and know where their file is', () => {
     const fleets = Array.from(

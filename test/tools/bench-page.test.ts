@@ -181,13 +181,15 @@ describe('scenarios without a goal', () => {
 });
 
 describe('the rest of the page', () => {
-  it('shows what the controller weighs, and commands that were timed', () => {
-    const heavy = report([], {
+  it('shows peak memory, import time, and commands that were timed', () => {
+    const using = (peakMb: number) => ({
+      ...cured(13_000),
+      functions: { watcher: { peakMb, limitMb: 192 } },
+    });
+    const heavy = report([using(160), using(110)], {
       startup: {
         machine: MACHINE,
-        bundleBytes: 500 * 1024,
-        importMs: [99, 101, 120],
-        medianImportMs: 101,
+        proberImportMs: [99, 101, 120],
       },
       commands: [
         { command: 'npm start', goalMs: 180_000, wallMs: 134_000, exitCode: 0 },
@@ -195,8 +197,11 @@ describe('the rest of the page', () => {
       ],
     });
     const page = pageOf(heavy);
-    expect(row(page, "controller's bundle")).toMatchObject({ measured: '500 KiB', met: '**no**' });
-    expect(row(page, 'its import, 3 fresh processes')).toMatchObject({
+    expect(row(page, 'peak memory of `watcher`')).toMatchObject({
+      measured: '160 MB',
+      met: '**no**',
+    });
+    expect(row(page, "prober's import, 3 fresh processes")).toMatchObject({
       measured: '101 ms (99-120)',
       met: '**no**',
     });
@@ -205,7 +210,7 @@ describe('the rest of the page', () => {
       met: 'yes',
     });
     expect(row(page, '`npm test`, from start to end (exit code 1)')['met']).toBe('**no**');
-    expect(unmet(heavy)).toEqual(['bundle size', 'import time', 'npm test']);
+    expect(unmet(heavy)).toEqual(['memory of watcher', 'import time', 'npm test']);
   });
 
   it('names the runs with their date and commit, and start-up when it came later', () => {

@@ -93,9 +93,7 @@ export const report = (
   sessions: [{ command: 'npm run bench -- --runs 3', machine: MACHINE, runs: runsWith(results) }],
   startup: {
     machine: MACHINE,
-    bundleBytes: 440 * 1024,
-    importMs: [79, 81, 85],
-    medianImportMs: 81,
+    proberImportMs: [79, 81, 85],
   },
   commands: [],
   ...other,

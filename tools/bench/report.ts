@@ -40,10 +40,8 @@ const reportSchema = v.object({
   sessions: v.array(sessionSchema),
   startup: v.object({
     machine: machineSchema,
-    bundleBytes: v.number(),
-    /** One for each fresh process, in the order measured. */
-    importMs: v.array(v.number()),
-    medianImportMs: v.number(),
+    /** The prober's import time in each fresh process. Reports before 0.2.0 have none. */
+    proberImportMs: v.optional(v.array(v.number()), []),
   }),
   /** Whole commands of the README, from start to end. */
   commands: v.array(

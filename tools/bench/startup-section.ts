@@ -1,10 +1,19 @@
-/** What the page says of the bundle, and of the commands that were measured. Pure. */
+/** The section on the functions' memory, the prober's import time, and the commands that were timed. */
 import { MILLISECONDS, spread, table } from './figures.ts';
 import type { Report } from './report.ts';
-import { BUNDLE_MAX_BYTES, IMPORT_MAX_MS, isInTime, isLight, isQuick } from './verdict.ts';
+import {
+  hasHeadroom,
+  IMPORT_MAX_MS,
+  isInTime,
+  isQuick,
+  MEMORY_MAX_SHARE,
+  peakMemory,
+} from './verdict.ts';
 
-export const startupSection = ({ startup, commands }: Report): readonly string[] => {
-  const { bundleBytes, importMs } = startup;
+export const startupSection = (report: Report): readonly string[] => {
+  const { startup, commands } = report;
+  const { proberImportMs } = startup;
+  const memory = peakMemory(report);
   const yes = (isMet: boolean): string => (isMet ? 'yes' : '**no**');
   return [
     '## Start-up and commands',
@@ -12,18 +21,21 @@ export const startupSection = ({ startup, commands }: Report): readonly string[]
     ...table(
       ['what', 'measured', 'goal', 'met'],
       [
-        [
-          "controller's bundle",
-          `${(bundleBytes / 1024).toFixed(0)} KiB`,
-          `under ${BUNDLE_MAX_BYTES / 1024} KiB`,
-          yes(isLight(startup)),
-        ],
-        [
-          `its import, ${importMs.length} fresh processes`,
-          spread(importMs, MILLISECONDS),
-          `under ${IMPORT_MAX_MS} ms`,
-          yes(isQuick(startup)),
-        ],
+        ...memory.map((each) => [
+          `peak memory of \`${each.name}\``,
+          `${each.peakMb} MB`,
+          `at most ${MEMORY_MAX_SHARE * 100} % of ${each.limitMb} MB`,
+          yes(hasHeadroom(each)),
+        ]),
+        ...(memory.length === 0 ? [['peak memory', 'not measured', '', '']] : []),
+        proberImportMs.length === 0
+          ? ["prober's import", 'not measured', '', '']
+          : [
+              `prober's import, ${proberImportMs.length} fresh processes`,
+              spread(proberImportMs, MILLISECONDS),
+              `under ${IMPORT_MAX_MS} ms`,
+              yes(isQuick(startup)),
+            ],
         ...commands.map((timed) => [
           `\`${timed.command}\`, from start to end${timed.exitCode === 0 ? '' : ` (exit code ${timed.exitCode})`}`,
           `${Math.round(timed.wallMs / 1_000)} s`,

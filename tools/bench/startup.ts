@@ -1,9 +1,7 @@
-/** How heavy the controller is for Lambda to load: read and compiled at each cold start, before the first probe. */
-import { stat } from 'node:fs/promises';
+/** Measures how long Lambda takes to load the prober. A cold start pays this before the first probe. */
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { mustRun } from '../../lab/command.ts';
-import { median } from '../../lab/measure/measure.ts';
 import type { Startup } from './report.ts';
 
 /** Odd, so that one of them is the median. */
@@ -31,16 +29,12 @@ const PROGRAM = `
 
 /** @param build folder with a package. @throws Error when the bundle cannot be imported. */
 export const measureStartup = async (build: string): Promise<Startup> => {
-  const folder = join(build, 'dist/schedule');
+  const folder = join(build, 'dist/probe');
   const url = pathToFileURL(join(folder, 'index.js')).href;
   const importMs: number[] = [];
   for (let each = 0; each < IMPORTS; each += 1) {
     const args = ['--input-type=module', '-e', PROGRAM, url];
     importMs.push(Number(await mustRun(process.execPath, args, { environment: ENVIRONMENT })));
   }
-  return {
-    bundleBytes: (await stat(join(folder, 'index.js'))).size,
-    importMs,
-    medianImportMs: median(importMs) ?? Number.NaN,
-  };
+  return { proberImportMs: importMs };
 };

@@ -8,7 +8,8 @@ import { medianSinceFaultMs, total } from './figures.ts';
 import { EAGER_SCENARIOS } from './plan.ts';
 import { type CommandTime, type PlayedRun, type Report, runsOf, type Startup } from './report.ts';
 
-export const BUNDLE_MAX_BYTES = 500 * 1024;
+/** A function needs headroom for larger fleets than the lab's three members. */
+export const MEMORY_MAX_SHARE = 0.8;
 export const IMPORT_MAX_MS = 100;
 /** Of the eager profile. */
 const EAGER_GOAL_MS = 10_000;
@@ -104,15 +105,34 @@ export const unmet = (report: Report): readonly string[] => {
   );
   return [
     ...[...series].filter(([, each]) => !meetsGoal(report, each)).map(([name]) => name),
-    ...(isLight(startup) ? [] : ['bundle size']),
+    ...peakMemory(report)
+      .filter((each) => !hasHeadroom(each))
+      .map(({ name }) => `memory of ${name}`),
     ...(isQuick(startup) ? [] : ['import time']),
     ...commands.filter((each) => !isInTime(each)).map(({ command }) => command),
   ];
 };
 
-export const isLight = ({ bundleBytes }: Startup): boolean => bundleBytes < BUNDLE_MAX_BYTES;
+interface PeakMemory {
+  readonly name: string;
+  readonly peakMb: number;
+  readonly limitMb: number;
+}
 
-export const isQuick = ({ medianImportMs }: Startup): boolean => medianImportMs < IMPORT_MAX_MS;
+/** For each Lambda function, the run in which it used the largest share of its limit. */
+export const peakMemory = (report: Report): readonly PeakMemory[] => {
+  const all = runsOf(report)
+    .flatMap(({ result }) => Object.entries(result?.functions ?? {}))
+    .map(([name, memory]) => ({ name, ...memory }))
+    .toSorted((a, b) => a.peakMb / a.limitMb - b.peakMb / b.limitMb);
+  return [...new Map(all.map((each) => [each.name, each])).values()];
+};
+
+export const hasHeadroom = ({ peakMb, limitMb }: PeakMemory): boolean =>
+  peakMb <= limitMb * MEMORY_MAX_SHARE;
+
+export const isQuick = ({ proberImportMs }: Startup): boolean =>
+  (median(proberImportMs) ?? 0) < IMPORT_MAX_MS;
 
 export const isInTime = ({ exitCode, wallMs, goalMs: maxMs }: CommandTime): boolean =>
   exitCode === 0 && wallMs < maxMs;

@@ -1,5 +1,6 @@
 /** One execution environment of a function: a process in its namespace, frozen between invocations. */
 import { type ChildProcess, type StdioOptions, spawn } from 'node:child_process';
+import { readFileSync } from 'node:fs';
 import { setImmediate as turn } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { AS_A_MACHINE } from '../../as-a-machine.ts';
@@ -32,6 +33,8 @@ export interface Environment {
   invoke: (event: string, about: InvokeContext) => Promise<Answer>;
   kill: () => Promise<void>;
   readonly isAlive: () => boolean;
+  /** Peak resident memory so far; 0 once the process has ended. */
+  readonly peakMb: () => number;
 }
 
 export interface InvokeContext {
@@ -101,7 +104,16 @@ export const startEnvironment = (spec: EnvironmentSpec): Environment => {
     if (isLate || message.kind === 'ready') return { kind: 'died', error: timeoutError(about) };
     return { kind: 'died', error: message.error };
   };
-  return { ready, invoke, kill, isAlive: () => isAlive };
+  return { ready, invoke, kill, isAlive: () => isAlive, peakMb: () => peakMbOf(child) };
+};
+
+const peakMbOf = ({ pid }: ChildProcess): number => {
+  try {
+    const status = readFileSync(`/proc/${pid}/status`, 'utf8');
+    return Math.ceil(Number(/^VmHWM:\s*(\d+) kB/m.exec(status)?.[1] ?? 0) / 1024);
+  } catch {
+    return 0;
+  }
 };
 
 const start = ({ namespace, memoryMb, variables, onOutput }: EnvironmentSpec): ChildProcess => {

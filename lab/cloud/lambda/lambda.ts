@@ -45,6 +45,8 @@ export interface LabFunction {
   readonly invocations: readonly InvokeResult[];
   readonly modifiedAtMs: number;
   readonly busy: () => number;
+  /** The most resident memory that one of its running environments has used. */
+  readonly peakMb: () => number;
 }
 
 export interface Lambda {
@@ -184,6 +186,7 @@ const idle = (spec: FunctionSpec): Running => {
     modifiedAtMs: Date.now(),
     slots,
     busy: () => [...slots].filter((slot) => slot.isBusy).length,
+    peakMb: () => Math.max(0, ...[...slots].map(({ environment }) => environment.peakMb())),
     invocations: [],
     output: '',
   };

@@ -1,42 +1,42 @@
-/** JSON lines for machines and people. Lambda reads `level` and `timestamp` in them, and keeps the levels that its settings ask for. */
-import { Console } from 'node:console';
+/**
+ * Structured JSON logs, written by the Powertools logger. Lambda's log level (`AWS_LAMBDA_LOG_LEVEL`) selects what is written;
+ * where that is not set, as in `quorate watch`, `POWERTOOLS_LOG_LEVEL` does.
+ */
+import { Logger } from '@aws-lambda-powertools/logger';
 import { printable, printableIn } from '../../text/printable.ts';
 
-/** Fields must be safe for everyone with access to the log: no secrets, no bodies of answers. */
+type Fields = Readonly<Record<string, unknown>>;
+
+/** Fields must be safe for everyone with access to the log: no secrets, no response bodies. */
 export interface Log {
-  info(message: string, fields: Readonly<Record<string, unknown>>): void;
-  warn(message: string, fields: Readonly<Record<string, unknown>>): void;
+  info(message: string, fields: Fields): void;
+  warn(message: string, fields: Fields): void;
 }
 
-/** Lambda's global one would wrap each line in another object. */
-const lines = new Console(process.stdout, process.stderr);
+export interface FunctionLog extends Log {
+  /** Adds the request id to every following line of this process. */
+  readonly begin: (requestId: string) => void;
+  readonly error: (message: string, fields: Fields) => void;
+}
 
-/** Of the request that this process works for: a function has one at a time. */
-let origin: { readonly requestId?: string } = {};
+/** The request that this process is serving. A Lambda environment serves one at a time. */
+let request: { readonly requestId?: string } = {};
 
-export const createLog = (): Log => ({
-  info: (message, fields) => {
-    lines.info(lineOf('INFO', message, fields));
-  },
-  warn: (message, fields) => {
-    lines.warn(lineOf('WARN', message, fields));
-  },
-});
-
-const lineOf = (
-  level: string,
-  message: string,
-  fields: Readonly<Record<string, unknown>>,
-): string => {
-  const timestamp = new Date().toISOString();
-  const head = { level, message: printable(message), timestamp, service: 'quorate' };
-  return JSON.stringify({ ...head, ...printableIn(fields), ...origin });
+export const createFunctionLog = (): FunctionLog => {
+  const logger = new Logger({ serviceName: 'quorate' });
+  const write =
+    (level: 'info' | 'warn' | 'error') =>
+    (message: string, fields: Fields): void => {
+      logger[level](printable(message), { ...printableIn(fields), ...request });
+    };
+  return {
+    info: write('info'),
+    warn: write('warn'),
+    error: write('error'),
+    begin: (requestId) => {
+      request = { requestId };
+    },
+  };
 };
 
-/** A function's: once a request has begun, every line has its id, as Lambda's own lines have. Together they tell one invocation. */
-export const createFunctionLog = (): Log & { readonly begin: (requestId: string) => void } => ({
-  ...createLog(),
-  begin: (requestId) => {
-    origin = { requestId };
-  },
-});
+export const createLog = (): Log => createFunctionLog();

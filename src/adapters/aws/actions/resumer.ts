@@ -2,14 +2,19 @@
  * Auto Scaling's processes, suspended for a time: before that, a schedule of EventBridge is made that resumes them at its end. It calls
  * Auto Scaling by itself, once, and then it is gone. So it comes also when no function of Quorate is left.
  */
-import { createHash, randomUUID } from 'node:crypto';
+import { createHash } from 'node:crypto';
+import {
+  CreateScheduleCommand,
+  type CreateScheduleInput,
+  DeleteScheduleCommand,
+  UpdateScheduleCommand,
+} from '@aws-sdk/client-scheduler';
 import type { Fleet } from '../../../config/fleet.ts';
 import type { MoveAct } from '../../../core/acts.ts';
 import type { SideName } from '../../../core/observation.ts';
 import { done, failed, gone, mutate, type Result } from '../sdk/act-result.ts';
 import { within } from '../sdk/call.ts';
 import type { FleetParts } from '../sdk/clients.ts';
-import { callSigned } from '../sdk/signed-call.ts';
 import { changeGroup } from './group-acts.ts';
 
 type ProcessesAct = Extract<MoveAct, { kind: 'suspend' | 'unsuspend' }>;
@@ -34,7 +39,9 @@ export const changeProcesses = async (
   const changed = await changeGroup(parts.clients.once.autoScaling, there, act, signal);
   if (changed.outcome !== 'done') return changed;
   if (scheduled !== null && scheduled.outcome !== 'done') {
-    return done(`${changed.detail}; only Quorate will resume them: ${scheduled.detail}`);
+    const result = done(`${changed.detail}; only Quorate will resume them: ${scheduled.detail}`);
+    // A refusal would only be repeated; a timeout or throttling is worth another try.
+    return scheduled.outcome === 'failed' ? result : { ...result, needsSchedule: true };
   }
   if (act.kind === 'suspend' || act.isScheduled !== true) return changed;
   // One that is left resumes once more what runs already.
@@ -70,7 +77,8 @@ const schedule = async (
   signal: AbortSignal,
 ): Promise<Result> => {
   if (resumer === '') return failed(NO_ROLE);
-  const body = {
+  const input: CreateScheduleInput = {
+    Name: name,
     Description: `Resumes what Quorate has suspended in ${group}`,
     // In UTC, without fractions.
     ScheduleExpression: `at(${new Date(untilMs).toISOString().slice(0, 19)})`,
@@ -82,10 +90,16 @@ const schedule = async (
       Input: JSON.stringify({ AutoScalingGroupName: group, ScalingProcesses: processes }),
     },
   };
-  const created = await callScheduler(clients, { method: 'POST', name, body }, signal);
-  return created.refusal?.code === 'ConflictException'
-    ? await callScheduler(clients, { method: 'PUT', name, body }, signal)
-    : created;
+  const { scheduler } = clients.once;
+  const created = await mutate('scheduler:CreateSchedule', signal, async () => {
+    await scheduler.send(new CreateScheduleCommand(input), { abortSignal: signal });
+    return done(name);
+  });
+  if (created.refusal?.code !== 'ConflictException') return created;
+  return await mutate('scheduler:UpdateSchedule', signal, async () => {
+    await scheduler.send(new UpdateScheduleCommand(input), { abortSignal: signal });
+    return done(name);
+  });
 };
 
 const endSchedule = async (
@@ -94,37 +108,11 @@ const endSchedule = async (
   signal: AbortSignal,
 ): Promise<Result> => {
   if (resumer === '') return done('there was none');
-  const ended = await callScheduler(clients, { method: 'DELETE', name }, signal);
-  return gone(ended, 'ResourceNotFound', /./);
-};
-
-const ACTIONS = {
-  POST: 'scheduler:CreateSchedule',
-  PUT: 'scheduler:UpdateSchedule',
-  DELETE: 'scheduler:DeleteSchedule',
-};
-
-interface ScheduleCall {
-  readonly method: keyof typeof ACTIONS;
-  readonly name: string;
-  readonly body?: object;
-}
-
-const callScheduler = async (
-  clients: FleetParts['clients'],
-  { name, method, body }: ScheduleCall,
-  signal: AbortSignal,
-): Promise<Result> =>
-  await mutate(ACTIONS[method], signal, async () => {
-    // Optional in AWS's reference only because every SDK fills it in.
-    const token = randomUUID();
-    const call = body
-      ? { body: { ...body, ClientToken: token } }
-      : { query: { clientToken: token } };
-    await callSigned(
-      clients,
-      { service: 'scheduler', method, path: `/schedules/${name}`, ...call },
-      signal,
-    );
+  const ended = await mutate('scheduler:DeleteSchedule', signal, async () => {
+    await clients.once.scheduler.send(new DeleteScheduleCommand({ Name: name }), {
+      abortSignal: signal,
+    });
     return done(name);
   });
+  return gone(ended, 'ResourceNotFound', /./);
+};

@@ -3,7 +3,7 @@ import type { Performed } from '../../../core/acts.ts';
 import { CallFailed, call } from './call.ts';
 import type { Failure } from './failure.ts';
 
-export type Result = Pick<Performed, 'outcome' | 'detail' | 'commandId'> & {
+export type Result = Pick<Performed, 'outcome' | 'detail' | 'commandId' | 'needsSchedule'> & {
   /** AWS's refusal, for callers that can interpret it. */
   readonly refusal?: Failure;
 };
@@ -65,7 +65,7 @@ export const knowing = async <T>(
 export const gone = (result: Result, code: string, message: RegExp): Result =>
   meant(result, code, message, 'already gone or on its way out');
 
-/** A refusal because it is so already is what was wanted. Bundled, the SDK gives codes without the suffix of their class. */
+/** A refusal because it is so already is what was wanted. Codes are compared without the suffix `Exception`. */
 export const meant = (result: Result, code: string, message: RegExp, is: string): Result => {
   const { refusal, ...plain } = result;
   if (

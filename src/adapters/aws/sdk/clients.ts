@@ -12,6 +12,7 @@ import { EC2Client } from '@aws-sdk/client-ec2';
 import { ElasticLoadBalancingV2Client } from '@aws-sdk/client-elastic-load-balancing-v2';
 import { EventBridgeClient } from '@aws-sdk/client-eventbridge';
 import { LambdaClient } from '@aws-sdk/client-lambda';
+import { SchedulerClient } from '@aws-sdk/client-scheduler';
 import { SSMClient } from '@aws-sdk/client-ssm';
 import type { Fleet, Settings } from '../../../config/fleet.ts';
 import { type ClientOptions, createConnections, RETRIED_ATTEMPTS } from './connections.ts';
@@ -28,7 +29,7 @@ interface Attempted {
 }
 
 export interface AwsClients {
-  readonly once: Attempted & { readonly lambda: LambdaClient };
+  readonly once: Attempted & { readonly lambda: LambdaClient; readonly scheduler: SchedulerClient };
   readonly retried: Attempted & {
     readonly events: EventBridgeClient;
     readonly cloudWatch: CloudWatchClient;
@@ -56,7 +57,11 @@ export const createClients = (): AwsClients => {
     dynamo: new DynamoDBClient(options(maxAttempts)),
   });
   return {
-    once: { ...attempted(1), lambda: new LambdaClient(options(1, INVOKE_TIMEOUT_MS)) },
+    once: {
+      ...attempted(1),
+      lambda: new LambdaClient(options(1, INVOKE_TIMEOUT_MS)),
+      scheduler: new SchedulerClient(options(1)),
+    },
     retried: {
       ...attempted(RETRIED_ATTEMPTS),
       events: new EventBridgeClient(options(RETRIED_ATTEMPTS)),

@@ -51,7 +51,7 @@ export const createConnections = (): Connections => {
   const options = (maxAttempts: number, requestTimeout = REQUEST_TIMEOUT_MS): ClientOptions => ({
     ...signed,
     maxAttempts,
-    // The other mode is not in the bundles (tools/bundle.ts).
+    // The adaptive mode delays calls after throttling, and a tick must not wait for that.
     retryMode: 'standard',
     requestHandler: {
       httpAgent,
