@@ -4,8 +4,8 @@ import { beginEviction } from './evict/eviction.ts';
 import { beginRetirement, holdsRetirement } from './evict/replacement.ts';
 import { begin, type Way, wayOut } from './failover/begin.ts';
 import { abort } from './failover/failover.ts';
-import { holdsEviction } from './guard.ts';
 import type { Order } from './observation.ts';
+import { blocksEviction } from './safety/rules.ts';
 import { activeSide, type Diagnosis, type OrderRecord, type State } from './state.ts';
 
 /** Results kept for repeated requests; older ones are forgotten. */
@@ -115,7 +115,7 @@ const holdsOrder = (tick: Tick, order: NodeOrder, node: Diagnosis | undefined): 
   if (order.kind === 'replace' && node !== undefined && isWorking(node)) {
     return holdsRetirement(tick, instanceId, true);
   }
-  return holdsEviction(tick, instanceId, { isOrdered: true });
+  return blocksEviction(tick, instanceId, { isOrdered: true });
 };
 
 const wordsOf = (holds: readonly Hold[]): string =>

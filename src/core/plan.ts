@@ -22,8 +22,8 @@ import { planLoss } from './failover/begin.ts';
 import { planMove } from './failover/move.ts';
 import { planRebuild } from './failover/rebuild.ts';
 import { planGeneration, withVaultReport } from './failover/sessions.ts';
-import { holdsAnyAct, holdsEviction } from './guard.ts';
 import { decideOrder } from './orders.ts';
+import { blocksAnyAction, blocksEviction } from './safety/rules.ts';
 import { hasRecentFailures } from './side.ts';
 import {
   activeSide,
@@ -37,7 +37,7 @@ import {
 
 export const planNext = (situation: Situation): Planned => {
   const nextCheckAtMs = nextCheck(situation);
-  const seen = { ...situation, nextCheckAtMs, holds: holdsAnyAct(situation) };
+  const seen = { ...situation, nextCheckAtMs, holds: blocksAnyAction(situation) };
   const { fences, acts: kept } = keepFences(seen);
   const vault = withVaultReport(situation.state.vault, situation.observation);
   const tick = { ...seen, state: { ...situation.state, fences, vault } };
@@ -130,7 +130,7 @@ const planMember = (tick: Tick): Planned => {
   const judged = ripe.map((node) => ({
     node,
     holds: [
-      ...holdsEviction(tick, node.instanceId),
+      ...blocksEviction(tick, node.instanceId),
       ...holdsGhost(tick, node),
       ...holdsReturning(tick, node),
     ],

@@ -3,7 +3,6 @@
  */
 import type { Change, Plan, Planned, Question, Situation } from './acts.ts';
 import { askHosts } from './evict/ask-hosts.ts';
-import { holdsKept } from './guard.ts';
 import type { Summary } from './history.ts';
 import { incidentAfter } from './incident.ts';
 import { diagnose } from './judge/diagnose.ts';
@@ -15,6 +14,7 @@ import {
 } from './observation.ts';
 import { planNext } from './plan.ts';
 import type { Policy } from './policy.ts';
+import { blocksKept } from './safety/operator-intent.ts';
 import {
   activeSide,
   type ClusterDiagnosis,
@@ -108,7 +108,7 @@ const summaryOf = (
 ): Summary => {
   const { nowMs, inventory } = observation;
   const instances = inventory.ok ? inventory.value.instances : [];
-  const kept = instances.flatMap(({ instanceId }) => holdsKept(inventory, instanceId));
+  const kept = instances.flatMap(({ instanceId }) => blocksKept(inventory, instanceId));
   const fills = nodes
     .flatMap(({ instanceId, shortage }) =>
       shortage === undefined

@@ -2,7 +2,6 @@
 
 import type { Act, Hold, MoveAct, NodeAct, Plan, Question } from '../core/acts.ts';
 import { takenFrom } from '../core/evict/fence.ts';
-import { ghostProblems, holdsKept, notOptedIn, ownershipProblems } from '../core/guard.ts';
 import {
   type Inventory,
   isDraining,
@@ -14,6 +13,8 @@ import {
   type Target,
   withOwnStandby,
 } from '../core/observation.ts';
+import { blocksKept } from '../core/safety/operator-intent.ts';
+import { ghostProblems, notOptedIn, ownershipProblems } from '../core/safety/ownership.ts';
 import { activeSide, type State } from '../core/state.ts';
 import type { LookContext } from './inventory-cache.ts';
 
@@ -97,7 +98,7 @@ const refusalForKept = (
   inventory: Reading<Inventory>,
   nodes: readonly Pick<Target, 'instanceId'>[],
 ): Refusal | null =>
-  nodes.flatMap(({ instanceId }) => holdsKept(inventory, instanceId)).at(0) ?? null;
+  nodes.flatMap(({ instanceId }) => blocksKept(inventory, instanceId)).at(0) ?? null;
 
 /** Acts that restore something, or end something of Quorate's own, harm no member. */
 const RELEASING: readonly Act['kind'][] = ['markHealthy', 'unsuspend', 'endPreview', 'endCarry'];

@@ -113,5 +113,5 @@ const TOLD_AFTER_MS = 900_000;
 /** A canary that could not connect tries again within 30 s (hazelcast/client/lines.ts). */
 const CONNECTING_MS = 30_000;
 
-/** As in core/guard.ts: observing is one probe deadline plus the calls around it. */
+/** As in core/safety/certainty.ts: observing is one probe deadline plus the calls around it. */
 const SLOW_PROBES = 3;

@@ -1,8 +1,8 @@
 /** `plan`: what the next tick would do, and which rails hold what. One look, of which nothing is kept. */
 import * as v from 'valibot';
 import type { Plan } from '../core/acts.ts';
-import { isPaused } from '../core/guard.ts';
 import { targetOf } from '../core/observation.ts';
+import { isPaused } from '../core/safety/operator-intent.ts';
 import { CLUSTER_CONDITIONS } from '../core/side.ts';
 import { type Diagnosis, EVICTABLE, evictionsOf, type State } from '../core/state.ts';
 import { step } from '../core/step.ts';

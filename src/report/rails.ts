@@ -1,8 +1,9 @@
 /** Which rails would hold back an eviction of one node and its replacement, even if none is planned. */
 import * as v from 'valibot';
 import type { Hold } from '../core/acts.ts';
-import { holdsEviction, holdsReplacement } from '../core/guard.ts';
 import type { InstanceId } from '../core/observation.ts';
+import { blocksReplacement } from '../core/safety/operator-intent.ts';
+import { blocksEviction } from '../core/safety/rules.ts';
 import type { Look } from '../loop/look-once.ts';
 
 export const Held = v.object({
@@ -23,7 +24,7 @@ export const railsAgainst = (
   const isLeaving = [...before.finishing, busy].some((each) => each?.instanceId === instanceId);
   if (isLeaving) return plan.kind === 'hold' ? plan.holds : [];
   const context = { policy, state, observation, nodes, cluster };
-  const holds = [...holdsEviction(context, instanceId), ...holdsReplacement(context, instanceId)];
+  const holds = [...blocksEviction(context, instanceId), ...blocksReplacement(context, instanceId)];
   if (busy === null) return holds;
   const reason = `${busy.instanceId} is on its way out: one at a time`;
   return [{ rail: 'I1', instanceId, reason, untilMs: null }, ...holds];

@@ -2,13 +2,13 @@
 
 import type { ActOutcome, Hold, Outcome, Plan } from '../core/acts.ts';
 import { vaultAgeMs } from '../core/failover/sessions.ts';
-import { notOptedIn } from '../core/guard.ts';
 import {
   type CourierReport,
   type InstanceId,
   type Observation,
   SILENT,
 } from '../core/observation.ts';
+import { notOptedIn } from '../core/safety/ownership.ts';
 import { seconds } from '../core/seconds.ts';
 import type { SideMemory } from '../core/side.ts';
 import {

@@ -1,6 +1,6 @@
 /** Whether an act is right by ground truth: what the controller believed is no excuse. */
 import type { Act } from '../../src/core/acts.ts';
-import { SEATS_MIN } from '../../src/core/guard.ts';
+import { SEATS_MIN } from '../../src/core/judge/quorum-loss.ts';
 import { activeSide, evictionsOf, majorityOf, type State } from '../../src/core/state.ts';
 import { instanceOf, POLICY } from '../core/world.ts';
 import type { Node } from './nodes.ts';

@@ -15,9 +15,11 @@ import {
   type Tick,
   type Upkeep,
 } from '../acts.ts';
-import { holdsAside, holdsReplacement, isRepairable, SEATS_MIN } from '../guard.ts';
 import { graceOf } from '../judge/grace.ts';
+import { isRepairable, SEATS_MIN } from '../judge/quorum-loss.ts';
 import { instanceIn, isLeaving, isSame, targetOf } from '../observation.ts';
+import { blocksReplacement } from '../safety/operator-intent.ts';
+import { blocksDeregistration } from '../safety/rules.ts';
 import {
   type Aside,
   activeSide,
@@ -58,7 +60,7 @@ const asideOf = (tick: Tick, node: Diagnosis): Aside | null => {
     isAway(tick, node) &&
     !state.aside.some(isSame(node)) &&
     state.retirement?.instanceId !== instanceId &&
-    holdsAside(tick, instanceId).length === 0;
+    blocksDeregistration(tick, instanceId).length === 0;
   if (!isAdded) return null;
   const failingSinceMs = suspicion?.sinceMs ?? nowMs;
   const memory = activeSide(state).nodes[instanceId];
@@ -119,7 +121,7 @@ export const holdsReturning = (tick: Tick, node: Diagnosis): readonly Hold[] => 
   if (aside === undefined || !mayReturn(tick, node)) return [];
   const reason = 'its service was stopped on its host: start it, or order its replacement';
   return [
-    ...holdsReplacement(tick, instanceId),
+    ...blocksReplacement(tick, instanceId),
     ...(aside.service === 'inactive' ? [heldBy('I5', reason, instanceId)] : []),
   ];
 };

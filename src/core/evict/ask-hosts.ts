@@ -6,9 +6,10 @@
  *   every few minutes       about members that work, where no metrics tell how their memory fills (judge/memory.ts)
  */
 import type { Question, Situation } from '../acts.ts';
-import { holdsAnyAct, ownershipProblems } from '../guard.ts';
 import { toldIn, UNTOLD, withAnswers } from '../judge/memory.ts';
 import { type InstanceId, instanceIn, isSame, type Observation, targetOf } from '../observation.ts';
+import { ownershipProblems } from '../safety/ownership.ts';
+import { blocksAnyAction } from '../safety/rules.ts';
 import {
   type AskedHost,
   activeSide,
@@ -29,7 +30,7 @@ export const askHosts = (
   const { nodes, observation } = tick;
   const { nowMs, commands } = observation;
   const known = withAnswers({ asked: before }, commands);
-  const isHeld = holdsAnyAct(tick).length > 0;
+  const isHeld = blocksAnyAction(tick).length > 0;
   const tolerated = nodes.filter((node) => isTolerated(tick, state, node));
   const due = tolerated.filter((node) => isToBeAsked(known.find(isSame(node)), node, nowMs));
   const counted = toCount(tick, state);

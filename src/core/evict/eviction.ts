@@ -1,7 +1,6 @@
 /** One eviction from its record to its end: begun, resumed by a later invocation, or over. */
 
 import { acting, type Hold, heldBy, holding, type Planned, type Tick, watching } from '../acts.ts';
-import { holdsEviction, holdsReplacement, holdsRung } from '../guard.ts';
 import { NO_ANSWERS } from '../judge/process.ts';
 import { STOPPED_TIMERS } from '../judge/timers.ts';
 import {
@@ -16,6 +15,8 @@ import {
   type Target,
   targetOf,
 } from '../observation.ts';
+import { blocksReplacement } from '../safety/operator-intent.ts';
+import { blocksEviction, blocksNextEvictionStep } from '../safety/rules.ts';
 import {
   activeSide,
   asUnconfirmed,
@@ -127,7 +128,7 @@ export const planInFlight = (tick: Tick, eviction: Eviction): Planned => {
     return tick.holds.length > 0 ? holding(tick, state, tick.holds) : resume(tick, eviction);
   }
   const node = nodes.find(isSame(eviction));
-  const holds = node === undefined ? tick.holds : holdsRung(tick, node);
+  const holds = node === undefined ? tick.holds : blocksNextEvictionStep(tick, node);
   if (holds.length > 0) {
     // It works again, and the others cannot do without it: it is put back, and not left as it is after a kill that failed.
     const isBack = node?.suspicion === null && tick.holds.length === 0;
@@ -144,7 +145,7 @@ export const planInFlight = (tick: Tick, eviction: Eviction): Planned => {
         ]);
   }
   const isReplacing = step.acts.some(({ kind }) => kind === 'replace' || kind === 'terminate');
-  const others = isReplacing ? holdsReplacement(tick, eviction.instanceId) : [];
+  const others = isReplacing ? blocksReplacement(tick, eviction.instanceId) : [];
   return others.length > 0 ? holding(tick, state, others) : carryOut(tick, step);
 };
 
@@ -233,7 +234,7 @@ const resume = (tick: Tick, eviction: Eviction): Planned => {
     const aside = eviction.begunBy === 'tolerance' ? interrupted(tick, node) : null;
     if (aside !== null)
       return watching(tick, { ...state, inFlight: null, aside: [...state.aside, aside] });
-    const holds = holdsEviction(tick, instanceId, { isOrdered: eviction.begunBy === 'order' });
+    const holds = blocksEviction(tick, instanceId, { isOrdered: eviction.begunBy === 'order' });
     if (holds.length > 0) return holding(tick, state, holds);
     const failingSinceMs = node.suspicion?.sinceMs ?? eviction.failingSinceMs;
     const again = { ...eviction, condition: node.condition, failingSinceMs };

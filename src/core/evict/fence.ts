@@ -16,7 +16,6 @@
  * applied it, and completed once one has (docs/adr/0006).
  */
 import type { Act, ActOutcome, Situation, Tick } from '../acts.ts';
-import { mayBeSplit } from '../guard.ts';
 import {
   type Address,
   type CommandResult,
@@ -25,6 +24,7 @@ import {
   type Inventory,
   targetOf,
 } from '../observation.ts';
+import { mayBeSplit } from '../safety/certainty.ts';
 import {
   activeSide,
   type Eviction,

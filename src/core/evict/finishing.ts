@@ -4,9 +4,10 @@
  * fall sick together each gets its own eviction, one tick after the other, as far as a witness other than our own probers confirms it.
  */
 import type { Act, Planned, Tick, Upkeep } from '../acts.ts';
-import { holdsKept, isSeenByOthers } from '../guard.ts';
 import { isRefusal } from '../judge/process.ts';
 import { findingsOf } from '../judge/round.ts';
+import { isIndependentlyConfirmed } from '../judge/witnesses.ts';
+import { blocksKept } from '../safety/operator-intent.ts';
 import { type Diagnosis, type Eviction, isEvictable, rungOf, type State } from '../state.ts';
 import { isWaitedFor } from './aside.ts';
 import { planInFlight } from './eviction.ts';
@@ -20,7 +21,7 @@ export const release = (tick: Tick): Tick => {
   // What replaces a member in good order is one act, from the spare until no member lists it.
   if (retirement !== null && !isOut(tick, inFlight)) return tick;
   // One that is kept stays where it is, and must not keep the others from being cured.
-  const isKept = holdsKept(tick.observation.inventory, inFlight.instanceId).length > 0;
+  const isKept = blocksKept(tick.observation.inventory, inFlight.instanceId).length > 0;
   const isNext = isKillAsked(inFlight) && isOtherDue(tick, inFlight);
   if (!isKept && !isOut(tick, inFlight) && !isNext) return tick;
   // A last look is taken for the eviction in flight alone.
@@ -54,7 +55,7 @@ const isOtherDue = (tick: Tick, { instanceId, startedAtMs }: Eviction): boolean 
       !isWaitedFor(tick, node) &&
       isEvictable(node, tick.observation.nowMs) &&
       (node.suspicion?.sinceMs ?? startedAtMs) < startedAtMs &&
-      isSeenByOthers(tick, node),
+      isIndependentlyConfirmed(tick, node),
   );
 
 export const isFinishing = (

@@ -19,7 +19,6 @@ import {
   type Tick,
   watching,
 } from '../acts.ts';
-import { holdsEviction, holdsNeighbour, holdsQuorum, holdsReplacement } from '../guard.ts';
 import { mayBeLoad } from '../judge/memory.ts';
 import {
   type Instance,
@@ -32,6 +31,9 @@ import {
   isStandingBy,
   targetOf,
 } from '../observation.ts';
+import { blocksReplacement, blocksSharedInstance } from '../safety/operator-intent.ts';
+import { blocksQuorumLoss } from '../safety/quorum.ts';
+import { blocksEviction } from '../safety/rules.ts';
 import {
   activeSide,
   type Diagnosis,
@@ -70,7 +72,7 @@ const nextToRetire = ({ state, nodes, observation }: Tick): Diagnosis | null => 
   const dueAtMs = ({ instanceId, shortage }: Diagnosis): number => {
     const { impairments = [], kept } = instanceIn(observation, instanceId) ?? {};
     // One that is kept, or not alone on its instance, holds up no other.
-    if (kept !== undefined || holdsNeighbour(state, instanceId).length > 0) {
+    if (kept !== undefined || blocksSharedInstance(state, instanceId).length > 0) {
       return Number.MAX_SAFE_INTEGER;
     }
     return Math.min(
@@ -101,9 +103,9 @@ export const holdsRetirement = (
   instanceId: InstanceId,
   isOrdered = false,
 ): readonly Hold[] => [
-  ...holdsEviction(tick, instanceId, { isOrdered, hasSpare: true }),
-  ...holdsReplacement(tick, instanceId),
-  ...holdsNeighbour(tick.state, instanceId),
+  ...blocksEviction(tick, instanceId, { isOrdered, hasSpare: true }),
+  ...blocksReplacement(tick, instanceId),
+  ...blocksSharedInstance(tick.state, instanceId),
 ];
 
 export const beginRetirement = (
@@ -184,7 +186,7 @@ const isSpareAtWork = (tick: Tick, { instanceId: leaving, veterans }: Retirement
       instanceId !== null &&
       !veterans.includes(instanceId) &&
       tick.cluster.core.includes(instanceId),
-  ) && holdsQuorum(tick, leaving).length === 0;
+  ) && blocksQuorumLoss(tick, leaving).length === 0;
 
 /** Making the spare's copies is what has to be over before the next one goes. */
 const makeSafe = (tick: Tick, retirement: Retirement): Planned => {

@@ -10,7 +10,7 @@ import {
 } from '../acts.ts';
 import { processesToHold } from '../auto-scaling.ts';
 import { setAside } from '../evict/aside.ts';
-import { isRepairable, lostSinceMs, onlyZoneSeen, untagged } from '../guard.ts';
+import { isRepairable, lostSinceMs, onlyZoneSeen } from '../judge/quorum-loss.ts';
 import {
   type Instance,
   inventoryOf,
@@ -20,6 +20,7 @@ import {
   otherSide,
   type TargetState,
 } from '../observation.ts';
+import { untagged } from '../safety/ownership.ts';
 import {
   type Aside,
   activeSide,

@@ -10,7 +10,6 @@
  * of the load balancer, because a session lives on one cluster only. Quorate never moves back by itself afterwards (I10).
  */
 import { type Act, holding, type MoveAct, type Planned, type Tick } from '../acts.ts';
-import { harmProblems } from '../guard.ts';
 import { diagnoseOtherSide } from '../judge/diagnose.ts';
 import {
   type CourierReport,
@@ -21,6 +20,7 @@ import {
   otherSide,
   targetOf,
 } from '../observation.ts';
+import { harmProblems } from '../safety/ownership.ts';
 import { seconds } from '../seconds.ts';
 import {
   type Diagnosis,

@@ -3,7 +3,6 @@
  * can be led back, so the old side stays while it is the one that works.
  */
 import { heldBy, holding, type MoveAct, type Planned, type Tick } from '../acts.ts';
-import { harmProblems, holdsKept } from '../guard.ts';
 import {
   type Instance,
   type Inventory,
@@ -13,6 +12,8 @@ import {
   type SideName,
   targetOf,
 } from '../observation.ts';
+import { blocksKept } from '../safety/operator-intent.ts';
+import { harmProblems } from '../safety/ownership.ts';
 import { type Failover, isCurable, type SideDiagnosis } from '../state.ts';
 import { carryOut, isLate, nextPhase, planUndo } from './failover.ts';
 import { isCarried, isLevel, reportOf, withCourier } from './sessions.ts';
@@ -60,7 +61,7 @@ export const retire = (tick: Tick, failover: Failover): Planned => {
   const old = inventoryOf(tick, failover.from);
   const { left, acts } = restore(tick, failover);
   const holds = old.ok
-    ? old.value.instances.flatMap((each) => holdsKept(old, each.instanceId))
+    ? old.value.instances.flatMap((each) => blocksKept(old, each.instanceId))
     : [];
   if (holds.length > 0) {
     // The time for removing it begins when it may go.

@@ -6,9 +6,9 @@
  *                                                | not in time: settle all the same, and again later
  */
 import { type Act, heldBy, holding, type Planned, type Tick } from '../acts.ts';
-import { harmProblems } from '../guard.ts';
 import { graceOf } from '../judge/grace.ts';
 import { instanceIn, isLeaving, targetOf } from '../observation.ts';
+import { harmProblems } from '../safety/ownership.ts';
 import { activeSide, type Diagnosis, type Failover, isCurable } from '../state.ts';
 import { beginUndo, carryOut, isLate, killing, nextPhase, planUndo } from './failover.ts';
 import { dropUnreachableUndo, suspendAgain } from './undo.ts';

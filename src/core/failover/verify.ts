@@ -1,7 +1,7 @@
 /** The last check before users are sent to another side (I10): it answers calls as users make them, and its sessions are up to date. */
 
 import type { MoveAct, Situation, Tick } from '../acts.ts';
-import { lostSinceMs, ownershipProblems } from '../guard.ts';
+import { lostSinceMs } from '../judge/quorum-loss.ts';
 import {
   failingApplications,
   type InstanceId,
@@ -11,6 +11,7 @@ import {
   type Round,
   targetOf,
 } from '../observation.ts';
+import { ownershipProblems } from '../safety/ownership.ts';
 import {
   activeSide,
   type Failover,

@@ -1,6 +1,6 @@
 /**
  * From evidence to names. Detection never repairs: this file says what each node and the cluster
- * *are*; whether anything may be done about it is decided in guard.ts.
+ * *are*; whether anything may be done about it is decided in safety/.
  */
 
 import type { Situation } from '../acts.ts';

@@ -1,0 +1,40 @@
+/** What sources other than Quorate's own probers say about a member. */
+import type { Situation } from '../acts.ts';
+import { type InstanceId, instanceIn } from '../observation.ts';
+import { activeSide, type Diagnosis } from '../state.ts';
+import { isExhausted } from './memory.ts';
+import { peerVerdict } from './peers.ts';
+
+/** The member's peers get no answer from it, its JVM is out of memory, or its instance is down. It can neither serve nor hand over data. */
+export const isCutOff = (
+  { state, cluster, observation }: Situation,
+  instanceId: InstanceId,
+): boolean => {
+  const { rounds, commands } = observation;
+  const { ec2State = 'running' } = instanceIn(observation, instanceId) ?? {};
+  const { uuidSinceMs = Infinity } = activeSide(state).nodes[instanceId] ?? {};
+  return (
+    ec2State !== 'running' ||
+    peerVerdict(instanceId, rounds, cluster.core) === 'unreached' ||
+    isExhausted(state, commands, instanceId, uuidSinceMs)
+  );
+};
+
+/**
+ * A second source (peers, EC2, the host or the load balancer) also reports the member as unhealthy. One unhealthy member can fail the
+ * load balancer's check on all members, so that check counts only while it passes on the healthy ones.
+ */
+export const isIndependentlyConfirmed = (
+  situation: Situation,
+  { instanceId, condition }: Pick<Diagnosis, 'instanceId' | 'condition'>,
+): boolean => {
+  const { cluster, observation } = situation;
+  const isUnhealthy = (id: InstanceId): boolean =>
+    instanceIn(observation, id)?.target === 'unhealthy';
+  return (
+    // No other member lists it any more.
+    condition === 'Dead' ||
+    isCutOff(situation, instanceId) ||
+    (isUnhealthy(instanceId) && !cluster.core.some(isUnhealthy))
+  );
+};

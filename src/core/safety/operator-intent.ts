@@ -1,0 +1,53 @@
+/** I5, operator intent: shadow mode, a pause, a chosen cluster state, a kept instance and other people's changes take precedence. */
+import { type Hold, heldBy, type Situation } from '../acts.ts';
+import { chosenState } from '../judge/cluster.ts';
+import { ONE_EACH } from '../judge/neighbour.ts';
+import { type InstanceId, instanceIn, type Observation } from '../observation.ts';
+import { activeSide, type State } from '../state.ts';
+
+export const blocksPausedFleet = ({ policy, observation }: Situation): readonly Hold[] => {
+  const { pause, rounds } = observation;
+  const chosen = chosenState(rounds);
+  return [
+    ...(policy.mode === 'shadow' ? [heldBy('I5', 'the fleet is in shadow mode')] : []),
+    ...(isPaused(observation) && pause !== null
+      ? [heldBy('I5', `paused by ${pause.by}: ${pause.reason}`, null, pause.untilMs)]
+      : []),
+    ...(chosen === null ? [] : [heldBy('I5', describeChosenState(chosen))]),
+  ];
+};
+
+const describeChosenState = (state: string): string =>
+  `the cluster state was set to ${state}, so nothing is evicted or replaced: set it back to ACTIVE when the work is done`;
+
+export const isPaused = ({ pause, nowMs }: Observation): boolean =>
+  pause !== null && (pause.untilMs === null || nowMs < pause.untilMs);
+
+/** While others change the group, a replacement by Quorate would get in their way or never start. Kills continue. */
+export const blocksReplacement = (
+  { observation: { inventory } }: Situation,
+  instanceId: InstanceId,
+): readonly Hold[] =>
+  inventory.ok
+    ? inventory.value.otherActors.map(({ detail }) => {
+        const reason = `the group is being changed by others (${detail}): no replacement until that is over`;
+        return heldBy('I5', reason, instanceId);
+      })
+    : [];
+
+/** A kept instance is not killed, fenced or replaced, whatever it does to the cluster. */
+export const blocksKept = (
+  inventory: Observation['inventory'],
+  instanceId: InstanceId,
+): readonly Hold[] => {
+  const { kept, ec2State } = instanceIn({ inventory }, instanceId) ?? {};
+  // An instance that is shutting down has nothing left to keep.
+  if (kept === undefined || ec2State === 'shutting-down' || ec2State === 'terminated') return [];
+  return [heldBy('I5', `${instanceId} is kept (${kept.reason})`, instanceId, kept.untilMs)];
+};
+
+/** A second member on the instance would not be stopped gracefully. */
+export const blocksSharedInstance = (state: State, instanceId: InstanceId): readonly Hold[] =>
+  activeSide(state).nodes[instanceId]?.neighbour == null
+    ? []
+    : [heldBy('I5', `another member runs on ${instanceId}: ${ONE_EACH}`, instanceId)];

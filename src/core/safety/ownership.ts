@@ -1,0 +1,73 @@
+/** I11 and I12, ownership: Quorate acts only on instances that AWS reports as the fleet's, under an address that is their own. */
+import { type Hold, heldBy, type Situation } from '../acts.ts';
+import { type InstanceId, type Inventory, isLeaving, isReused } from '../observation.ts';
+import { activeSide } from '../state.ts';
+import { blocksKept } from './operator-intent.ts';
+
+export const blocksForeignTarget = (
+  { state, observation }: Situation,
+  instanceId: InstanceId,
+): readonly Hold[] => {
+  const { inventory } = observation;
+  if (!inventory.ok) return [];
+  const node = activeSide(state).nodes[instanceId];
+  return node?.condition === 'Ghost'
+    ? ghostProblems(inventory.value, { instanceId, ...node })
+    : ownershipProblems(inventory.value, instanceId);
+};
+
+/** A ghost's instance has left the group, so its last known tag and address count. */
+export const ghostProblems = (
+  inventory: Inventory,
+  ghost: { readonly instanceId: InstanceId; readonly address: string; readonly tagged: boolean },
+): readonly Hold[] => {
+  const { groupTagged, unread = [], outside = [] } = inventory;
+  const { instanceId, address } = ghost;
+  const problems: [boolean, Hold['rail'], string][] = [
+    [outside.includes(instanceId), 'I11', 'EC2 still runs it, outside the group'],
+    [!groupTagged, 'I11', untagged('the group')],
+    [!ghost.tagged, 'I11', untagged('the instance')],
+    [unread.includes(instanceId), 'I2', 'EC2 does not tell whether it is gone'],
+    [
+      isReused(inventory, ghost),
+      'I12',
+      `its address ${address} has been given to another instance`,
+    ],
+  ];
+  return problems
+    .filter(([isSo]) => isSo)
+    .map(([, rail, reason]) => heldBy(rail, reason, instanceId));
+};
+
+export const ownershipProblems = (
+  inventory: Inventory,
+  instanceId: InstanceId,
+): readonly Hold[] => {
+  const hold = (rail: Hold['rail'], reason: string): Hold => heldBy(rail, reason, instanceId);
+  const instance = inventory.instances.find((each) => each.instanceId === instanceId);
+  if (instance === undefined) return [hold('I11', 'it is not in the group')];
+  const holds: Hold[] = [];
+  if (!inventory.groupTagged) holds.push(hold('I11', untagged('the group')));
+  if (!instance.tagged) holds.push(hold('I11', untagged('the instance')));
+  const namesakes = inventory.instances.filter(({ address }) => address === instance.address);
+  if (namesakes.length > 1)
+    holds.push(hold('I12', `its address ${instance.address} is not its own`));
+  return holds;
+};
+
+/** Lists what Quorate may not touch. It is reported while the fleet is healthy, because an incident is too late to learn of it. */
+export const notOptedIn = (inventory: Inventory): readonly string[] => {
+  if (!inventory.groupTagged) return [untagged('the group')];
+  return inventory.instances
+    .filter((instance) => !instance.tagged && !isLeaving(instance))
+    .map(({ instanceId }) => untagged(instanceId));
+};
+
+export const untagged = (what: string): string =>
+  `${what} does not carry the tag quorate:fleet with the name of this fleet: tag it if Quorate may act on it`;
+
+/** Why an instance may not be harmed, whatever its member does: it is not the fleet's own, or it is kept. */
+export const harmProblems = (value: Inventory, instanceId: InstanceId): readonly Hold[] => [
+  ...ownershipProblems(value, instanceId),
+  ...blocksKept({ ok: true, value }, instanceId),
+];

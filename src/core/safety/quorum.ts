@@ -1,0 +1,86 @@
+/**
+ * I3, quorum: the cluster without the victim keeps quorum. Newcomers do not count, nor does a member that failed a moment ago: an
+ * unhealthy member may answer now and then, and a memory leak hits all members at the same time.
+ *
+ * Without quorum, members that are gone may be replaced, because the serving members lose nothing. The same holds for a newcomer that
+ * never started. An island is spared then: nothing says which partition is the real cluster, and partitions merge by themselves. That
+ * also covers a cluster that splits before it was stable, when only one partition has seats.
+ */
+import { type Hold, heldBy, type Situation } from '../acts.ts';
+import { isRepairable, onlyZoneSeen, SEATS_MIN } from '../judge/quorum-loss.ts';
+import type { InstanceId } from '../observation.ts';
+import { activeSide, type Diagnosis, majorityOf } from '../state.ts';
+import { isSplitWaitingFor } from './certainty.ts';
+import { twoMemberBlockReason } from './two-members.ts';
+
+/** How the removal of a member comes about. */
+export interface Removal {
+  /** An operator's command. The operator may know why a fourth member fails within the hour, and is a third source in a fleet of two. */
+  readonly isOrdered?: boolean;
+  /** The member leaves only after a spare has joined; quorum is checked again then. */
+  readonly hasSpare?: boolean;
+}
+
+const GONE: readonly Diagnosis['condition'][] = ['Dead', 'Ghost'];
+
+export const blocksQuorumLoss = (
+  situation: Situation,
+  instanceId: InstanceId,
+  { isOrdered = false, hasSpare = false }: Removal = {},
+): readonly Hold[] => {
+  const { policy, state, observation, cluster } = situation;
+  const { nodes, seats } = activeSide(state);
+  const condition = nodes[instanceId]?.condition ?? 'Unknown';
+  const isSeated = seats.some((seat) => seat.instanceId === instanceId);
+  const hasNeverJoined =
+    condition === 'Dead' &&
+    !isSeated &&
+    cluster.core.length > 0 &&
+    // It may have joined those whom nobody reaches.
+    onlyZoneSeen(state, observation) === null;
+  const isGone = GONE.includes(condition) && !isListedByMinority(situation, instanceId);
+  if (hasNeverJoined || (isGone && isRepairable(situation))) return [];
+  if (isSplitWaitingFor(situation, instanceId)) return [];
+  const desired = observation.inventory.ok ? observation.inventory.value.desired : 0;
+  if (condition === 'Island' && !isSeated && cluster.core.length < majorityOf(desired)) {
+    const reason = `${cluster.core.length} of ${desired} members work together, which is no majority: those apart may be the cluster`;
+    return [heldBy('I3', reason, instanceId)];
+  }
+  const needed = majorityOf(seats.length);
+  const soundAtMs = seats
+    .flatMap((seat) => seat.instanceId ?? [])
+    .filter((id) => id !== instanceId && cluster.core.includes(id))
+    // One that an observer does not reach may be in a zone that is cut off.
+    .filter((id) => Object.keys(nodes[id]?.streaks ?? {}).length === 0)
+    .flatMap((id) => nodes[id]?.worksSinceMs ?? [])
+    .map((sinceMs) => sinceMs + policy.faultToleranceMs)
+    .sort((a, b) => a - b);
+  const left = soundAtMs.filter((atMs) => observation.nowMs >= atMs).length;
+  // Of two members none can be spared, but one that stands by, or has no seat yet, is a third one.
+  if (left >= needed && (seats.length >= SEATS_MIN || !isSeated)) return [];
+  if (seats.length < SEATS_MIN) {
+    if (left === 1 && hasSpare) return [];
+    const reason =
+      left === 1 ? twoMemberBlockReason(situation, instanceId, isOrdered) : tooFew(seats.length);
+    return reason === null ? [] : [heldBy('I3', reason, instanceId)];
+  }
+  const members = left === 1 ? 'member' : 'members';
+  const reason = `${left} sound ${members} in ${seats.length} seats would be left, ${needed} are needed`;
+  // When enough of them have worked for long enough, if nothing else happens.
+  return [heldBy('I3', reason, instanceId, soundAtMs[needed - 1])];
+};
+
+/** Another partition still lists this member. Without quorum we cannot tell which partition is the real cluster. */
+const isListedByMinority = ({ state, cluster }: Situation, instanceId: InstanceId): boolean => {
+  const { nodes } = activeSide(state);
+  const address = nodes[instanceId]?.address ?? '';
+  return Object.entries(nodes).some(
+    ([id, { lastView }]) =>
+      id !== instanceId && !cluster.core.includes(id) && lastView?.includes(address) === true,
+  );
+};
+
+const tooFew = (seats: number): string =>
+  seats === 0
+    ? 'no member has been stable yet'
+    : `no member of the ${seats} would be left that surely works`;

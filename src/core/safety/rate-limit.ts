@@ -1,0 +1,77 @@
+/**
+ * I9, rate limit: when one member after another fails, the cause is what all of them run, and more kills fix nothing. Every block ends
+ * by time.
+ *
+ * - The fleet's limit and the cooldown count incidents. Members that were already failing at the last kill belong to its incident.
+ * - The cooldown applies to members that only our probers find unhealthy: while backups re-replicate, a member may be slow for us alone.
+ * - The limit per seat stops one newcomer after another from being killed. Resuming the eviction of the same instance does not count.
+ */
+import { type Hold, heldBy, type Situation } from '../acts.ts';
+import { isIndependentlyConfirmed } from '../judge/witnesses.ts';
+import type { InstanceId } from '../observation.ts';
+import { seconds } from '../seconds.ts';
+import { activeSide, type Kill } from '../state.ts';
+import type { Removal } from './quorum.ts';
+
+export const blocksOverRateLimit = (
+  situation: Situation,
+  instanceId: InstanceId,
+  { isOrdered = false }: Removal,
+): readonly Hold[] => {
+  const { policy, state, observation, nodes } = situation;
+  const { nowMs } = observation;
+  const incidents = incidentsOf(state.kills);
+  const node = nodes.find((each) => each.instanceId === instanceId);
+  const sinceMs = node?.suspicion?.sinceMs;
+  const isSame = isSameIncident(incidents.at(-1), sinceMs);
+  const isSure = isSame || (node !== undefined && isIndependentlyConfirmed(situation, node));
+  const others = isSame ? incidents.slice(0, -1) : incidents;
+  const seat = activeSide(state).seats.find((each) => each.instanceId === instanceId)?.seat ?? null;
+  const bySeat = state.kills.filter(
+    (kill) => seat !== null && kill.seat === seat && kill.instanceId !== instanceId,
+  );
+  const used = (
+    kills: readonly Kill[],
+    max: number,
+    windowMs: number,
+    why: string,
+  ): readonly Hold[] => {
+    const recent = kills
+      .map(({ atMs }) => atMs)
+      .filter((atMs) => nowMs - atMs < windowMs)
+      .sort((a, b) => a - b);
+    if (recent.length < max) return [];
+    const lastInWay = recent[recent.length - max];
+    const untilMs = lastInWay === undefined ? null : lastInWay + windowMs;
+    const killed = recent.length === 1 ? '1 kill' : `${recent.length} kills`;
+    const reason = `${killed} in the last ${seconds(windowMs)}: ${why}`;
+    return [heldBy('I9', reason, instanceId, untilMs)];
+  };
+  const ofSeat = `the budget of seat ${seat} is used up`;
+  // Without any budget Quorate is to kill nothing at all.
+  const mayOrder = policy.fleetKillsMax > 0;
+  const order = `${sinceMs === undefined ? 'replace' : 'evict'} ${instanceId} --reason "..."`;
+  const ofFleet = `the budget of the fleet is used up${mayOrder ? `: npx quorate ${order}` : ''}`;
+  return [
+    ...used(bySeat, policy.seatKillsMax, policy.seatBudgetWindowMs, ofSeat),
+    ...(isOrdered && mayOrder
+      ? []
+      : used(others, policy.fleetKillsMax, policy.fleetBudgetWindowMs, ofFleet)),
+    ...used(isSure ? [] : incidents, 1, policy.cooldownMs, 'this is the cooldown'),
+  ];
+};
+
+/** The last kill of each incident, oldest first. */
+const incidentsOf = (kills: readonly Kill[]): readonly Kill[] =>
+  [...kills]
+    .sort((a, b) => a.atMs - b.atMs)
+    .reduce<readonly Kill[]>(
+      (known, kill) => [
+        ...(isSameIncident(known.at(-1), kill.failingSinceMs) ? known.slice(0, -1) : known),
+        kill,
+      ],
+      [],
+    );
+
+const isSameIncident = (last: Kill | undefined, failingSinceMs: number | undefined): boolean =>
+  last !== undefined && failingSinceMs !== undefined && failingSinceMs <= last.atMs;

@@ -1,0 +1,63 @@
+/**
+ * Which safety rules are checked before which step (docs/ARCHITECTURE.md, "Safety rules"). Every rule is checked every time and all
+ * blocks are kept, so that "why did it not act?" gets a complete answer. Kills, fences and terminations also pass gate.ts.
+ */
+import type { Hold, Situation } from '../acts.ts';
+import { type InstanceId, instanceIn, isLeaving } from '../observation.ts';
+import { activeSide, type Diagnosis } from '../state.ts';
+import { blocksBlindAction, blocksUnjudgedCluster } from './certainty.ts';
+import { blocksKept, blocksPausedFleet } from './operator-intent.ts';
+import { blocksForeignTarget } from './ownership.ts';
+import { blocksQuorumLoss, type Removal } from './quorum.ts';
+import { blocksOverRateLimit } from './rate-limit.ts';
+import { blocksDuringReplication } from './replication.ts';
+
+/** The rules for every action, whether it is a first step or a later one. */
+export const blocksAnyAction = (situation: Situation): readonly Hold[] => [
+  ...blocksBlindAction(situation),
+  ...blocksPausedFleet(situation),
+];
+
+/** The rules for deregistering a node from the load balancer, which costs the cluster nothing and is easily undone. */
+export const blocksDeregistration = (
+  situation: Situation,
+  instanceId: InstanceId,
+): readonly Hold[] => [
+  ...blocksAnyAction(situation),
+  ...blocksForeignTarget(situation, instanceId),
+];
+
+/** The rules for starting to remove one node. */
+export const blocksEviction = (
+  situation: Situation,
+  instanceId: InstanceId,
+  removal: Removal = {},
+): readonly Hold[] => [
+  ...blocksAnyAction(situation),
+  ...blocksUnjudgedCluster(situation, instanceId),
+  ...blocksQuorumLoss(situation, instanceId, removal),
+  ...blocksDuringReplication(situation, instanceId),
+  // Fencing a ghost kills no process.
+  ...(activeSide(situation.state).nodes[instanceId]?.condition === 'Ghost'
+    ? []
+    : blocksOverRateLimit(situation, instanceId, removal)),
+  ...blocksForeignTarget(situation, instanceId),
+  ...blocksKept(situation.observation.inventory, instanceId),
+];
+
+/**
+ * The rules for the next step of an eviction in progress. A victim that is seen to fail, or that AWS is terminating, no longer counts
+ * towards quorum. A victim that has recovered, or that no prober saw, may count.
+ */
+export const blocksNextEvictionStep = (
+  situation: Situation,
+  { instanceId, suspicion }: Diagnosis,
+): readonly Hold[] => {
+  const instance = instanceIn(situation.observation, instanceId);
+  const isOut = suspicion !== null || (instance !== undefined && isLeaving(instance));
+  return [
+    ...blocksAnyAction(situation),
+    ...(isOut ? [] : blocksQuorumLoss(situation, instanceId)),
+    ...blocksKept(situation.observation.inventory, instanceId),
+  ];
+};
