@@ -12,7 +12,7 @@ import { at, type Cast, type Node, type Played, type Scenario } from './scenario
 import { hang } from './single-node.ts';
 import { misread, type Typed, type } from './typed.ts';
 
-export const LAST = /all is well again/;
+export const LAST = /: (all is well again|recovered)/;
 const TEST = /this is only a test/;
 
 /** About incidents; a test message comes beside them. */
@@ -166,7 +166,7 @@ const pagedShadow: Scenario = {
   title: 'A member hangs for a minute, and Quorate is only watching',
   story:
     'The host of a member holds it still for a minute, as in a rehearsal. In shadow mode Quorate decides and does nothing. People are told ' +
-    'once which member it would have evicted, so that they can compare, and once that it is over.',
+    'once which member it would have evicted, so that they can compare. They are paged when it still hangs 30 s later, and told when it is over.',
   restraint: 'shadow',
   mustSpare: true,
   // The host itself ends it.
@@ -177,7 +177,7 @@ const pagedShadow: Scenario = {
     return await holdStill(stage, cast.victim, HUNG_MS);
   },
   expect: (played) => [
-    ...told(played, /would replace sick member i-.*shadow/, LAST),
+    ...told(played, /would replace sick member i-.*shadow/, /needs you: i-.* is unhealthy/, LAST),
     ...tested(played),
     ...misread(typed, {
       status: /mode shadow\nnow +only watches \(shadow mode\): i-.* is sick\nyou +quorate plan /,

@@ -15,6 +15,23 @@ const Held = v.looseObject({
   untilMs: MsOrNull,
 });
 
+/** The processes that held the data when backups were last in sync (data-loss.ts). */
+const Holders = v.array(v.looseObject({ instanceId: InstanceId, uuid: v.string() }));
+
+/** Something that hurts users or endangers their data (impact.ts). */
+const Impact = v.looseObject({
+  /** An `ImpactKind`. A later version may write other kinds. */
+  kind: v.string(),
+  instanceIds: v.array(InstanceId),
+  sinceMs: Ms,
+  notifyAtMs: Ms,
+  /** `null`: this impact pages nobody. */
+  pageAtMs: MsOrNull,
+  /** The group that receives the traffic instead of the active one, if that is known. */
+  routedTo: v.exactOptional(v.string()),
+});
+export type Impact = DataOf<typeof Impact>;
+
 /** What the last tick made of it all, for people who ask while nothing else can be asked. Nothing is decided by it. */
 export const Summary = v.looseObject({
   /** Its tick. Another one than the state's: it is of an earlier one, and a version that does not write it went on. */
@@ -40,6 +57,18 @@ export const Summary = v.looseObject({
       failover: v.boolean(),
     }),
   ),
+  /** Absent: there is no impact. */
+  impacts: v.exactOptional(v.array(Impact)),
+  /** Present from the first tick without quorum, because the incident that needs them opens later. */
+  holders: v.exactOptional(Holders),
+  /** `ClusterDiagnosis.isStalled`. */
+  isStalled: v.exactOptional(v.literal(true)),
+  /** The group's desired capacity is 0. */
+  isScaledToZero: v.exactOptional(v.literal(true)),
+  /** When the routing is read next. Present only while the active group may receive no traffic. */
+  routingDueAtMs: v.exactOptional(Ms),
+  /** Auto Scaling replaces instances that fail the load balancer's health check, unless Quorate suspends that. */
+  hasElbHealthChecks: v.exactOptional(v.literal(true)),
   /** Members within their tolerance. */
   suspects: v.array(
     v.looseObject({ instanceId: InstanceId, cause: v.string(), sinceMs: Ms, ripeAtMs: Ms }),
@@ -63,6 +92,15 @@ const Affected = v.looseObject({
 });
 export type Affected = DataOf<typeof Affected>;
 
+/** The sessions that an incident cost (data-loss.ts). */
+const DataLoss = v.looseObject({
+  /** `all`, `some` or `unknown`. */
+  extent: v.string(),
+  detail: v.string(),
+  atMs: Ms,
+});
+export type DataLoss = DataOf<typeof DataLoss>;
+
 export const Incident = v.looseObject({
   sinceMs: Ms,
   /** `null`: it is under way. */
@@ -85,6 +123,13 @@ export const Incident = v.looseObject({
       end: v.string(),
     }),
   ),
+  /** The kinds of impact that were confirmed during the incident. */
+  impacts: v.exactOptional(v.array(v.string())),
+  /** Why a failover failed, even if a later one succeeded. */
+  failoverFailure: v.exactOptional(v.string()),
+  holders: v.exactOptional(Holders),
+  /** Absent: no loss is expected, or an earlier version recorded the incident. */
+  loss: v.exactOptional(DataLoss),
 });
 export type Incident = DataOf<typeof Incident>;
 

@@ -1,6 +1,8 @@
 /** Goes on with the record of an incident, from one tick to the next. */
 import type { Situation } from './acts.ts';
-import type { Affected, Incident } from './history.ts';
+import { dataLossAfter } from './data-loss.ts';
+import type { Affected, Impact, Incident } from './history.ts';
+import { confirmedImpacts, isScaledToZero } from './impact.ts';
 import { isFelt, usersFailSince } from './judge/users.ts';
 import {
   failingApplications,
@@ -14,6 +16,7 @@ import {
   activeSide,
   type ClusterDiagnosis,
   evictionsOf,
+  type Failover,
   HURTING,
   isEvictable,
   isHeldBy,
@@ -33,30 +36,33 @@ const MEMBERS_MAX = 8;
 const TEXT_MAX = 200;
 
 /** `null`: nothing is wrong, and the end of the last one has been told. */
-export const incidentAfter = (tick: TickRecord): Incident | null => {
+export const incidentAfter = (tick: TickRecord, impacts: readonly Impact[]): Incident | null => {
   const { before, cluster, policy, observation } = tick;
   const { nowMs } = observation;
   const known = before.incident?.endedMs === null ? before.incident : null;
-  // What cannot be seen neither begins nor ends anything.
-  if (cluster.condition === 'Blind' || cluster.condition === 'Unknown') return known;
-  const affected = affectedIn(tick, known?.members ?? []);
-  const isTrouble = isTroubled(tick, affected);
+  const confirmed = confirmedImpacts(impacts, nowMs);
+  const isJudged = cluster.condition !== 'Blind' && cluster.condition !== 'Unknown';
+  const affected = isJudged ? affectedIn(tick, known?.members ?? []) : (known?.members ?? []);
+  const isTrouble = confirmed.length > 0 || (isJudged && isTroubled(tick, affected));
   if (known === null && !isTrouble) return null;
-  const isFeltNow = isFeltByUsers(tick);
-  const sinceMs = known?.sinceMs ?? beginningOf(tick, affected);
+  const isFeltNow = confirmed.some(({ kind }) => FELT.includes(kind)) || isFeltByUsers(tick);
+  const sinceMs = known?.sinceMs ?? beginningOf(tick, [...affected, ...confirmed]);
   // Also the time within its tolerance: it was felt then, too.
   const tickMs = Math.min(nowMs - activeSide(before).lastTickMs, policy.blindGapMs);
   const moreMs = known === null ? nowMs - sinceMs : tickMs;
   // An instance that only drains, for minutes, keeps the cluster `Degraded`.
-  const isCalm = cluster.condition === 'Quorate' || isWhole(tick, tick.state);
-  const isWell = !isTrouble && isCalm;
+  const isCalm =
+    cluster.condition === 'Quorate' || isWhole(tick, tick.state) || isScaledToZero(observation);
+  const isWell = !isTrouble && isCalm && !isFeltNow;
   const quietSinceMs = isWell ? (known?.quietSinceMs ?? nowMs) : null;
   const isOver = quietSinceMs !== null && nowMs - quietSinceMs >= QUIET_MS;
   const isWorse = known === null || rankOf(cluster.condition) < rankOf(known.cluster);
   const worst = isWorse
     ? { cluster: cluster.condition, because: cluster.because.slice(0, TEXT_MAX) }
     : { cluster: known.cluster, because: known.because };
-  return {
+  const kinds = [...new Set([...(known?.impacts ?? []), ...confirmed.map(({ kind }) => kind)])];
+  const failure = failureOf(tick.state.failover);
+  const incident = {
     ...known,
     ...worst,
     sinceMs,
@@ -66,8 +72,19 @@ export const incidentAfter = (tick: TickRecord): Incident | null => {
     feltMs: (known?.feltMs ?? 0) + (isFeltNow ? moreMs : 0),
     members: withDue(tick, affected).slice(0, MEMBERS_MAX),
     ...failoverIn(tick, known),
+    ...(kinds.length > 0 && { impacts: kinds }),
+    ...(failure !== null && { failoverFailure: failure.slice(0, TEXT_MAX) }),
   };
+  const holders = known?.holders ?? before.summary?.holders;
+  return { ...incident, ...dataLossAfter(tick, { ...incident, ...(holders && { holders }) }) };
 };
+
+/** The kinds of impact that make requests fail. */
+const FELT: readonly string[] = ['quorum', 'unrouted', 'member'];
+
+/** Why a failover is being rolled back; `null` if it is not, if a person aborted it, or if the cluster recovered first. */
+export const failureOf = (failover: Failover | null): string | null =>
+  failover?.phase === 'undo' && failover.isStandbyFit !== true ? failover.undoneFor : null;
 
 export const UNSURE: readonly ClusterDiagnosis['condition'][] = ['Blind', 'Unknown', 'Forming'];
 
@@ -97,7 +114,7 @@ const WORST_FIRST: readonly string[] = ['Down', 'QuorumLost', 'Split', 'Degraded
 const rankOf = (condition: string): number =>
   WORST_FIRST.includes(condition) ? WORST_FIRST.indexOf(condition) : WORST_FIRST.length;
 
-const LOST: readonly ClusterDiagnosis['condition'][] = ['Down', 'QuorumLost', 'Split'];
+export const LOST: readonly ClusterDiagnosis['condition'][] = ['Down', 'QuorumLost', 'Split'];
 
 /** Without a seat there was no cluster yet that could be lost. */
 const isLost = ({ cluster, state }: TickRecord): boolean =>
@@ -115,14 +132,15 @@ const isTroubled = (tick: TickRecord, affected: readonly Affected[]): boolean =>
 
 const beginningOf = (
   { state, observation: { nowMs } }: TickRecord,
-  affected: readonly Affected[],
+  signs: readonly { readonly sinceMs: number }[],
 ): number => {
-  const { loss, usersFail } = activeSide(state);
+  const { loss, usersFail, seats } = activeSide(state);
   return Math.min(
     nowMs,
     usersFail?.sinceMs ?? nowMs,
-    loss?.sinceMs ?? nowMs,
-    ...affected.map(({ sinceMs }) => sinceMs),
+    // A group that was empty overnight has had no quorum since the evening.
+    seats.length > 0 ? (loss?.sinceMs ?? nowMs) : nowMs,
+    ...signs.map(({ sinceMs }) => sinceMs),
   );
 };
 

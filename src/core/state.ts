@@ -457,6 +457,8 @@ export const FleetMemory = v.looseObject({
   incident: v.exactOptional(Incident),
   /** Absent while nothing is wrong. */
   told: v.exactOptional(Told),
+  /** When each standing reminder is due next (report/reminders.ts). Absent: there is none. */
+  reminders: v.exactOptional(v.record(v.string(), Ms)),
 });
 
 export interface State extends DataOf<typeof FleetMemory> {

@@ -4,6 +4,7 @@
 import type { Change, Plan, Planned, Question, Situation } from './acts.ts';
 import { askHosts } from './evict/ask-hosts.ts';
 import type { Summary } from './history.ts';
+import { impactSummaryOf } from './impact.ts';
 import { incidentAfter } from './incident.ts';
 import { diagnose } from './judge/diagnose.ts';
 import {
@@ -51,8 +52,8 @@ export const step = (policy: Policy, before: State, observed: Observation): Step
   const { plan, state: planned } = planNext(situation);
   const { state, questions } = askHosts(situation, planned);
   const { state: learnt, nodes, cluster } = situation;
-  const summary = summaryOf(situation, plan);
-  const incident = incidentAfter({ ...situation, before, learnt, state });
+  const summary = { ...summaryOf(situation, plan), ...impactSummaryOf(situation, before) };
+  const incident = incidentAfter({ ...situation, before, learnt, state }, summary.impacts ?? []);
   const { incident: _, ...others } = state;
   return {
     state: { ...others, summary, ...(incident !== null && { incident }) },

@@ -3,6 +3,7 @@
  * an inventory error, an unknown command.
  */
 
+import { impactOf } from '../core/impact.ts';
 import { type MoveNeeds, moveNeeds, openCommands, questionsFor } from '../core/judge/questions.ts';
 import {
   type CommandResult,
@@ -88,7 +89,9 @@ const isAlert = (state: State): boolean =>
   state.retirement !== null ||
   state.failover !== null ||
   activeSide(state).loss !== null ||
-  isSuspecting(activeSide(state));
+  isSuspecting(activeSide(state)) ||
+  // A page must not rest on one reading of the targets.
+  activeSide(state).lastTickMs < (impactOf(state.summary, 'unrouted')?.notifyAtMs ?? 0);
 
 const isSuspecting = ({ nodes, lastTickMs }: SideMemory): boolean =>
   Object.values(nodes).some(

@@ -230,17 +230,20 @@ export interface Report {
   readonly sentence: string;
   /** Users fail and no member is to blame, since then; absent: they do not. */
   readonly usersFail?: { readonly sinceMs: number; readonly isNew: boolean };
+  /** The group's desired capacity is 0, so there is no cluster to judge. */
+  readonly isScaledToZero?: true;
   /** What people are to be told now; absent: nothing. */
   readonly message?: Message;
 }
 
 /** The words are in report/message.ts. */
 export interface Message {
-  /** An incident begins, needs a person, still needs one, or is over. */
-  readonly moment: 'begun' | 'person' | 'reminder' | 'over';
+  /** An incident begins, needs a person, still needs one, or is over. `advice` is a reminder that belongs to no incident. */
+  readonly moment: 'begun' | 'person' | 'reminder' | 'over' | 'advice';
   /**
    * `lost`: the majority; `held`: a rail keeps Quorate from acting; `short`: a member is missing, and none comes; `memory`: a member will
-   * run out of it; `release`: most members will; `left`: users fail, and their cure is left to Auto Scaling.
+   * run out of it; `release`: most members will; `left`: users fail, and their cure is left to Auto Scaling. The topics from `member`
+   * to `slow` are kinds of impact (core/impact.ts); `paused`, `retained` and `suspended` are reminders (report/reminders.ts).
    */
   readonly topic:
     | 'lost'
@@ -253,6 +256,17 @@ export interface Message {
     | 'memory'
     | 'release'
     | 'left'
+    | 'member'
+    | 'blind'
+    | 'unrouted'
+    | 'backups'
+    | 'launch'
+    | 'slow'
+    | 'sessions'
+    | 'rollback'
+    | 'paused'
+    | 'retained'
+    | 'suspended'
     | 'over';
   /** When the incident began; also its name. */
   readonly sinceMs: number;

@@ -9,6 +9,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Act, ActOutcome, Hold, Outcome, Performed, Plan, Question } from '../core/acts.ts';
 import { withCommands } from '../core/evict/ask-hosts.ts';
+import { isScaledToZero } from '../core/impact.ts';
 import { lastLook } from '../core/judge/last-look.ts';
 import { lastQuestions } from '../core/judge/questions.ts';
 import { usersFailSince } from '../core/judge/users.ts';
@@ -372,6 +373,7 @@ const reportOf = (
     ...(usersFailMs !== null && {
       usersFail: { sinceMs: usersFailMs, isNew: usersFailSince(activeSide(before)) === null },
     }),
+    ...(isScaledToZero(observation) && { isScaledToZero: true }),
     ...(message !== null && { message }),
   };
 };

@@ -3,15 +3,24 @@
  * they hear next. One sentence a line: most of them read it on a telephone.
  */
 
-import { isWhole } from '../core/incident.ts';
+import { type ImpactKind, impactOf } from '../core/impact.ts';
+import { failureOf, isWhole } from '../core/incident.ts';
 import { seconds } from '../core/seconds.ts';
 import type { NodeCondition } from '../core/side.ts';
 import { activeSide, evictionsOf, type State } from '../core/state.ts';
 import type { Advice, Message, Report } from '../loop/ports.ts';
 import { printable } from '../text/printable.ts';
+import { describeLoss, IMPACT_WORDS, lossHeadline } from './impact-words.ts';
 import { TOLD_ONCE } from './notifications.ts';
-import { adviceWords, situationOf } from './situation.ts';
-import { FAILOVER_WORDS, heldWords } from './tick-words.ts';
+import {
+  adviceWords,
+  type Command,
+  INVESTIGATE,
+  RETIRE,
+  replaceSlow,
+  situationOf,
+} from './situation.ts';
+import { describeEviction, FAILOVER_WORDS, heldWords, outsiderWords } from './tick-words.ts';
 
 export interface Written {
   /** As Amazon SNS takes it: ASCII, and less than 100 characters. */
@@ -20,13 +29,18 @@ export interface Written {
   readonly text: string;
 }
 
-type Told = Pick<Report, 'fleet' | 'atMs' | 'mode' | 'cluster' | 'nodes' | 'symptoms'>;
+type Told = Pick<
+  Report,
+  'fleet' | 'atMs' | 'mode' | 'cluster' | 'nodes' | 'symptoms' | 'isScaledToZero'
+>;
 
 interface Words {
   readonly title: string;
   readonly why: readonly string[];
   readonly users: string;
   readonly quorate: string;
+  /** Absent: the advice that `status` gives. */
+  readonly you?: Command;
 }
 
 const SUBJECT_MAX = 99;
@@ -35,8 +49,8 @@ const SUBJECT_MAX = 99;
 export const writeMessage = (told: Told, message: Message, flags: string): Written => {
   const { fleet, mode } = told;
   const { moment, topic } = message;
-  const lines = topic === 'over' ? overLines(told, message) : linesOf(told, message, flags);
-  const title = topic === 'over' ? 'all is well again' : WORDS[topic](told, message).title;
+  const lines = topic === 'over' ? overLines(told, message, flags) : linesOf(told, message, flags);
+  const title = topic === 'over' ? overTitle(message) : WORDS[topic](told, message).title;
   const subject = `${fleet}${CALLS[moment]}: ${title}${mode === 'shadow' ? ' (shadow mode)' : ''}`;
   return writeAdvice({ subject, lines, command: 'status' }, flags);
 };
@@ -67,24 +81,40 @@ const CALLS: Readonly<Record<Message['moment'], string>> = {
   person: ' needs you',
   reminder: ' still needs you',
   over: '',
+  advice: '',
 };
 
 const linesOf = (told: Told, message: Message, flags: string): readonly string[] => {
   const { fleet, atMs: nowMs, mode } = told;
   const { moment, topic, state, pause } = message;
   if (topic === 'over') return [];
-  const { why, users, quorate } = WORDS[topic](told, message);
+  const { why, users, quorate, you: own } = WORDS[topic](told, message);
   const situation = situationOf({ fleet, nowMs, state, pause, lease: null, orders: [] });
-  const isRepeated = mode === 'act' && !TOLD_ONCE.includes(topic) && moment !== 'begun';
-  const isLeft = mode === 'shadow' || moment !== 'begun';
+  const isPage = moment === 'person' || moment === 'reminder';
+  const you = own ?? situation.you ?? (isPage ? INVESTIGATE : null);
+  const isLeft = mode === 'shadow' || moment !== 'begun' || own !== undefined;
   return [
     ...why.map((each) => `Why: ${each}.`),
     `Users: ${users}.`,
     `Quorate: ${mode === 'act' ? quorate : 'only watches: this is shadow mode'}.`,
-    `You: ${toDo(situation.you === null ? null : adviceWords(situation, flags), isLeft)}`,
-    `Next: a message when it is over${isRepeated ? ', and a reminder every 15 min' : ''}.`,
+    ...(topic === 'suspended' ? [] : suspensionLines(state)),
+    `You: ${toDo(you === null ? null : adviceWords({ you }, flags), isLeft)}`,
+    `Next: ${nextWords(mode, message)}.`,
   ];
 };
+
+const nextWords = (mode: Told['mode'], { moment, topic }: Message): string => {
+  if (moment === 'advice') return 'a reminder every 4 h while this lasts';
+  const isRepeated = mode === 'act' && !TOLD_ONCE.includes(topic) && moment !== 'begun';
+  return `a message when it is over${isRepeated ? ', and a reminder every 15 min' : ''}`;
+};
+
+const suspensionLines = ({ still }: State): readonly string[] =>
+  still === null || still.processes.length === 0
+    ? []
+    : [
+        `Auto Scaling: ${still.processes.join(' and ')} stay suspended, so it replaces no instance.`,
+      ];
 
 /** @param isLeft to a person; else Quorate goes on by itself, and the command is for who wants something else */
 const toDo = (command: string | null, isLeft: boolean): string => {
@@ -92,33 +122,180 @@ const toDo = (command: string | null, isLeft: boolean): string => {
   return isLeft ? command : `nothing to do, or ${command}`;
 };
 
-const overLines = (told: Told, { sinceMs, victims }: Message): readonly string[] => {
-  const { atMs, cluster, nodes } = told;
+const overTitle = ({ state: { incident } }: Message): string => {
+  const costs = [
+    ...(incident?.loss === undefined ? [] : [lossHeadline(incident.loss)]),
+    ...(incident?.failoverFailure === undefined ? [] : ['a failover failed']),
+  ];
+  return costs.length === 0 ? 'all is well again' : `recovered, but ${costs.join(' and ')}`;
+};
+
+const dataWords = (state: State): string => {
+  const loss = state.incident?.loss;
+  if (loss !== undefined) return describeLoss(loss);
+  return activeSide(state).resync === null
+    ? 'no session loss expected'
+    : 'no session loss expected, but the members have not confirmed that backups are in sync';
+};
+
+const overLines = (told: Told, message: Message, flags: string): readonly string[] => {
+  const { sinceMs, victims, state } = message;
+  const { atMs, cluster, nodes, isScaledToZero = false } = told;
+  const failure = state.incident?.failoverFailure;
+  const check = { command: 'failover --dry-run', why: 'the next failover may fail as well' };
+  const you = state.retained === undefined ? (failure === undefined ? null : check) : RETIRE;
   const left = nodes.filter(({ condition }) => condition !== 'Healthy');
   return [
-    `${cluster.because}. It took ${seconds(Math.round((atMs - sinceMs) / 1_000) * 1_000)}.`,
-    ...victims.map((id) =>
+    `${isScaledToZero ? 'The group was scaled to 0' : cluster.because}. It took ${seconds(Math.round((atMs - sinceMs) / 1_000) * 1_000)}.`,
+    `Data: ${isScaledToZero ? 'an empty group holds no sessions' : dataWords(state)}.`,
+    ...(failure === undefined ? [] : [`Failover: failed and was rolled back: ${failure}.`]),
+    ...(isScaledToZero ? [] : victims).map((id) =>
       nodes.some(({ instanceId, condition }) => instanceId === id && condition === 'Healthy')
         ? `${id} works again.`
         : `${id} is out of the cluster, and another instance has its place.`,
     ),
     // The status is `Degraded` until these have ended as well, which may take minutes.
     ...left.map(({ instanceId }) => `Still: ${howIs(told, instanceId)}.`),
-    'You: nothing to do.',
+    ...suspensionLines(state),
+    `You: ${toDo(you === null ? null : adviceWords({ you }, flags), true)}`,
   ];
 };
 
 const WORDS: Readonly<
   Record<Exclude<Message['topic'], 'over'>, (told: Told, message: Message) => Words>
 > = {
-  lost: ({ cluster, atMs }, { holds }) => ({
-    title: 'no majority',
+  lost: (told, message) => {
+    const { cluster, nodes } = told;
+    const quorate = responseWords(told, message);
+    if (cluster.isStalled === true) {
+      const stalled = nodes.filter(({ suspicion }) => suspicion !== null);
+      const isEveryMember = cluster.core.length === 0;
+      return {
+        title: 'quorum lost: the cluster is stalled',
+        why: [
+          isEveryMember
+            ? 'all members respond and all are waiting: look at a shared dependency, such as a database behind a MapStore'
+            : `${stalled.map(({ instanceId }) => instanceId).join(', ')} respond but are waiting: look for a deadlock or a shared dependency`,
+        ],
+        users: 'requests hang; the members still hold their data',
+        quorate,
+      };
+    }
+    const unhealthy = nodes.filter(({ instanceId }) => !cluster.core.includes(instanceId));
+    const why = [cluster.because, ...unhealthy.map(({ instanceId }) => howIs(told, instanceId))];
+    if (cluster.condition === 'Split') {
+      return {
+        title: 'split-brain: no partition has quorum',
+        why,
+        users:
+          'each partition serves its own copy of the data, so sessions differ between requests',
+        quorate,
+      };
+    }
+    return {
+      title: 'no majority',
+      why,
+      users:
+        'requests fail or hang; sessions that only the missing members hold are lost unless they return',
+      quorate,
+    };
+  },
+  member: (told, message) => ({
+    title: `${message.victims.join(', ')} is unhealthy and still affects requests`,
+    why: message.victims.map((id) => howIs(told, id)),
+    users: harmBy(told, message.victims, message.state),
+    quorate: responseWords(told, message),
+  }),
+  blind: ({ cluster }) => ({
+    title: IMPACT_WORDS.blind,
     why: [cluster.because],
-    users:
-      cluster.condition === 'Down'
-        ? 'their calls fail'
-        : 'their calls fail, or wait for members that do not respond',
-    quorate: holdsStill(holds, atMs),
+    users: 'unknown',
+    quorate: 'takes no action until it can see the cluster again',
+  }),
+  unrouted: (_, { state }) => {
+    const routedTo = impactOf(state.summary, 'unrouted')?.routedTo;
+    return {
+      title: IMPACT_WORDS.unrouted,
+      why: [
+        routedTo === undefined
+          ? 'the load balancer reports every target of the group as unused: a deployment or Terraform may have changed the listener'
+          : `the listener forwards to the ${routedTo} group, but ${state.active} is active: Terraform may have reverted a failover`,
+      ],
+      users: 'requests fail, or reach instances that Quorate does not protect',
+      quorate: `does not change the listener. Point it at the ${state.active} group, or name the group that serves in the fleets file`,
+    };
+  },
+  backups: () => ({
+    title: IMPACT_WORDS.backups,
+    why: ['members have reported for over 4 min that some partitions lack a backup'],
+    users: 'are served, but losing one more member may lose sessions',
+    quorate: "cannot fix this. Look for failed migrations in the members' logs",
+  }),
+  launch: (told, message) => {
+    const ids = affectedBy(message, 'launch');
+    return {
+      title: IMPACT_WORDS.launch,
+      why:
+        ids.length === 0
+          ? ["no instance has joined within the startup grace: see the group's scaling activities"]
+          : ids.map((id) => `${id} did not join the cluster within its startup grace`),
+      users:
+        told.cluster.core.length === 0
+          ? 'no member serves them'
+          : 'are served by the other members',
+      quorate: `${responseWords(told, message)}. Check the last release and the launch template`,
+    };
+  },
+  slow: ({ nodes, cluster }, { state }) => {
+    const slow = nodes.filter((node) => node.slow !== undefined);
+    const isShared = slow.length > 1 && slow.length >= cluster.core.length;
+    return {
+      title: isShared
+        ? 'all members are slow'
+        : `slow responses from ${slow.map(({ instanceId }) => instanceId).join(', ')}`,
+      why: slow.map(
+        ({ instanceId, slow: late }) => `${instanceId} took ${late?.tookMs} ms to answer a read`,
+      ),
+      users: 'are served, but slowly',
+      quorate: `does not evict a member for being slow. Look for ${isShared ? 'overload or a slow shared dependency' : 'a hot key or a busy host'}`,
+      you: replaceSlow(state),
+    };
+  },
+  sessions: (_, { state: { incident } }) => ({
+    title: incident?.loss === undefined ? 'sessions were lost' : lossHeadline(incident.loss),
+    why: [incident?.loss?.detail ?? ''],
+    users: 'those whose session was lost are logged out',
+    quorate: 'cannot restore them',
+    you: { command: 'history', why: 'shows what happened' },
+  }),
+  rollback: ({ cluster }, { state: { failover } }) => ({
+    title: `the ${failover?.path === 'rebuild' ? 'rebuild' : 'failover'} failed`,
+    why: [failureOf(failover) ?? ''],
+    users: `stay on the ${failover?.from} group: ${cluster.because}`,
+    quorate: 'is rolling back its changes',
+    you: { command: 'failover --dry-run', why: 'shows what another attempt would do' },
+  }),
+  paused: ({ atMs }, { pause }) => ({
+    title: 'Quorate is still paused',
+    why: [`${pause?.by} paused it ${seconds(atMs - (pause?.atMs ?? atMs))} ago: ${pause?.reason}`],
+    users: 'are not protected from a failing member',
+    quorate: 'monitors and notifies, but takes no action',
+  }),
+  retained: ({ atMs }, { state: { retained } }) => ({
+    title: `the old ${retained?.side} group is still running`,
+    why: [
+      `the failover ${seconds(atMs - (retained?.sinceMs ?? atMs))} ago could not verify a copy of its sessions`,
+    ],
+    users: 'are served by the new group',
+    quorate: `keeps the old group running${retained?.processes.length ? `, with ${retained.processes.join(', ')} suspended,` : ''} until you retire it`,
+    you: RETIRE,
+  }),
+  suspended: (_, { state: { still } }) => ({
+    title: 'Auto Scaling health checks are still suspended',
+    why: ['Auto Scaling would terminate members that respond and may hold the only copy of data'],
+    users: 'may be affected, because Auto Scaling replaces no instance',
+    quorate: `resumes ${still?.processes.join(' and ')} when those members are healthy or gone`,
+    you: INVESTIGATE,
   }),
   held: (told, { holds, state }) => {
     const ids = holds.flatMap(({ instanceId }) => instanceId ?? []);
@@ -165,16 +342,23 @@ const WORDS: Readonly<
     users: 'are served',
     quorate: 'starts another instance first, then takes it out',
   }),
-  users: ({ symptoms }) => ({
-    title: 'users fail, and no member is to blame',
-    why: [
-      symptoms.length === 0
-        ? 'the load balancer finds no member healthy, and every member works'
-        : `the application fails on ${symptoms.join(', ')}, and every member works`,
-    ],
-    users: 'their calls fail',
-    quorate: 'does nothing: to replace a member would not help',
-  }),
+  users: ({ symptoms }, { state }) => {
+    const outsiders = outsiderWords(state);
+    return {
+      title:
+        outsiders.length === 0
+          ? 'users fail, and no member is to blame'
+          : 'requests are failing; check the members outside the group',
+      why: [
+        symptoms.length === 0
+          ? 'the load balancer finds no member healthy, and every member works'
+          : `the application fails on ${symptoms.join(', ')}, and every member works`,
+        ...outsiders,
+      ],
+      users: 'their calls fail',
+      quorate: 'does nothing: to replace a member would not help',
+    };
+  },
   left: (told) => {
     const sick = told.nodes.filter(({ suspicion }) => suspicion !== null);
     return {
@@ -231,6 +415,30 @@ const WORDS: Readonly<
           quorate: 'waits for the Auto Scaling group, whose activities tell why it starts none',
         };
   },
+};
+
+const affectedBy = ({ state }: Message, kind: ImpactKind): readonly string[] =>
+  impactOf(state.summary, kind)?.instanceIds ?? [];
+
+/** What Quorate does about an impact, or why it does nothing. */
+const responseWords = ({ atMs, nodes }: Told, { state, holds }: Message): string => {
+  const { failover } = state;
+  if (failover !== null) {
+    const what =
+      failover.path === 'move' ? `failing over to ${failover.to}` : 'rebuilding in place';
+    return `is ${what} (${FAILOVER_WORDS[failover.phase]}). Expected loss: ${failover.expected}`;
+  }
+  if (holds.length > 0) return holdsStill(holds, atMs);
+  const eviction = evictionsOf(state).findLast(({ evictedAtMs }) => evictedAtMs === null);
+  if (eviction !== undefined) {
+    const failed = eviction.rungs
+      .filter(({ outcome }) => outcome === 'failed')
+      .map(({ rung, detail }) => `${rung} failed${detail === '' ? '' : ` (${detail})`}`);
+    return [describeEviction(eviction), ...failed].join('; ');
+  }
+  return nodes.some(({ condition }) => condition === 'Starting')
+    ? 'is waiting for new members to start'
+    : 'has no safe automatic action';
 };
 
 const verb = ({ mode }: Told, does: string, would: string): string =>

@@ -1,14 +1,16 @@
 /**
- * When people are told, and of what: when an incident begins, when it needs a person, and when it is over. What they were told stands in
- * the state, so that no later invocation tells it again. The words are in report/message.ts.
+ * Decides when people get a message, and about what. The state records what was sent, so that no later invocation repeats it. The
+ * wording is in message.ts.
  *
- * That Quorate does not watch, or cannot see, is told by alarms (infra/alarms.cjs).
+ * Impact (core/impact.ts) always produces a message, whatever Quorate does about it. This file adds what Quorate does or is blocked from
+ * doing. Alarms report that Quorate is not running (infra/alarms.cjs).
  */
 
-import type { Planned } from '../core/acts.ts';
+import { blocksOf, type Hold, type Planned } from '../core/acts.ts';
 import { isLeftToAutoScaling } from '../core/auto-scaling.ts';
 import type { Told } from '../core/history.ts';
-import { isWhole, UNSURE } from '../core/incident.ts';
+import { impactOf, isScaledToZero } from '../core/impact.ts';
+import { isWhole, LOST, UNSURE } from '../core/incident.ts';
 import { isPartlyServed, usersFailSince } from '../core/judge/users.ts';
 import type { Observation } from '../core/observation.ts';
 import type { Policy } from '../core/policy.ts';
@@ -16,6 +18,8 @@ import type { NodeCondition } from '../core/side.ts';
 import { activeSide, evictionsOf, type State } from '../core/state.ts';
 import type { Stepped } from '../core/step.ts';
 import type { Message } from '../loop/ports.ts';
+import { alertsOf, type Concern, memberKeys, PAGED } from './alerts.ts';
+import { remind } from './reminders.ts';
 
 /** A rail may hold for a tick or two, because a call to AWS was throttled or a member missed a probe. */
 const HELD_MS = 10_000;
@@ -26,54 +30,77 @@ const WELL_MS = 10_000;
 const REMIND_MS = 900_000;
 /** Twice the slowest honest boot (policy.ts, startupGraceMs): a replacement should be there. */
 export const SHORT_MS = 600_000;
-const KEPT_MAX = 20;
+const KEPT_MAX = 40;
 
 export interface Tick {
   readonly policy: Policy;
   readonly stepped: Pick<Stepped, 'plan' | 'unheld' | 'cluster' | 'nodes'>;
-  readonly observation: Pick<Observation, 'nowMs' | 'pause'>;
+  readonly observation: Pick<Observation, 'nowMs' | 'pause' | 'inventory'>;
 }
 
-interface Concern extends Pick<Message, 'topic'>, Partial<Pick<Message, 'victims' | 'holds'>> {
-  /** Told once for each. */
-  readonly key: string;
-  readonly needsPerson: boolean;
+interface Telling {
+  readonly state: State;
+  readonly message: Message | null;
 }
 
-/** @param state after the tick's acts. @returns the same, with what people were told, and what they are to be told now */
-export const tellPeople = (
-  tick: Tick,
-  { told: before, ...state }: State,
-): { readonly state: State; readonly message: Message | null } => {
+/** @param state after the tick's actions. @returns that state with a record of what was sent, and the message to send now */
+export const tellPeople = (tick: Tick, state: State): Telling => {
+  const told = tellOfIncident(tick, state);
+  return told.message === null ? remind(tick, told.state) : told;
+};
+
+const tellOfIncident = (tick: Tick, { told: before, ...state }: State): Telling => {
   const { nowMs, pause } = tick.observation;
   const known = before ?? { ...NOTHING, sinceMs: nowMs };
-  const heldSinceMs = tick.stepped.plan.kind === 'hold' ? (known.heldSinceMs ?? nowMs) : null;
-  const left = leftToAutoScaling(state);
-  const isNews = left !== null && !known.topics.includes(left.key);
+  const heldSinceMs = blocksOf(tick.stepped.plan).length > 0 ? (known.heldSinceMs ?? nowMs) : null;
   const lasted = { heldForMs: nowMs - (heldSinceMs ?? nowMs), sinceMs: known.sinceMs };
-  const concern = isNews ? left : (concernOf(tick, state, lasted) ?? left ?? partlyServed(state));
-  // Whatever the members do, users may fail, and people hear of that a little later.
-  const { usersFail, symptomsSinceMs } = activeSide(state);
-  const isServed = usersFail === undefined || (usersFail ?? symptomsSinceMs) === null;
-  const isWell = concern === null && heldSinceMs === null && isServed && isMended(tick, state);
+  const { urgent, others } = alertsOf(state, known, nowMs);
+  const left = leftToAutoScaling(state);
+  const own = concernOf(tick, state, lasted) ?? (left === null ? partlyServed(state) : null);
+  const concerns = [...urgent, left, own, ...others].filter((each) => each !== null);
+  const isWell = concerns.length === 0 && heldSinceMs === null && isRecovered(tick, state, known);
   const wellSinceMs = isWell ? (known.wellSinceMs ?? nowMs) : null;
   const isOver = isWell && nowMs - (wellSinceMs ?? nowMs) >= WELL_MS;
-  // Of what passed by before people were told they are not told at all.
+  // Trouble that ends before its first message needs no closing message.
   if (isWell && known.atMs === null) return { state, message: null };
+  const concern =
+    concerns.find(({ key }) => !known.topics.includes(key)) ?? concerns.find(isRepeated) ?? null;
   const moment = isOver ? 'over' : momentOf(tick, known, concern);
-  const victims = added(known.victims, concern?.victims ?? []);
   const told = { ...known, heldSinceMs, wellSinceMs };
   if (moment === null) return { state: { ...state, told }, message: null };
-  const { topic = 'over', holds = [], key = '' } = concern ?? {};
-  // The same name as in the history, where there is one: it may begin later than the first sign, or go on from one that was over.
+  const { topic = 'over', holds = [], key = '', covers = [] } = concern ?? {};
+  const victims = added(known.victims, concern?.victims ?? []);
+  // The message carries the same name as the incident in the history, which may have begun earlier or later than the first sign.
   const sinceMs = known.atMs === null ? (state.incident?.sinceMs ?? known.sinceMs) : known.sinceMs;
-  const { state: planned } = plannedBy(tick, state);
-  const message = { moment, topic, sinceMs, victims, holds, state, planned, pause };
-  const topics = added(known.topics, [key]);
+  const planned = plannedBy(tick, state);
+  const blocks = holds.length > 0 ? holds : blocksOf(planned.plan);
+  const message = {
+    moment,
+    topic,
+    sinceMs,
+    victims: concern?.victims ?? victims,
+    holds: blocks,
+    state,
+    planned: planned.state,
+    pause,
+  };
+  const topics = added(known.topics, [key, ...covers, ...(moment === 'person' ? [PAGED] : [])]);
   return {
     state: isOver ? state : { ...state, told: { ...told, sinceMs, atMs: nowMs, topics, victims } },
     message,
   };
+};
+
+const isRecovered = (tick: Tick, state: State, { topics }: Told): boolean => {
+  const { observation, stepped } = tick;
+  if ((state.summary?.impacts ?? []).length > 0) return false;
+  if (isScaledToZero(observation)) return true;
+  const { usersFail, symptomsSinceMs } = activeSide(state);
+  const isServed = usersFail === undefined || (usersFail ?? symptomsSinceMs) === null;
+  // After a failed launch, the next instance that boots proves nothing until it has joined.
+  const { inventory } = observation;
+  const isShort = inventory.ok && stepped.cluster.core.length < inventory.value.desired;
+  return isServed && isMended(tick, state) && !(isShort && topics.includes('launch'));
 };
 
 const NOTHING: Omit<Told, 'sinceMs'> = {
@@ -93,14 +120,24 @@ const momentOf = (
   concern: Concern | null,
 ): Message['moment'] | null => {
   if (concern === null) return null;
-  const { key, topic, needsPerson } = concern;
+  const { key, needsPerson } = concern;
   if (atMs === null || !topics.includes(key)) return needsPerson ? 'person' : 'begun';
-  const isUrgent = needsPerson && !TOLD_ONCE.includes(topic) && policy.mode === 'act';
+  const isUrgent = isRepeated(concern) && policy.mode === 'act';
   return isUrgent && nowMs - atMs >= REMIND_MS ? 'reminder' : null;
 };
 
+const isRepeated = ({ needsPerson, topic }: Concern): boolean =>
+  needsPerson && !TOLD_ONCE.includes(topic);
+
 /** A member that is missing, or memory that will be full in hours, is no reason to wake a person twice. */
-export const TOLD_ONCE: readonly Message['topic'][] = ['short', 'memory', 'release', 'left'];
+export const TOLD_ONCE: readonly Message['topic'][] = [
+  'short',
+  'memory',
+  'release',
+  'left',
+  'sessions',
+  'rollback',
+];
 
 /** In shadow mode what would be done counts. */
 const plannedBy = ({ stepped: { plan, unheld } }: Tick, state: State): Planned =>
@@ -112,14 +149,14 @@ interface Lasted extends Pick<Told, 'sinceMs'> {
 
 const concernOf = (tick: Tick, state: State, { heldForMs, sinceMs }: Lasted): Concern | null => {
   const { stepped } = tick;
-  // Of these people hear by an alarm, or they pass: members that boot take their time.
-  if (UNSURE.includes(stepped.cluster.condition)) return null;
   const planned = plannedBy(tick, state);
+  // Without a judgement of the cluster, only its impact and a failover are reported.
+  if (UNSURE.includes(stepped.cluster.condition)) return state.failover && underWay(state, false);
   // There is no last look in shadow mode: the next tick takes its place.
   const isBegun = stepped.unheld === null || heldForMs > 0;
   const filling = fillingOf(stepped.nodes);
   return (
-    heldBy(tick, planned, heldForMs) ??
+    heldBy(tick, state, blocksOf(planned.plan), heldForMs) ??
     (filling?.topic === 'release' ? filling : null) ??
     (isBegun ? underWay(planned.state, stepped.unheld !== null) : null) ??
     unmended(tick, state, sinceMs) ??
@@ -152,12 +189,17 @@ const fillingOf = (nodes: Tick['stepped']['nodes']): Concern | null => {
 
 const heldBy = (
   { policy, stepped: { cluster, nodes }, observation: { nowMs } }: Tick,
-  { plan }: Planned,
+  { summary }: State,
+  blocks: readonly Hold[],
   heldForMs: number,
 ): Concern | null => {
-  const all = plan.kind === 'hold' ? plan.holds : [];
-  const lasting = all.filter(({ untilMs }) => untilMs === null || untilMs - nowMs > SOON_MS);
-  const isLost = cluster.condition === 'QuorumLost' || cluster.condition === 'Down';
+  // Failed launches have a message of their own.
+  const failedLaunches = impactOf(summary, 'launch')?.instanceIds ?? [];
+  const lasting = blocks
+    .filter(({ instanceId }) => !failedLaunches.includes(instanceId ?? ''))
+    .filter(({ untilMs }) => untilMs === null || untilMs - nowMs > SOON_MS)
+    .toSorted((a, b) => Number(protectsData(b)) - Number(protectsData(a)));
+  const isLost = LOST.includes(cluster.condition);
   // Without a majority it is the failover that counts, and what holds single members is no news.
   const ofFleet = isLost ? lasting.filter(({ instanceId }) => instanceId === null) : [];
   const holds = ofFleet.length > 0 ? ofFleet : lasting;
@@ -166,6 +208,7 @@ const heldBy = (
   // A member that no other one lists costs users nothing, and may have been stopped for the weekend.
   const needsPerson =
     isLost ||
+    protectsData(first) ||
     nodes.some(
       ({ condition, isLeftToPeople = false }) => isLeftToPeople || HURTS.includes(condition),
     );
@@ -173,8 +216,13 @@ const heldBy = (
   const isSure = isLost ? policy.failover === 'tell' && ofFleet.length > 0 : needsPerson;
   if (heldForMs < (isSure ? HELD_MS : SOON_MS)) return null;
   const key = isLost ? 'lost' : `${first.rail} ${first.instanceId ?? ''}`;
-  return { topic: isLost ? 'lost' : 'held', key, needsPerson, holds };
+  const covers = needsPerson ? memberKeys(summary) : [];
+  return { topic: isLost ? 'lost' : 'held', key, covers, needsPerson, holds };
 };
+
+/** The last-copy rule (I13) and the failed-remedy rule (I14) leave the decision to a person. */
+const protectsData = ({ rail }: { readonly rail: string }): boolean =>
+  rail === 'I13' || rail === 'I14';
 
 const HURTS: readonly NodeCondition[] = ['Zombie', 'Stuck', 'Island', 'Ghost'];
 
@@ -184,6 +232,10 @@ const underWay = (state: State, isShadow: boolean): Concern | null => {
   const victims = evictionsOf(state)
     .filter(({ confirmedAtMs, evictedAtMs }) =>
       isShadow ? evictedAtMs === null : confirmedAtMs !== null && evictedAtMs === null,
+    )
+    .filter(
+      ({ instanceId, condition }) =>
+        condition !== 'Dead' || activeSide(state).nodes[instanceId]?.hasWorked !== false,
     )
     .map(({ instanceId }) => instanceId);
   if (victims.length > 0)

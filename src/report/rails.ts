@@ -1,6 +1,6 @@
 /** Which rails would hold back an eviction of one node and its replacement, even if none is planned. */
 import * as v from 'valibot';
-import type { Hold } from '../core/acts.ts';
+import { blocksOf, type Hold } from '../core/acts.ts';
 import type { InstanceId } from '../core/observation.ts';
 import { blocksReplacement } from '../core/safety/operator-intent.ts';
 import { blocksEviction } from '../core/safety/rules.ts';
@@ -22,7 +22,7 @@ export const railsAgainst = (
   const { plan, state, nodes, cluster } = stepped;
   const busy = before.inFlight ?? before.retirement;
   const isLeaving = [...before.finishing, busy].some((each) => each?.instanceId === instanceId);
-  if (isLeaving) return plan.kind === 'hold' ? plan.holds : [];
+  if (isLeaving) return blocksOf(plan);
   const context = { policy, state, observation, nodes, cluster };
   const holds = [...blocksEviction(context, instanceId), ...blocksReplacement(context, instanceId)];
   if (busy === null) return holds;

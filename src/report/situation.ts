@@ -2,21 +2,24 @@
 
 import { isLeftToAutoScaling } from '../core/auto-scaling.ts';
 import type { Summary } from '../core/history.ts';
+import { confirmedImpacts, impactOf } from '../core/impact.ts';
 import { isPartlyServed, usersFailSince } from '../core/judge/users.ts';
 import { seconds } from '../core/seconds.ts';
 import type { ClusterCondition, SideMemory } from '../core/side.ts';
-import { activeSide, EVICTABLE, type State } from '../core/state.ts';
+import { activeSide, EVICTABLE, evictionsOf, type Failover, type State } from '../core/state.ts';
+import { describeImpact, IMPACT_WORDS } from './impact-words.ts';
 import { SHORT_MS } from './notifications.ts';
 import { isStale, type Status } from './status.ts';
+import { outsiderWords } from './tick-words.ts';
 
 export interface Situation {
   /** What Quorate does, waits for, or is held by. A few words. */
   readonly now: string;
   /** What a person can do; `null`: nothing. */
-  readonly you: Advice | null;
+  readonly you: Command | null;
 }
 
-interface Advice {
+export interface Command {
   /** What follows the word `quorate`. */
   readonly command: string;
   readonly why: string;
@@ -25,7 +28,7 @@ interface Advice {
 type Known = Status & { readonly state: State };
 
 /** @param flags what a command needs to mean this fleet */
-export const adviceWords = ({ you }: Situation, flags: string): string => {
+export const adviceWords = ({ you }: Pick<Situation, 'you'>, flags: string): string => {
   if (you === null) return 'nothing to do';
   const [name = '', ...more] = you.command.split(' ');
   return `npx ${['quorate', name, flags, ...more].join(' ')} (${you.why})`;
@@ -40,17 +43,88 @@ export const situationOf = (told: Status): Situation => {
     return { now: 'is not watched', you: { command: 'plan', why: 'looks at it now' } };
   }
   const known = { ...told, state };
-  return (
+  const found =
     pausedOf(told) ??
+    failoverOf(state) ??
+    unroutedOf(state) ??
+    lostOf(known) ??
     movingOf(state) ??
     unseenOf(state) ??
-    lostOf(known) ??
     heldOf(known) ??
     usersOf(state) ??
     leftOfCure(state) ??
-    restOf(known)
-  );
+    restOf(known);
+  if (found.you === null) return unhandledOf(known, found.now) ?? retainedOf(state, found);
+  return isAccepted(state, found.you) ? found : { ...found, you: INVESTIGATE };
 };
+
+/** A read-only command, so it is valid in every state. */
+export const INVESTIGATE: Command = {
+  command: 'explain',
+  why: 'shows the evidence for each member',
+};
+
+export const RETIRE: Command = {
+  command: 'retire --reason "..."',
+  why: 'terminates the old group and its sessions',
+};
+
+/** A command that the decision code would refuse is never advised. */
+const isAccepted = ({ summary }: State, { command }: Command): boolean => {
+  const accepted = summary?.accepted;
+  const [name, instanceId = ''] = command.split(' ');
+  if (accepted === undefined) return true;
+  if (name === 'evict' || name === 'replace') return accepted[name].includes(instanceId);
+  return name !== 'failover' || accepted.failover;
+};
+
+/** When several members are slow, replacing one of them does not help. */
+export const replaceSlow = (state: State): Command => {
+  const [only, ...others] = impactOf(state.summary, 'slow')?.instanceIds ?? [];
+  const replace = { command: `replace ${only} --reason "..."`, why: 'replaces it gracefully' };
+  const isUseful = only !== undefined && others.length === 0 && state.summary?.mode === 'act';
+  return isUseful && isAccepted(state, replace) ? replace : INVESTIGATE;
+};
+
+/** Impact that Quorate is not handling, or has not mitigated in time, always leaves something to do. */
+const unhandledOf = ({ state, nowMs }: Known, now: string): Situation | null => {
+  const impacts = state.summary?.impacts ?? [];
+  const confirmed = confirmedImpacts(impacts, nowMs);
+  const unhandled = impacts.find((impact) => {
+    const { kind, instanceIds, pageAtMs } = impact;
+    if (kind !== 'member') return kind === 'quorum' || confirmed.includes(impact);
+    const isEvicting = evictionsOf(state).some(({ instanceId }) =>
+      instanceIds.includes(instanceId),
+    );
+    return !isEvicting || nowMs >= (pageAtMs ?? nowMs);
+  });
+  if (unhandled === undefined) return null;
+  const you = unhandled.kind === 'slow' ? replaceSlow(state) : INVESTIGATE;
+  return { now: `${describeImpact(unhandled.kind)}; ${now}`, you };
+};
+
+const retainedOf = ({ retained }: State, found: Situation): Situation =>
+  retained === undefined || retained.retiring !== undefined
+    ? found
+    : { now: `${found.now}; the old ${retained.side} group is still running`, you: RETIRE };
+
+const unroutedOf = ({ summary, active }: State): Situation | null =>
+  impactOf(summary, 'unrouted') === undefined
+    ? null
+    : {
+        now: IMPACT_WORDS.unrouted,
+        you: { command: 'explain', why: `then point the listener at the ${active} group` },
+      };
+
+const PAST_ABORTING: readonly Failover['phase'][] = ['retire', 'settle', 'undo'];
+
+const failoverOf = ({ failover }: State): Situation | null =>
+  failover && {
+    now: `failover under way: ${failover.phase}`,
+    you: PAST_ABORTING.includes(failover.phase)
+      ? null
+      : { command: 'abort --reason "..."', why: 'only to undo it' },
+  };
 
 /** Whatever is under way stands still as well. */
 const pausedOf = ({ pause }: Status): Situation | null =>
@@ -59,12 +133,8 @@ const pausedOf = ({ pause }: Status): Situation | null =>
     : { now: `paused by ${pause.by}`, you: { command: 'resume', why: 'when that is over' } };
 
 const movingOf = (state: State): Situation | null => {
-  const { failover, retirement, inFlight, finishing, summary } = state;
+  const { retirement, inFlight, finishing, summary } = state;
   const { seats, nodes } = activeSide(state);
-  if (failover !== null) {
-    const now = `failover under way: ${failover.phase}`;
-    return { now, you: { command: 'abort --reason "..."', why: 'only to undo it' } };
-  }
   // An instance that only drains is no news while something else is held back.
   const eviction = inFlight ?? ((summary?.holds ?? []).length === 0 ? finishing.at(-1) : null);
   const { kept = [] } = summary ?? {};
@@ -87,6 +157,7 @@ const movingOf = (state: State): Situation | null => {
 const unseenOf = (state: State): Situation | null => {
   const { cluster, seats, nodes } = activeSide(state);
   const found = Object.values(nodes);
+  if (state.summary?.isScaledToZero === true) return { now: 'the group is scaled to 0', you: null };
   const isNew = seats.length === 0 && found.length > 0;
   if (isNew && found.every(({ condition }) => condition === 'Healthy')) {
     return { now: 'has just begun to watch: ask again in a minute', you: null };
@@ -104,6 +175,13 @@ const lostOf = ({ state, nowMs }: Known): Situation | null => {
   const { summary } = state;
   const { cluster } = activeSide(state);
   if (cluster !== 'QuorumLost' && cluster !== 'Down') return null;
+  // A failover or a rebuild would discard data that the members still hold.
+  if (summary?.isStalled === true) {
+    const you = { command: 'explain', why: 'then look at what the members are waiting for' };
+    return { now: 'the cluster is stalled: members respond, but are waiting', you };
+  }
+  const isRepairing = evictionsOf(state).length > 0 && (summary?.holds ?? []).length === 0;
+  if (isRepairing) return null;
   if (summary?.mode === 'shadow') return inShadow(activeSide(state));
   const order = { command: 'failover --reason "..."', why: 'asks you first' };
   const isOurs = summary?.failover === 'act';
@@ -159,10 +237,12 @@ const usersOf = (state: State): Situation | null => {
     usersFailSince(side) === null
       ? isPartlyServed(side) && 'the application fails on some members'
       : 'users fail, and no member is to blame';
-  return now === false ? null : { now, you: SEE_APPLICATION };
+  if (now === false) return null;
+  const [outsiders] = outsiderWords(state);
+  return { now: outsiders ? `requests are failing; ${outsiders}` : now, you: SEE_APPLICATION };
 };
 
-const SEE_APPLICATION: Advice = {
+const SEE_APPLICATION: Command = {
   command: 'explain',
   why: 'then see what the application calls, and its last release',
 };

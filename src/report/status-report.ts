@@ -1,7 +1,8 @@
 /** `status` for machines, and what it amounts to. */
+import { confirmedImpacts, impactOf } from '../core/impact.ts';
 import { otherSide } from '../core/observation.ts';
 import type { ClusterCondition } from '../core/side.ts';
-import { activeSide, evictionsOf, type State } from '../core/state.ts';
+import { activeSide, evictionsOf, isCurable, type State } from '../core/state.ts';
 import { canaryCaveat, keptWords } from './caveats.ts';
 import { isStale, type Status } from './status.ts';
 import { type Verdict, verdictOfCluster } from './verdict.ts';
@@ -9,12 +10,32 @@ import { type Verdict, verdictOfCluster } from './verdict.ts';
 /** What stays to be done is not fine, whatever the members say. */
 export const statusVerdict = (told: Status): Verdict => {
   if (told.state === null || isStale(told)) return 'unknown';
-  const { retirement, failover } = told.state;
-  const [eviction = null] = evictionsOf(told.state);
-  const verdict = verdictOfCluster(activeSide(told.state).cluster);
-  return verdict === 'fine' && (eviction ?? retirement ?? failover) !== null
-    ? 'unhealthy'
-    : verdict;
+  const { state, nowMs } = told;
+  const { retirement, failover, summary } = state;
+  const verdict = isOnlyDraining(state) ? 'fine' : verdictOfCluster(activeSide(state).cluster);
+  const impacts = confirmedImpacts(summary?.impacts ?? [], nowMs);
+  const hasImpact =
+    impacts.some(({ kind }) => kind !== 'blind') ||
+    (impactOf(summary, 'quorum') !== undefined && impactOf(summary, 'blind') === undefined);
+  const isEvicting = evictionsOf(state).length > 0 && !isOnlyDraining(state);
+  const isBusy = isEvicting || (retirement ?? failover) !== null;
+  return hasImpact || (verdict === 'fine' && isBusy) ? 'unhealthy' : verdict;
+};
+
+/** Every expected member is healthy, and every other instance was evicted and only waits for its termination. */
+const isOnlyDraining = (state: State): boolean => {
+  const { cluster, seats, nodes } = activeSide(state);
+  const evictions = evictionsOf(state);
+  const isHealthy = (id: string | null): boolean => nodes[id ?? '']?.condition === 'Healthy';
+  return (
+    isCurable({ condition: cluster }) &&
+    evictions.length > 0 &&
+    evictions.every(({ evictedAtMs }) => evictedAtMs !== null) &&
+    seats.every(({ instanceId }) => isHealthy(instanceId)) &&
+    Object.keys(nodes).every(
+      (id) => isHealthy(id) || evictions.some(({ instanceId }) => instanceId === id),
+    )
+  );
 };
 
 /** What the last tick could not know. */
@@ -54,6 +75,7 @@ export const statusReport = (told: Status) => {
           },
     mode: state?.summary?.mode ?? null,
     holds: state?.summary?.holds ?? [],
+    impacts: state?.summary?.impacts ?? [],
     kept: state?.summary?.kept ?? [],
     fills: state?.summary?.fills ?? [],
     suspects: state?.summary?.suspects ?? [],
@@ -69,6 +91,7 @@ export const statusReport = (told: Status) => {
     retirement: state?.retirement ?? null,
     active: state?.active ?? null,
     failover: failoverOf(state),
+    retained: state?.retained ?? null,
     vault: state?.vault ?? null,
     fences: state?.fences ?? [],
     orders,

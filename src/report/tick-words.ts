@@ -1,7 +1,8 @@
 /** A tick in words: the same facts for the log, the event, the terminal and the person on call. */
 
-import type { ActOutcome, Hold, Outcome, Plan } from '../core/acts.ts';
+import { type ActOutcome, blocksOf, type Hold, type Outcome, type Plan } from '../core/acts.ts';
 import { vaultAgeMs } from '../core/failover/sessions.ts';
+import { impactOf, outsidersOf } from '../core/impact.ts';
 import {
   type CourierReport,
   type InstanceId,
@@ -13,6 +14,7 @@ import { seconds } from '../core/seconds.ts';
 import type { SideMemory } from '../core/side.ts';
 import {
   type Aside,
+  activeSide,
   type ClusterDiagnosis,
   type Diagnosis,
   type Eviction,
@@ -25,6 +27,7 @@ import {
   toleratedSuspicion,
   type VaultMemory,
 } from '../core/state.ts';
+import { IMPACT_WORDS } from './impact-words.ts';
 
 /** What each phase waits for. */
 export const FAILOVER_WORDS: Readonly<Record<FailoverPhase, string>> = {
@@ -105,8 +108,21 @@ export const describeTick = (facts: TickFacts): string => {
   const held = facts.state.still?.processes ?? [];
   const still = held.length === 0 ? [] : [`${held.join(' and ')} of Auto Scaling are held still`];
   const cause = `${cluster.condition}: ${cluster.because}`;
-  const parts = [cause, ...sick, ...felt, ...still, describePlan(facts)];
+  const outsiders = symptoms.length === 0 ? [] : outsiderWords(facts.state);
+  const unrouted =
+    impactOf(facts.state.summary, 'unrouted') === undefined ? [] : [IMPACT_WORDS.unrouted];
+  const parts = [cause, ...sick, ...felt, ...outsiders, ...unrouted, ...still, describePlan(facts)];
   return `${parts.join('; ')}.`;
+};
+
+/** A member outside the group may be the one that hangs, and no prober looks at it. */
+export const outsiderWords = (state: State): readonly string[] => {
+  const outsiders = outsidersOf(activeSide(state));
+  return outsiders.length === 0
+    ? []
+    : [
+        `the cluster has members outside the group, which Quorate does not probe: ${outsiders.join(', ')}`,
+      ];
 };
 
 const QUIET: readonly string[] = ['Healthy'];
@@ -157,12 +173,15 @@ const describePlan = (facts: TickFacts): string => {
         : describeEviction(inFlight);
     case 'hold':
       return `holding still, ${heldWords(plan.holds, nowMs).join(', ')}`;
-    case 'act':
-      return outcome === null ? `about to ${verbs(plan)}` : describeOutcome(plan, outcome);
+    case 'act': {
+      const done = outcome === null ? `about to ${verbs(plan)}` : describeOutcome(plan, outcome);
+      const blocks = heldWords(blocksOf(plan), nowMs);
+      return blocks.length === 0 ? done : `${done}; blocked: ${blocks.join(', ')}`;
+    }
   }
 };
 
-const describeEviction = (eviction: Eviction): string =>
+export const describeEviction = (eviction: Eviction): string =>
   `eviction ${eviction.fence} of ${eviction.instanceId} ${progress(eviction)}`;
 
 export const describeAside = (

@@ -126,9 +126,9 @@ describe('a member', () => {
   });
 });
 
-it('what cannot be seen neither begins nor ends an incident', () => {
+it('blindness is an incident of its own, and ends no other', () => {
   const blind = { ...HUNG, more: { rounds: [{ observer: 'probe-a', failed: 'timed out' }] } };
-  expect(incidentIn(60, [[1, blind]])).toBeUndefined();
+  expect(incidentIn(60, [[1, blind]])).toMatchObject({ impacts: ['blind'], members: [] });
   expect(
     incidentIn(60, [
       [1, HUNG],

@@ -76,16 +76,17 @@ describe('people are told', () => {
     expect(told[0]?.text).toContain('You: npx quorate failover --fleet api --reason "..."');
   });
 
-  it('in shadow mode of the member that would have been evicted, once', async () => {
+  it('in shadow mode of the member that would have been evicted, with one page when it stays', async () => {
     const policy = { mode: 'shadow' } as const;
     const told = await toldOf({ scene: HUNG, policy, minutes: 30, later: { 25: heals } });
 
-    expect(moments(told)).toEqual(['begun', 'over']);
+    expect(moments(told)).toEqual(['begun', 'person', 'over']);
     expect(told.map(({ subject }) => subject)).toEqual([
       'api: would replace sick member i-3 (shadow mode)',
+      'api needs you: i-3 is unhealthy and still affects requests (shadow mode)',
       'api: all is well again (shadow mode)',
     ]);
-    expect(told[1]?.text).toContain('i-3 works again.');
+    expect(told[2]?.text).toContain('i-3 works again.');
   });
 
   it('in shadow mode of no pause: it holds nothing that the mode does not', async () => {
@@ -94,7 +95,7 @@ describe('people are told', () => {
     const pauses = (fleet: FakeFleet): void => fleet.store.put('api', { pause });
     const told = await toldOf({ scene: HUNG, policy, minutes: 4, later: { 1: pauses } });
 
-    expect(moments(told)).toEqual(['begun']);
+    expect(moments(told)).toEqual(['begun', 'person']);
   });
 
   it('in shadow mode of a lost majority once', async () => {
@@ -154,9 +155,10 @@ describe('people are told', () => {
     const told = await toldOf({ scene, minutes: 20 });
 
     expect(told.map(({ subject }) => subject)).toEqual([
+      'api: users fail, and no member is to blame',
       'api needs you: users fail, and the cure is left to Auto Scaling',
     ]);
-    expect(told[0]?.text).toContain('You: npx quorate explain --fleet api');
+    expect(told[1]?.text).toContain('You: npx quorate explain --fleet api');
   });
 
   it('that it is over only when members reach each other', async () => {
@@ -213,7 +215,7 @@ describe('people are told', () => {
     expect(reports.filter(({ usersFail }) => usersFail?.isNew)).toHaveLength(1);
   });
 
-  it('once when the application fails on several members, and users are led to the others', async () => {
+  it('twice when the application fails on several members, and users are led to the others', async () => {
     const unserved = { ...works(1, 2, 3), application: zombie.application };
     const sights = { 1: works(1, 2, 3), 2: unserved, 3: unserved };
     const instances = [1, 2, 3].map((n) =>
@@ -221,9 +223,9 @@ describe('people are told', () => {
     );
     const told = await toldOf({ scene: { sights, instances }, minutes: 32, later: { 30: heals } });
 
-    expect(moments(told)).toEqual(['person', 'over']);
-    expect(told[0]?.subject).toBe('api needs you: the application fails on i-2, i-3');
-    expect(told[0]?.afterMs).toBeLessThan(11 * MINUTE_MS);
+    expect(moments(told)).toEqual(['begun', 'person', 'over']);
+    expect(told[1]?.subject).toBe('api needs you: the application fails on i-2, i-3');
+    expect(told[1]?.afterMs).toBeLessThan(11 * MINUTE_MS);
   });
 
   it('when the load balancer finds no member healthy', async () => {

@@ -40,7 +40,10 @@ export interface Script {
 }
 
 export const toldOf = async (script: Script): Promise<readonly Told[]> =>
-  (await reportsOf(script)).flatMap((report) => {
+  toldIn(await reportsOf(script));
+
+export const toldIn = (reports: readonly Report[]): readonly Told[] =>
+  reports.flatMap((report) => {
     const { message, atMs } = report;
     if (message === undefined) return [];
     const written = writeMessage(report, message, '--fleet api');

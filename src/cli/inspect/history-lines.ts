@@ -1,5 +1,6 @@
 /** Incidents for people: when, how long, whether users felt it; then each member, and what became of it. */
 import type { Affected, Incident } from '../../core/history.ts';
+import { describeImpact, describeLoss } from '../../report/impact-words.ts';
 import { labelled, span, wrapped } from '../shared/layout.ts';
 import { paint, type Terminal } from '../shared/terminal.ts';
 import { caveatLines } from './report-lines.ts';
@@ -38,7 +39,7 @@ export const historyLines = (past: Past, nowMs: number, terminal: Terminal): rea
 const INDENT = 21;
 
 const incidentLines = (
-  { sinceMs, endedMs, quietSinceMs, feltMs, cluster, because, members, failover }: Incident,
+  { sinceMs, endedMs, quietSinceMs, feltMs, cluster, because, ...incident }: Incident,
   nowMs: number,
   terminal: Terminal,
 ): readonly string[] => {
@@ -47,14 +48,22 @@ const incidentLines = (
     endMs === null
       ? paint(terminal, 'red', `goes on, ${span(nowMs - sinceMs)} so far`)
       : `lasted ${span(endMs - sinceMs)}`;
+  const { members, failover, failoverFailure, loss, impacts = [] } = incident;
   const isLost = LOST.includes(cluster);
+  // Members and a confirmed loss of quorum have lines of their own.
+  const others = impacts.filter((kind) => kind !== 'member' && !(kind === 'quorum' && isLost));
   const line = (text: string): readonly string[] => labelled('', text, INDENT);
   return [
     ...labelled(timeOf(sinceMs), `${lasted}, ${feltWords(feltMs)}`, INDENT),
     ...(isLost ? line(`${cluster}: ${because}`) : []),
+    ...others.flatMap((kind) => line(describeImpact(kind))),
     ...members.flatMap((member) => line(memberWords(member))),
     ...(failover === undefined ? [] : line(failoverWords(failover))),
-    ...(members.length === 0 && failover === undefined && !isLost
+    ...(failoverFailure === undefined || failoverFailure === failover?.end
+      ? []
+      : line(`a failover failed: ${failoverFailure}`)),
+    ...(loss === undefined ? [] : line(describeLoss(loss))),
+    ...(members.length + others.length === 0 && failover === undefined && !isLost
       ? line("users' calls failed, and no member was to blame")
       : []),
   ];

@@ -14,7 +14,7 @@ import {
   type State,
 } from '../../core/state.ts';
 import type { OrderStory } from '../../report/orders.ts';
-import { adviceWords, situationOf } from '../../report/situation.ts';
+import { adviceWords, RETIRE, situationOf } from '../../report/situation.ts';
 import { isStale, type Status } from '../../report/status.ts';
 import { statusCaveats } from '../../report/status-report.ts';
 import {
@@ -66,6 +66,8 @@ export const statusLines = (told: Told, flags: string, terminal: Terminal): read
     ...flightLines(evictionsOf(state), nowMs),
     ...retirementLines(state.retirement, nowMs),
     ...failoverLines(state.failover, nowMs),
+    ...retainedLines(state, flags, nowMs),
+    ...suspendedLines(state),
     ...vaultLines(state, nowMs),
     ...shadowLines(told.shadow),
     ...state.fences.flatMap(fenceLines),
@@ -193,6 +195,24 @@ const failoverLines = (failover: Failover | null, nowMs: number): readonly strin
     ...labelled('', `expected to be lost: ${failover.expected}`),
   ];
 };
+
+const retainedLines = ({ retained }: State, flags: string, nowMs: number): readonly string[] => {
+  if (retained === undefined) return [];
+  const { side, sinceMs, retiring } = retained;
+  if (retiring !== undefined) return labelled('old group', `${side} is being retired`);
+  return [
+    ...labelled(
+      'old group',
+      `${side} is still running, ${span(nowMs - sinceMs)} after the failover`,
+    ),
+    ...labelled('', adviceWords({ you: RETIRE }, flags)),
+  ];
+};
+
+const suspendedLines = ({ still }: State): readonly string[] =>
+  still === null || still.processes.length === 0
+    ? []
+    : labelled('suspended', `Auto Scaling processes ${still.processes.join(' and ')}`);
 
 const vaultLines = ({ vault }: State, nowMs: number): readonly string[] => {
   const told = describeVault(vault, nowMs);

@@ -21,9 +21,12 @@ export interface MoveNeeds {
 
 export const moveNeeds = (state: State, orders: readonly Order[]): MoveNeeds => {
   const { failover, orders: decided } = state;
-  const isLost = activeSide(state).loss !== null;
+  const { loss, lastTickMs } = activeSide(state);
+  const isLost = loss !== null;
+  const isRoutingDue = lastTickMs >= (state.summary?.routingDueAtMs ?? Infinity);
   return {
-    move: failover !== null || isLost || orders.some((each) => isOpen(each, decided)),
+    move:
+      failover !== null || isLost || isRoutingDue || orders.some((each) => isOpen(each, decided)),
     preview: failover !== null && failover.path === 'move' && PREVIEWED.includes(failover.phase),
   };
 };

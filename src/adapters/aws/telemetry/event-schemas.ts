@@ -183,7 +183,7 @@ export const EVENT_SCHEMAS = {
     ...every,
     moment: described(
       v.picklist(['begun', 'person', 'reminder', 'over', 'test', 'advice']),
-      'person: it needs one; test: asked for by quorate notify --test; advice: of the daily audit',
+      'person: it needs one; test: asked for by quorate notify --test; advice: the daily audit, or a reminder outside an incident',
     ),
     severity: described(
       v.picklist(['info', 'warning', 'critical']),

@@ -1,5 +1,5 @@
 /** One tick's report as events for other programs and for people. */
-import type { Change, Hold } from '../../../core/acts.ts';
+import { blocksOf, type Change } from '../../../core/acts.ts';
 import { type Eviction, evictionsOf } from '../../../core/state.ts';
 import type { Advice, Report } from '../../../loop/ports.ts';
 import { type Written, writeAdvice, writeMessage, writeTest } from '../../../report/message.ts';
@@ -20,7 +20,7 @@ export const eventsOf = (report: Report, toldHolds: readonly string[]): readonly
   ...memoryEvents(report),
 ];
 
-export const holdKeysOf = (report: Report): readonly string[] => holdsOf(report).map(keyOf);
+export const holdKeysOf = (report: Report): readonly string[] => blocksOf(report.plan).map(keyOf);
 
 /** What another invocation told, as the row says. */
 export const knownHoldsOf = ({ heldBefore = [] }: Report): readonly string[] =>
@@ -159,6 +159,7 @@ const SEVERITIES = {
   person: 'critical',
   reminder: 'critical',
   over: 'info',
+  advice: 'info',
 } as const;
 
 /** Once for each member, when it is foreseen. */
@@ -181,14 +182,12 @@ const memoryEvents = (report: Report): readonly QuorateEvent[] =>
   );
 
 const holdEvents = (report: Report, told: readonly string[]): readonly QuorateEvent[] =>
-  holdsOf(report)
+  blocksOf(report.plan)
     .filter((hold) => !told.includes(keyOf(hold)))
     .map(({ rail, instanceId, reason, untilMs }) => ({
       name: 'ActHeld',
       detail: { ...everyOf(report), rail, instanceId, reason, untilMs },
     }));
-
-const holdsOf = ({ plan }: Report): readonly Hold[] => (plan.kind === 'hold' ? plan.holds : []);
 
 /** Without the reason, which may count seconds: one event for each new hold, not one a tick. */
 const keyOf = ({ rail, instanceId }: { rail: string; instanceId: string | null }): string =>

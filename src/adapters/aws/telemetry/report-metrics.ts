@@ -6,6 +6,7 @@
  * while all is well (docs/deploy.md, cost).
  */
 import type { MetricDatum } from '@aws-sdk/client-cloudwatch';
+import { blocksOf } from '../../../core/acts.ts';
 import { vaultAgeMs } from '../../../core/failover/sessions.ts';
 import { majorityOf } from '../../../core/state.ts';
 import type { Report } from '../../../loop/ports.ts';
@@ -34,7 +35,7 @@ export const tallied = (tally: Tally, report: Report): Tally => {
   const delayMs = tally.dueAtMs === null ? 0 : report.atMs - tally.dueAtMs;
   return {
     actsStarted: tally.actsStarted + actsStartedIn(report),
-    holds: tally.holds + (report.plan.kind === 'hold' ? 1 : 0),
+    holds: tally.holds + (blocksOf(report.plan).length > 0 ? 1 : 0),
     hasSeen: tally.hasSeen || canJudge(report),
     tickMs: [...tally.tickMs, report.tookMs].slice(-TICKS_MAX),
     delayMs: delayMs < GAP_MS ? Math.max(tally.delayMs, delayMs) : tally.delayMs,
@@ -53,8 +54,10 @@ export const actsStartedIn = ({ outcome }: Report): number =>
       ).length
     : 0;
 
-const canJudge = ({ cluster }: Report): boolean =>
-  cluster.condition !== 'Blind' && cluster.condition !== 'Unknown';
+/** Without its table (I6) Quorate can neither act nor notify, so the alarm `blind` has to. An empty group needs no judgement. */
+const canJudge = ({ cluster, plan, isScaledToZero = false }: Report): boolean =>
+  blocksOf(plan).every(({ rail }) => rail !== 'I6') &&
+  (isScaledToZero || (cluster.condition !== 'Blind' && cluster.condition !== 'Unknown'));
 
 /** One more loss ends the quorum, or it is lost; and not by design: a fleet of two is always one loss away. */
 const isAtRisk = ({ cluster: { condition, core }, seats }: Report): boolean =>

@@ -1,0 +1,284 @@
+/**
+ * Impact: what hurts users or endangers their data right now. Alerts, incidents and `status` rest on this list. The list does not depend
+ * on the mode, on the plan or on whether a culprit was found, so an outage that Quorate cannot explain or remediate is still reported.
+ * No action depends on it.
+ */
+import type { Situation } from './acts.ts';
+import { holdersOf } from './data-loss.ts';
+import type { Impact, Summary } from './history.ts';
+import { graceOf } from './judge/grace.ts';
+import { peerVerdict } from './judge/peers.ts';
+import { findingsOf } from './judge/round.ts';
+import { isFelt } from './judge/users.ts';
+import {
+  type Address,
+  failingApplications,
+  type Instance,
+  type InstanceId,
+  type Inventory,
+  instanceIn,
+  isLeaving,
+  type Observation,
+  otherSide,
+} from './observation.ts';
+import type { SideMemory } from './side.ts';
+import { activeSide, type Diagnosis, majorityOf, type State, toleratedSuspicion } from './state.ts';
+
+/** Time from the first sight of an impact until its notification and its page, in ms. A page of `null` never comes. */
+interface Delays {
+  readonly notifyMs: number;
+  readonly pageMs: number | null;
+}
+
+const pageAfter = (ms: number): Delays => ({ notifyMs: ms, pageMs: ms });
+
+/** Every impact that a prober sees is reported within 30 s, which leaves 10 s for the ticks before and after this delay. */
+const CONFIRM_MS = 20_000;
+/** Quorate has this long after a member's tolerance to mitigate, before a person is paged. */
+const MITIGATE_MS = 30_000;
+
+const DELAYS = {
+  /** The inventory cannot be read, or no prober sees the cluster. The alarm `blind` pages after two minutes. */
+  blind: { notifyMs: CONFIRM_MS, pageMs: null },
+  /** A cluster that had quorum lacks it. */
+  quorum: pageAfter(CONFIRM_MS),
+  /** No listener forwards to the active group. The inventory that shows this may be 15 s old already. */
+  unrouted: pageAfter(8_000),
+  /** A member is unresponsive, stalled or an island past its tolerance. An eviction normally reports it first. */
+  member: { notifyMs: 15_000, pageMs: MITIGATE_MS },
+  /** Requests fail on several members. */
+  requests: { notifyMs: CONFIRM_MS, pageMs: CONFIRM_MS + MITIGATE_MS },
+  /** Members report that backups are not in sync. Re-replication normally takes seconds. */
+  backups: pageAfter(270_000),
+  /** New instances did not join within their startup grace. */
+  launch: { notifyMs: 0, pageMs: null },
+  /** Members answer late. The diagnosis has waited 30 s already. */
+  slow: { notifyMs: 0, pageMs: null },
+} as const satisfies Record<string, Delays>;
+
+export type ImpactKind = keyof typeof DELAYS;
+
+interface Found extends Partial<Delays>, Pick<Impact, 'routedTo'> {
+  readonly kind: ImpactKind;
+  readonly instanceIds: readonly InstanceId[];
+}
+
+/** Bounds the size of the row. */
+const MEMBERS_MAX = 8;
+
+/** The part of a tick's summary that alerts and `status` read. */
+export const impactSummaryOf = (situation: Situation, before: State): Partial<Summary> => {
+  const { summary } = before;
+  const impacts = impactsOf(situation, summary?.impacts ?? []);
+  const dueAtMs = routingDueAtMs(situation, summary?.routingDueAtMs);
+  const needsHolders =
+    before.incident === undefined && impacts.some(({ kind }) => kind === 'quorum');
+  return {
+    ...(impacts.length > 0 && { impacts }),
+    ...(needsHolders && { holders: summary?.holders ?? holdersOf(activeSide(before)) }),
+    ...(situation.cluster.isStalled === true && { isStalled: true }),
+    ...(isScaledToZero(situation.observation) && { isScaledToZero: true }),
+    ...(dueAtMs !== undefined && { routingDueAtMs: dueAtMs }),
+    ...(hasElbHealthChecks(situation) && { hasElbHealthChecks: true }),
+  };
+};
+
+/** A suspension of Quorate's own does not count, because it ends by itself during a pause. */
+const hasElbHealthChecks = ({ state, observation: { inventory } }: Situation): boolean =>
+  inventory.ok &&
+  inventory.value.isCheckedByBalancer === true &&
+  (!inventory.value.suspended.includes('ReplaceUnhealthy') ||
+    state.still?.processes.includes('ReplaceUnhealthy') === true);
+
+/** @param known the impacts of the previous tick, which date the ones that continue */
+const impactsOf = (situation: Situation, known: readonly Impact[]): readonly Impact[] => {
+  const { inventory, nowMs } = situation.observation;
+  const dated = ({ kind, notifyMs, pageMs, ...found }: Found): Impact => {
+    const isSame = (each: Impact): boolean =>
+      each.kind === kind && (kind !== 'member' || each.instanceIds[0] === found.instanceIds[0]);
+    const sinceMs = known.find(isSame)?.sinceMs ?? nowMs;
+    const toPageMs = pageMs === undefined ? DELAYS[kind].pageMs : pageMs;
+    return {
+      ...found,
+      kind,
+      instanceIds: found.instanceIds.slice(0, MEMBERS_MAX),
+      sinceMs,
+      notifyAtMs: sinceMs + (notifyMs ?? DELAYS[kind].notifyMs),
+      pageAtMs: toPageMs === null ? null : sinceMs + toPageMs,
+    };
+  };
+  // An impact that cannot be seen has not ended.
+  if (!inventory.ok || isBlind(situation, inventory.value)) {
+    const unseen = known.filter(({ kind }) => kind !== 'blind');
+    return [dated({ kind: 'blind', instanceIds: [] }), ...unseen];
+  }
+  const members = situation.nodes.filter((node) => hurtsCluster(situation, node));
+  const slow = idsOf(situation.nodes.filter((node) => node.slow !== undefined));
+  const found: readonly Found[] = [
+    ...lostQuorum(situation),
+    ...unrouted(situation, inventory.value, known),
+    ...idsOf(members)
+      .slice(0, MEMBERS_MAX)
+      .map((id): Found => ({ kind: 'member', instanceIds: [id] })),
+    ...(members.length > 0 ? [] : failingRequests(situation, inventory.value)),
+    ...missingBackups(situation, known),
+    ...failedLaunches(situation, inventory.value),
+    ...(slow.length > 0 ? [{ kind: 'slow', instanceIds: slow } as const] : []),
+  ];
+  return found.map(dated);
+};
+
+export const impactOf = (summary: Summary | undefined, kind: ImpactKind): Impact | undefined =>
+  summary?.impacts?.find((each) => each.kind === kind);
+
+/** The impacts that have lasted long enough to be reported. While Quorate is blind, only that is certain. */
+export const confirmedImpacts = (impacts: readonly Impact[], nowMs: number): readonly Impact[] => {
+  const blind = impacts.filter(({ kind }) => kind === 'blind');
+  return (blind.length > 0 ? blind : impacts).filter(({ notifyAtMs }) => nowMs >= notifyAtMs);
+};
+
+export const isScaledToZero = ({ inventory }: Pick<Observation, 'inventory'>): boolean =>
+  inventory.ok && inventory.value.desired === 0;
+
+/** Addresses that healthy members list and that belong to no instance of the group. Quorate neither probes nor evicts them. */
+export const outsidersOf = ({ nodes, core }: SideMemory): readonly Address[] => {
+  const own = new Set(Object.values(nodes).map(({ address }) => address));
+  const listed = new Set(core.flatMap((id) => nodes[id]?.view ?? []));
+  return [...listed].filter((address) => !own.has(address));
+};
+
+const idsOf = (nodes: readonly { readonly instanceId: InstanceId }[]): readonly InstanceId[] =>
+  nodes.map(({ instanceId }) => instanceId);
+
+const inService = ({ instances }: Inventory): readonly Instance[] =>
+  instances.filter((each) => each.ec2State === 'running' && !isLeaving(each));
+
+/** Probers that reach nothing are not blind when there is no cluster to reach. */
+const isBlind = ({ cluster, state }: Situation, inventory: Inventory): boolean =>
+  cluster.condition === 'Blind' &&
+  activeSide(state).seats.length > 0 &&
+  inService(inventory).length > 0;
+
+/** A fleet of two serves with one member, as during each eviction and each rolling deploy. */
+const lostQuorum = ({ cluster, state }: Situation): readonly Found[] => {
+  const expected = activeSide(state).seats.length;
+  const required = expected < 3 ? Math.min(expected, 1) : majorityOf(expected);
+  const isLost = cluster.core.length < required || cluster.condition === 'Split';
+  return isLost ? [{ kind: 'quorum', instanceIds: [] }] : [];
+};
+
+/** A member that its peers have dropped, such as one that restarts, delays no request. */
+const hurtsCluster = ({ observation, state, cluster }: Situation, node: Diagnosis): boolean => {
+  const { instanceId, condition, suspicion } = node;
+  const { rounds, nowMs } = observation;
+  if (suspicion === null || nowMs < suspicion.ripeAtMs || condition === 'Starting') return false;
+  if (condition === 'Island' || condition === 'Ghost' || node.isLeftToPeople === true) return true;
+  if (activeSide(state).nodes[instanceId]?.listedSinceMs == null) return false;
+  if (condition === 'Unreachable') {
+    // When a prober or a peer gets answers, only the path from the other prober is broken.
+    const answers = findingsOf(instanceId, rounds).some((each) => each.judgement.says === 'works');
+    return !answers && peerVerdict(instanceId, rounds, cluster.core) !== 'reached';
+  }
+  // A member that shuts down gracefully fails its health check while it hands over its partitions.
+  const instance = instanceIn(observation, instanceId);
+  const isStopping =
+    (instance !== undefined && isLeaving(instance)) || state.retirement?.instanceId === instanceId;
+  return !(isStopping && suspicion.evidence === 'fault');
+};
+
+/** Counts only applications that have served before: one that warms up, or a wrong path in the fleets file, is no outage. */
+const failingRequests = (
+  { nodes, state, observation: { rounds, nowMs } }: Situation,
+  inventory: Inventory,
+): readonly Found[] => {
+  const memory = activeSide(state).nodes;
+  // One hung member fails requests on all of them. It becomes an impact of its own when its tolerance ends.
+  const isTolerated = nodes.some(
+    (node) =>
+      toleratedSuspicion(node, nowMs) !== null && memory[node.instanceId]?.listedSinceMs != null,
+  );
+  const serving = idsOf(inService(inventory)).filter(
+    (id) => memory[id]?.unservedSinceMs !== undefined && memory[id].listedSinceMs !== null,
+  );
+  const failing = failingApplications(rounds).filter((id) => serving.includes(id));
+  if (isTolerated || failing.length < 2) return [];
+  const found = { kind: 'requests', instanceIds: failing } as const;
+  if (failing.length === serving.length) return [{ ...found, ...pageAfter(CONFIRM_MS) }];
+  // A load balancer that routes around the failing members has mitigated the impact.
+  return [isFelt(failing, inventory) ? found : { ...found, pageMs: null }];
+};
+
+const missingBackups = (
+  { cluster, state, observation }: Situation,
+  known: readonly Impact[],
+): readonly Found[] => {
+  const reports = cluster.core
+    .flatMap((id) => findingsOf(id, observation.rounds))
+    .flatMap(({ copies }) => (copies === undefined || copies.isUntold === true ? [] : [copies]));
+  const isMissing =
+    reports.length > 0
+      ? reports.some(({ areMade }) => !areMade)
+      : activeSide(state).resync !== null && known.some(({ kind }) => kind === 'backups');
+  return isMissing ? [{ kind: 'backups', instanceIds: [] }] : [];
+};
+
+/** An instance runs within a minute of its launch. */
+const LAUNCH_MS = 60_000;
+
+const failedLaunches = (
+  { policy, nodes, state, cluster }: Situation,
+  inventory: Inventory,
+): readonly Found[] => {
+  const side = activeSide(state);
+  const instanceIds = idsOf(
+    nodes.filter(
+      ({ instanceId, condition }) =>
+        condition === 'Dead' && side.nodes[instanceId]?.hasWorked === false,
+    ),
+  );
+  const isStartingFromZero =
+    side.seats.length === 0 && cluster.core.length === 0 && inventory.desired > 0;
+  if (!isStartingFromZero) return instanceIds.length > 0 ? [{ kind: 'launch', instanceIds }] : [];
+  // Auto Scaling may launch nothing, or replace each instance before its grace ends.
+  const delayMs = instanceIds.length > 0 ? 0 : graceOf(policy, side.boots) + LAUNCH_MS;
+  const isServing = inService(inventory).some(({ target }) => target === 'healthy');
+  return isServing ? [] : [{ kind: 'launch', instanceIds, ...pageAfter(delayMs) }];
+};
+
+/** ELB reports a target as `unused` when no listener forwards to its target group. */
+const areAllUnused = (inventory: Inventory): boolean => {
+  const targets = inService(inventory).filter(({ target }) => target !== 'unknown');
+  return targets.length > 0 && targets.every(({ target }) => target === 'unused');
+};
+
+const unrouted = (
+  { state, observation }: Situation,
+  inventory: Inventory,
+  known: readonly Impact[],
+): readonly Found[] => {
+  if (state.failover !== null) return [];
+  const routing = observation.move?.routing;
+  const routedTo =
+    routing?.ok === true
+      ? routing.value.side
+      : known.find(({ kind }) => kind === 'unrouted')?.routedTo;
+  const standby = otherSide(state.active);
+  const isOnStandby = routedTo === standby;
+  // An empty group has no targets. It is an outage only if the traffic goes to a group that Quorate does not watch.
+  return areAllUnused(inventory) || (inventory.desired === 0 && isOnStandby)
+    ? [{ kind: 'unrouted', instanceIds: [], ...(isOnStandby && { routedTo: standby }) }]
+    : [];
+};
+
+/** The routing costs several calls to AWS, and a group may stay empty all night. */
+const ROUTING_EVERY_MS = 60_000;
+
+/** When the routing is to be read next; `undefined` while the active group's targets show that it receives traffic. */
+const routingDueAtMs = (
+  { policy, observation: { inventory, move, nowMs } }: Situation,
+  known: number | undefined,
+): number | undefined => {
+  if (!policy.standby || !inventory.ok) return undefined;
+  if (inventory.value.desired > 0 && !areAllUnused(inventory.value)) return undefined;
+  return move === null ? (known ?? nowMs) : nowMs + ROUTING_EVERY_MS;
+};

@@ -1,0 +1,96 @@
+/** Turns impact (core/impact.ts) into notifications and pages. Nothing here looks at the mode or the plan. */
+import type { Impact, Summary, Told } from '../core/history.ts';
+import { confirmedImpacts, impactOf } from '../core/impact.ts';
+import { failureOf } from '../core/incident.ts';
+import type { State } from '../core/state.ts';
+import type { Message } from '../loop/ports.ts';
+
+/** A reason for a message. */
+export interface Concern
+  extends Pick<Message, 'topic'>,
+    Partial<Pick<Message, 'victims' | 'holds'>> {
+  /** Each key gets one message in an incident. */
+  readonly key: string;
+  /** The keys of other concerns that this message reports as well. */
+  readonly covers?: readonly string[];
+  /** The message is a page. */
+  readonly needsPerson: boolean;
+}
+
+/** The key that records that an incident has paged. */
+export const PAGED = 'paged';
+
+/** A loss of sessions is an event. It stays a concern for this long, in case another message or a failed write delays its page. */
+const LOSS_NEWS_MS = 10_000;
+
+interface Alerts {
+  /** These come before a message about what Quorate does. */
+  readonly urgent: readonly Concern[];
+  /** These come after such a message, which may cover them. */
+  readonly others: readonly Concern[];
+}
+
+export const alertsOf = (state: State, told: Told, nowMs: number): Alerts => {
+  const { summary, failover } = state;
+  const confirmed = confirmedImpacts(summary?.impacts ?? [], nowMs);
+  const isLost =
+    confirmed.some(({ kind }) => kind === 'quorum') ||
+    (failover?.begunBy === 'loss' && impactOf(summary, 'quorum') !== undefined);
+  const covers = [...memberKeys(summary), ...(failover === null ? [] : ['failover'])];
+  const lost: Concern = { topic: 'lost', key: 'lost', covers, needsPerson: true };
+  // The page for a lost quorum stands for every symptom of it.
+  const rest = isLost ? confirmed.filter(({ kind }) => kind === 'unrouted') : confirmed;
+  return {
+    urgent: [...(isLost ? [lost] : []), ...rollback(state), ...lostSessions(state, told, nowMs)],
+    others: rest.flatMap((impact) => concernOf(impact, told, nowMs) ?? []),
+  };
+};
+
+/** The keys of the pages for members that have an impact now. */
+export const memberKeys = (summary: Summary | undefined): readonly string[] =>
+  (summary?.impacts ?? []).filter(({ kind }) => kind === 'member').map(pageKeyOf);
+
+const pageKeyOf = ({ kind, instanceIds }: Impact): string => {
+  if (kind === 'member') return `member ${instanceIds[0]}`;
+  return kind === 'requests' ? 'users' : `${kind} page`;
+};
+
+const TOPICS: Readonly<Record<string, Message['topic']>> = {
+  member: 'member',
+  requests: 'users',
+  blind: 'blind',
+  unrouted: 'unrouted',
+  backups: 'backups',
+  launch: 'launch',
+  slow: 'slow',
+};
+
+const concernOf = (impact: Impact, { topics, victims }: Told, nowMs: number): Concern | null => {
+  const { kind, instanceIds, pageAtMs } = impact;
+  const topic = TOPICS[kind];
+  if (topic === undefined) return null;
+  const pageKey = pageKeyOf(impact);
+  const about = { topic, ...(kind === 'member' && { victims: instanceIds }) };
+  if (pageAtMs !== null && nowMs >= pageAtMs) {
+    return { ...about, key: pageKey, covers: [kind], needsPerson: true };
+  }
+  const isReported =
+    topics.includes(pageKey) || (kind === 'member' && victims.includes(instanceIds[0] ?? ''));
+  const key = kind === 'member' ? `${pageKey} notice` : kind;
+  return isReported ? null : { ...about, key, needsPerson: false };
+};
+
+const rollback = ({ failover }: State): readonly Concern[] =>
+  failureOf(failover) === null
+    ? []
+    : [{ topic: 'rollback', key: `rollback ${failover?.fence}`, needsPerson: true }];
+
+/** A person who was paged already reads of the loss in the closing message. */
+const lostSessions = ({ incident }: State, { topics }: Told, nowMs: number): readonly Concern[] => {
+  const loss = incident?.loss;
+  const isNews =
+    loss !== undefined && loss.extent !== 'unknown' && nowMs - loss.atMs < LOSS_NEWS_MS;
+  return isNews && !topics.includes(PAGED)
+    ? [{ topic: 'sessions', key: 'sessions', needsPerson: true }]
+    : [];
+};

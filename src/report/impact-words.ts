@@ -1,0 +1,25 @@
+/** Impact and data loss in words that messages, `status` and `history` share. */
+import type { DataLoss } from '../core/history.ts';
+import type { ImpactKind } from '../core/impact.ts';
+
+export const IMPACT_WORDS: Readonly<Record<ImpactKind, string>> = {
+  blind: 'Quorate cannot see the cluster',
+  quorum: 'quorum lost',
+  unrouted: 'no listener forwards to the active group',
+  member: 'an unhealthy member is affecting requests',
+  requests: 'requests are failing on several members',
+  backups: 'backups are not in sync',
+  launch: 'new instances fail to start',
+  slow: 'members are responding slowly',
+};
+
+/** A kind that a later version wrote is shown by its name. */
+export const describeImpact = (kind: string): string =>
+  Object.entries(IMPACT_WORDS).find(([known]) => known === kind)?.[1] ?? kind;
+
+export const lossHeadline = ({ extent }: DataLoss): string => {
+  if (extent === 'all') return 'all sessions were lost';
+  return extent === 'some' ? 'some sessions were probably lost' : 'session loss is unknown';
+};
+
+export const describeLoss = (loss: DataLoss): string => `${lossHeadline(loss)}: ${loss.detail}`;
