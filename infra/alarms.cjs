@@ -8,7 +8,7 @@ const FINE_WHEN_MISSING = 'notBreaching';
 
 /** Three beats in a row are missing. */
 const silentOf = (name) => ({
-  AlarmDescription: `No function watches fleet ${name}. docs/runbook.md, "silent"`,
+  AlarmDescription: `critical: Quorate is not running for fleet ${name}. docs/runbook.md, "silent"`,
   MetricName: 'Heartbeat',
   Statistic: 'SampleCount',
   ComparisonOperator: 'LessThanThreshold',
@@ -22,7 +22,7 @@ const alarmsOf = (name) => ({
   silent: silentOf(name),
   /** For two beats not one tick could see and judge. Now and then a minute has no beat, because it came a second late. */
   blind: {
-    AlarmDescription: `Quorate cannot see or judge fleet ${name} and holds still. docs/runbook.md, "blind"`,
+    AlarmDescription: `critical: Quorate cannot evaluate fleet ${name} or store its state, and takes no action. docs/runbook.md, "blind"`,
     MetricName: 'Heartbeat',
     Statistic: 'Maximum',
     ComparisonOperator: 'LessThanThreshold',
@@ -34,7 +34,7 @@ const alarmsOf = (name) => ({
   },
   /** For ten minutes: twice the slowest honest boot (policy.ts, startupGraceMs), so that a replacement should be there. */
   'quorum-at-risk': {
-    AlarmDescription: `One more loss ends the quorum of fleet ${name}, and nothing has mended it. docs/runbook.md, "quorum at risk"`,
+    AlarmDescription: `Fleet ${name} has been one failure away from losing quorum for 8 minutes. docs/runbook.md, "quorum at risk"`,
     MetricName: 'QuorumAtRisk',
     Statistic: 'Maximum',
     ComparisonOperator: 'GreaterThanOrEqualToThreshold',
@@ -46,7 +46,7 @@ const alarmsOf = (name) => ({
   },
   /** The metric is sent once that has lasted (judge/users.ts). */
   'users-fail': {
-    AlarmDescription: `Users' calls of fleet ${name} fail, and no member is to blame. docs/runbook.md, "users fail"`,
+    AlarmDescription: `Requests to fleet ${name} are failing, but all members are healthy. docs/runbook.md, "users fail"`,
     MetricName: 'UsersFailing',
     Statistic: 'Maximum',
     ComparisonOperator: 'GreaterThanOrEqualToThreshold',
@@ -64,7 +64,7 @@ const alarmsOf = (name) => ({
 const frugalAlarmsOf = (name) => ({
   silent: {
     ...silentOf(name),
-    AlarmDescription: `No function looks at fleet ${name}, or no observer can see it. docs/runbook.md, "silent" and "blind"`,
+    AlarmDescription: `critical: Quorate is not running for fleet ${name}, or no prober can see it. docs/runbook.md, "silent" and "blind"`,
     Statistic: 'Maximum',
     Period: 300,
   },
@@ -94,11 +94,13 @@ const isFrugal = ({ policy }) => policy.tickEveryMs >= 60_000;
 const pascal = (text) =>
   text.replaceAll(/(^|-)([a-z])/g, (_, _dash, letter) => letter.toUpperCase());
 
-const told = (name, properties) => ({
+/** The rules in announcing.cjs select alarms by the start of their description. A name's prefix would also match the stage `prod-2`. */
+const told = (stack, name, properties) => ({
   Type: 'AWS::CloudWatch::Alarm',
   Properties: {
-    AlarmName: name,
+    AlarmName: `${stack}-${name}`,
     ...properties,
+    AlarmDescription: `[${stack}] ${properties.AlarmDescription}`,
     AlarmActions: [{ Ref: 'PeopleTopic' }],
     OKActions: [{ Ref: 'PeopleTopic' }],
   },
@@ -115,7 +117,7 @@ const fleetAlarms = ({ fleets, idOf, stack }) =>
       const alarms = (isFrugal(fleet) ? frugalAlarmsOf : alarmsOf)(fleet.name);
       return Object.entries(alarms).map(([kind, alarm]) => [
         idOf(`${pascal(kind)}Alarm`, fleet.name),
-        told(`${stack}-${fleet.name}-${kind}`, {
+        told(stack, `${fleet.name}-${kind}`, {
           Namespace: 'Quorate',
           Dimensions: [{ Name: 'Fleet', Value: fleet.name }],
           ...alarm,
@@ -131,7 +133,7 @@ const proberAlarms = ({ fleets, stack }) =>
     : Object.fromEntries(
         ['a', 'b'].map((zone) => [
           `Prober${zone.toUpperCase()}Alarm`,
-          told(`${stack}-prober-${zone}`, proberAlarmOf(zone)),
+          told(stack, `prober-${zone}`, proberAlarmOf(zone)),
         ]),
       );
 

@@ -5,7 +5,7 @@ Resources:
     Type: AWS::CloudWatch::Alarm
     Properties:
       AlarmName: ${self:service}-${sls:stage}-undelivered
-      AlarmDescription: Invocations failed or never began. docs/runbook.md, "undelivered"
+      AlarmDescription: '[${self:service}-${sls:stage}] Invocations failed, or messages were not delivered. docs/runbook.md, "undelivered"'
       Namespace: AWS/SQS
       MetricName: ApproximateNumberOfMessagesVisible
       Dimensions: [{ Name: QueueName, Value: !GetAtt DeadLetters.QueueName }]
@@ -17,3 +17,16 @@ Resources:
       TreatMissingData: notBreaching
       AlarmActions: [!Ref PeopleTopic]
       OKActions: [!Ref PeopleTopic]
+  # A mail that could not be published raises the alarm above, which needs neither the state machine nor its role. An alarm of its own
+  # would add a tenth to the cost of a frugal fleet.
+  MailFailedRule:
+    Type: AWS::Events::Rule
+    Properties:
+      Description: Puts mails that could not be published into the dead-letter queue
+      EventPattern:
+        source: [aws.states]
+        detail-type: [Step Functions Execution Status Change]
+        detail:
+          stateMachineArn: [!GetAtt Mail.Arn]
+          status: [FAILED, TIMED_OUT, ABORTED]
+      Targets: [{ Id: dead-letters, Arn: !GetAtt DeadLetters.Arn }]

@@ -1,6 +1,6 @@
 /**
  * What EventBridge itself posts to the web, without code of ours (docs/adr/0010-a-webhook-is-eventbridges.md): a failover's events to the webhook
- * of a fleet, and messages for people to Slack and PagerDuty. Keys come from Secrets Manager. CommonJS, because that is what the Serverless
+ * of a fleet, and messages and alarms to Slack and PagerDuty. Keys come from Secrets Manager. CommonJS, because that is what the Serverless
  * Framework loads.
  */
 
@@ -57,6 +57,77 @@ const pagerOf = (name, region) => ({
   input: { InputPath: '$.detail.page' },
 });
 
+/**
+ * CloudWatch puts each state change of an alarm on the default bus, so these rules work while none of Quorate's functions runs. Only the
+ * alarm's name goes into the text, because EventBridge does not escape the quotation marks in a description.
+ */
+const alarmRulesOf = ({ id, descriptionPrefix, raised, cleared }) =>
+  [
+    ['Raised', { state: { value: ['ALARM'] } }, raised],
+    ['Cleared', { state: { value: ['OK'] }, previousState: { value: ['ALARM'] } }, cleared],
+  ].map(([change, states, body]) => [
+    `${id}Alarm${change}Rule`,
+    {
+      Type: 'AWS::Events::Rule',
+      Properties: {
+        Description: `Tells ${id} that an alarm of Quorate was ${change.toLowerCase()}`,
+        EventPattern: {
+          source: ['aws.cloudwatch'],
+          'detail-type': ['CloudWatch Alarm State Change'],
+          detail: { configuration: { description: [{ prefix: descriptionPrefix }] }, ...states },
+        },
+        Targets: [
+          targetOf(id, {
+            InputTransformer: {
+              InputPathsMap: { alarm: '$.detail.alarmName', region: '$.region' },
+              InputTemplate: JSON.stringify(body),
+            },
+          }),
+        ],
+      },
+    },
+  ]);
+
+const ALARM_TITLE = 'Alarm <alarm> in <region>';
+const ALARM_HELP =
+  'Quorate may not be protecting the cluster. Run npx quorate status, and see Alarms in docs/runbook.md.';
+const ALARM_KEY = '<region>/<alarm>';
+
+const chatAlarmsOf = (stack) => ({
+  id: 'Slack',
+  descriptionPrefix: `[${stack}] `,
+  raised: { text: `*${ALARM_TITLE}* is firing. ${ALARM_HELP}` },
+  cleared: { text: `${ALARM_TITLE} has cleared.` },
+});
+
+/** The other alarms repeat what a message has paged for, or can wait. */
+const pagerAlarmsOf = (stack) => ({
+  id: 'PagerDuty',
+  descriptionPrefix: `[${stack}] critical: `,
+  raised: {
+    event_action: 'trigger',
+    dedup_key: ALARM_KEY,
+    payload: {
+      summary: ALARM_TITLE,
+      source: 'quorate',
+      severity: 'critical',
+      custom_details: { text: ALARM_HELP },
+    },
+  },
+  cleared: { event_action: 'resolve', dedup_key: ALARM_KEY },
+});
+
+const targetOf = (destination, input) => ({
+  Id: 'webhook',
+  Arn: arnOf(destination),
+  RoleArn: arnOf('WebhookRole'),
+  ...input,
+  // Each try has 5 s (EventBridge's own). After five minutes it is no announcement any more.
+  RetryPolicy: { MaximumRetryAttempts: 3, MaximumEventAgeInSeconds: 300 },
+  // The alarm `undelivered` watches this queue for events that the receiver did not accept.
+  DeadLetterConfig: { Arn: arnOf('DeadLetters') },
+});
+
 const resourcesOf = ({ ids, descriptions, auth, address, pattern, input }) => {
   const [connection, destination, rule] = ids;
   return {
@@ -85,18 +156,7 @@ const resourcesOf = ({ ids, descriptions, auth, address, pattern, input }) => {
         Description: descriptions[2],
         EventBusName: { Ref: 'Bus' },
         EventPattern: { source: ['quorate'], ...pattern },
-        Targets: [
-          {
-            Id: 'webhook',
-            Arn: arnOf(destination),
-            RoleArn: arnOf('WebhookRole'),
-            ...input,
-            // Each try has 5 s (EventBridge's own). After five minutes it is no announcement any more.
-            RetryPolicy: { MaximumRetryAttempts: 3, MaximumEventAgeInSeconds: 300 },
-            // The alarm `undelivered` watches this queue for events that the receiver did not accept.
-            DeadLetterConfig: { Arn: arnOf('DeadLetters') },
-          },
-        ],
+        Targets: [targetOf(destination, input)],
       },
     },
   };
@@ -159,18 +219,28 @@ const deadLettersPolicy = (rules) => ({
 
 /**
  * @param people where they are told beside mails: `deploy` of the fleets file
- * @returns resources by logical id; none where nothing is posted
+ * @returns resources by logical id
  */
-module.exports = ({ fleets, idOf, people: { slack, pagerduty, pagerdutyRegion } }) => {
+module.exports = ({ fleets, idOf, stack, people: { slack, pagerduty, pagerdutyRegion } }) => {
   const posts = [
     ...fleets.filter(({ announce }) => announce !== null).map((fleet) => webhookOf(fleet, idOf)),
     ...(slack === undefined ? [] : [chatOf(slack)]),
     ...(pagerduty === undefined ? [] : [pagerOf(pagerduty, pagerdutyRegion)]),
   ];
-  if (posts.length === 0) return {};
+  const alarmRules = [
+    ...(slack === undefined ? [] : [chatAlarmsOf(stack)]),
+    ...(pagerduty === undefined ? [] : [pagerAlarmsOf(stack)]),
+  ].flatMap(alarmRulesOf);
+  const rules = [
+    ...posts.map(({ ids }) => ids[2]),
+    ...alarmRules.map(([id]) => id),
+    'PeopleRule',
+    'MailFailedRule',
+  ];
   return {
     ...Object.assign({}, ...posts.map(resourcesOf)),
-    WebhookRole: webhookRole(posts.map(({ ids }) => ids[1])),
-    DeadLettersPolicy: deadLettersPolicy(posts.map(({ ids }) => ids[2])),
+    ...Object.fromEntries(alarmRules),
+    ...(posts.length > 0 && { WebhookRole: webhookRole(posts.map(({ ids }) => ids[1])) }),
+    DeadLettersPolicy: deadLettersPolicy(rules),
   };
 };

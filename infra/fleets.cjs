@@ -119,6 +119,7 @@ module.exports = async ({ resolveVariable }) => {
       fleets,
       idOf: logicalIdOf,
       people: deploy,
+      stack,
     }),
     sides: sideResources({ fleets, stack }),
     couriers: couriers(fleets, {

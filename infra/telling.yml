@@ -57,6 +57,7 @@ Resources:
         - Id: people
           Arn: !GetAtt Mail.Arn
           RoleArn: !GetAtt PeopleRole.Arn
+          DeadLetterConfig: { Arn: !GetAtt DeadLetters.Arn }
   # EventBridge itself would send mails without a subject, and each line in quotation marks.
   Mail:
     Type: AWS::StepFunctions::StateMachine

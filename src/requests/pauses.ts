@@ -5,9 +5,9 @@
  * All of it may be repeated: a pause is the same pause, and a resume that says which one it means does not lift another.
  */
 import * as v from 'valibot';
-import type { Pause } from '../core/observation.ts';
+import type { Pause, SideName } from '../core/observation.ts';
 import { StoreUnavailable } from '../loop/errors.ts';
-import type { Clock, StateStore } from '../loop/ports.ts';
+import type { Clock, Row, StateStore } from '../loop/ports.ts';
 import { pauseOf, pausesInForce, withPause } from './pause-list.ts';
 import { type Refusal, refusal, storeRefusal, wrongRequest } from './reply.ts';
 import { By, FleetName, Reason, RequestId } from './words.ts';
@@ -57,6 +57,8 @@ export interface Paused {
   readonly pause: Pause | null;
   /** By a resume. */
   readonly lifted: readonly Pause[];
+  /** The active group, if Auto Scaling replaces its instances when they fail the load balancer's check. A pause does not stop that. */
+  readonly elbHealthChecksOn?: SideName;
 }
 
 /** The fleets that can be paused, by name. */
@@ -104,11 +106,18 @@ export const pause = async (
   if (untilMs !== null && untilMs <= atMs) {
     return refusal('refused', 'that pause would be over already: its untilMs has passed');
   }
-  return await change(fleet, parts, (known) => {
+  return await change(fleet, parts, (known, state) => {
+    const isChecked = state?.summary?.hasElbHealthChecks === true;
     const next = withPause(known, { by, reason, atMs, untilMs });
     return next === 'tooMany'
       ? refusal('refused', `resume one first: fleet ${fleet} has as many pauses as there can be`)
-      : { ok: true, message: `fleet ${fleet} is paused`, pause: next, lifted: [] };
+      : {
+          ok: true,
+          message: `fleet ${fleet} is paused`,
+          pause: next,
+          lifted: [],
+          ...(isChecked && { elbHealthChecksOn: state.active }),
+        };
   });
 };
 
@@ -147,15 +156,16 @@ const TRIES = 5;
 const change = async (
   fleet: string,
   { store, clock }: PauseParts,
-  next: (known: Pause | null) => Paused | Refusal,
+  next: (known: Pause | null, state: Row['state']) => Paused | Refusal,
 ): Promise<Changed> => {
   for (let tries = 0; tries < TRIES; tries += 1) {
-    const { version, pause: known } = await store.load(
-      fleet,
-      AbortSignal.timeout(STORE_DEADLINE_MS),
-    );
+    const {
+      version,
+      state,
+      pause: known,
+    } = await store.load(fleet, AbortSignal.timeout(STORE_DEADLINE_MS));
     if (version === 0) return 'unwatched';
-    const reply = next(known);
+    const reply = next(known, state);
     const before = pauseOf(pausesInForce(known, clock.nowMs()));
     if (!reply.ok || JSON.stringify(reply.pause) === JSON.stringify(before)) return reply;
     const signal = AbortSignal.timeout(STORE_DEADLINE_MS);

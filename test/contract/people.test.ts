@@ -34,19 +34,18 @@ describe.skipIf(skipWithoutMoto)('people', () => {
       Detail: JSON.stringify(each.detail),
     }));
     await aws.events.send(new PutEventsCommand({ Entries }));
-    await until(async () => await Promise.resolve(bench.mails.length >= 2));
+    await until(async () => await Promise.resolve(bench.mails.length >= 3));
 
     expect(bench.mails.map(({ subject }) => subject)).toEqual([
       'api: would replace sick member i-3 (shadow mode)',
+      'api needs you: i-3 is unhealthy and still affects requests (shadow mode)',
       'api: all is well again (shadow mode)',
     ]);
     expect(bench.mails[0]?.text.split('\n')[1]).toMatch(/^Users: /);
-    // Slack shows both, and nobody is paged for a member that Quorate would deal with.
-    expect(bench.posted.map(({ url }) => new URL(url).hostname)).toEqual([
-      'hooks.slack.com',
-      'hooks.slack.com',
-      'events.pagerduty.com',
-    ]);
+    // Slack shows all three. PagerDuty gets the page and its resolution.
+    const hosts = bench.posted.map(({ url }) => new URL(url).hostname);
+    expect(hosts.filter((host) => host === 'hooks.slack.com')).toHaveLength(3);
+    expect(hosts.filter((host) => host === 'events.pagerduty.com')).toHaveLength(2);
     expect(JSON.parse(bench.posted[0]?.body ?? '')).toEqual({
       text: expect.stringMatching(/^\*api: would replace sick member i-3/),
     });
@@ -71,5 +70,35 @@ describe.skipIf(skipWithoutMoto)('people', () => {
       dedup_key: 'api-test-1',
       payload: { summary: 'api: this is only a test', source: 'quorate', severity: 'critical' },
     });
+  });
+
+  /** What Slack and PagerDuty receive when a packaged alarm changes its state. */
+  const postedFor = async (name: string, state: 'ALARM' | 'OK', count: number) => {
+    const before = bench.posted.length;
+    bench.alarms.set(`quorate-test-${name}`, state, 'a "quoted" reason');
+    await until(async () => await Promise.resolve(bench.posted.length >= before + count));
+    const posts = bench.posted.slice(before);
+    return Object.fromEntries(
+      posts.map(({ url, body }) => [new URL(url).hostname, JSON.parse(body)]),
+    );
+  };
+
+  it.each(['api-silent', 'api-blind'])(
+    'are paged by the alarm %s, and it resolves',
+    async (name) => {
+      const key = `eu-central-1/quorate-test-${name}`;
+
+      expect(await postedFor(name, 'ALARM', 2)).toMatchObject({
+        'hooks.slack.com': { text: expect.stringContaining(`quorate-test-${name}`) },
+        'events.pagerduty.com': { event_action: 'trigger', dedup_key: key },
+      });
+      expect(await postedFor(name, 'OK', 2)).toMatchObject({
+        'events.pagerduty.com': { event_action: 'resolve', dedup_key: key },
+      });
+    },
+  );
+
+  it('see other alarms in Slack alone', async () => {
+    expect(Object.keys(await postedFor('prober-a', 'ALARM', 1))).toEqual(['hooks.slack.com']);
   });
 });

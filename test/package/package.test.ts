@@ -39,7 +39,7 @@ describe('the template', () => {
       'AWS::DynamoDB::Table': 1,
       'AWS::Events::EventBus': 1,
       'AWS::Events::EventBusPolicy': 1,
-      'AWS::Events::Rule': 4,
+      'AWS::Events::Rule': 5,
       // One a function, and one each for schedules, for what is resumed, for what people hear, and for mails.
       'AWS::IAM::Role': 12,
       'AWS::Lambda::EventInvokeConfig': 8,
@@ -53,6 +53,7 @@ describe('the template', () => {
       'AWS::SNS::Topic': 1,
       'AWS::SNS::TopicPolicy': 1,
       'AWS::SQS::Queue': 1,
+      'AWS::SQS::QueuePolicy': 1,
       'AWS::SSM::Document': 6,
       // One a fleet, and one for each function that is seldom called.
       'AWS::Scheduler::Schedule': 8,

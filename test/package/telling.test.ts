@@ -87,6 +87,31 @@ describe('mails and announcements', () => {
     });
   });
 
+  it('go to the dead-letter queue, which has an alarm, when they cannot be published', () => {
+    const [queue, mail] = rolesOf(['DeadLetters', 'Mail']);
+
+    expect(template.propertiesOf('PeopleRule')).toMatchObject({
+      Targets: [{ DeadLetterConfig: { Arn: queue } }],
+    });
+    expect(template.propertiesOf('MailFailedRule')).toMatchObject({
+      EventPattern: {
+        detail: { stateMachineArn: [mail], status: expect.arrayContaining(['FAILED']) },
+      },
+      Targets: [{ Arn: queue }],
+    });
+    expect(template.propertiesOf('DeadLettersPolicy')).toMatchObject({
+      PolicyDocument: {
+        Statement: [
+          {
+            Condition: {
+              ArnEquals: { 'aws:SourceArn': rolesOf(['PeopleRule', 'MailFailedRule']) },
+            },
+          },
+        ],
+      },
+    });
+  });
+
   it('are published by one role and by alarms, never by a person who may publish to any topic', () => {
     const { Statement } = template.propertiesOf('PeopleTopicPolicy')['PolicyDocument'] as {
       Statement: Record<string, unknown>[];

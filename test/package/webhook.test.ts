@@ -58,7 +58,17 @@ describe('the webhook', () => {
           Resource: deadLetters,
           Condition: {
             ArnEquals: {
-              'aws:SourceArn': ['WebhookRuleApiDash1', 'SlackRule', 'PagerDutyRule'].map(arnOf),
+              'aws:SourceArn': [
+                'WebhookRuleApiDash1',
+                'SlackRule',
+                'PagerDutyRule',
+                'SlackAlarmRaisedRule',
+                'SlackAlarmClearedRule',
+                'PagerDutyAlarmRaisedRule',
+                'PagerDutyAlarmClearedRule',
+                'PeopleRule',
+                'MailFailedRule',
+              ].map(arnOf),
             },
           },
         },

@@ -1,18 +1,25 @@
-/** What a rule's target gets of an event: all of it, or the part that its `InputPath` names. */
-import { asRecord, optionalText, type Parameters, record } from '../gateway/parameters.ts';
+/** What a rule's target gets of an event: all of it, the part that its `InputPath` names, or the text of its `InputTransformer`. */
+import { asRecord, optionalText, type Parameters, record, text } from '../gateway/parameters.ts';
 
 export type TargetInput = (event: string) => string;
 
 /** @throws Error for what the lab does not know. */
 export const targetInput = (target: Parameters): TargetInput => {
-  if (target['InputTransformer'] !== undefined)
-    throw new Error('the lab knows no InputTransformer');
+  if (target['InputTransformer'] !== undefined) {
+    const transformer = record(target, 'InputTransformer');
+    const paths = record(transformer, 'InputPathsMap');
+    // Like EventBridge, the lab escapes nothing that it puts into the template.
+    return (event) =>
+      text(transformer, 'InputTemplate').replaceAll(/<(\w+)>/g, (_, name: string) =>
+        String(valueAt(text(paths, name), event)),
+      );
+  }
   const path = optionalText(target, 'InputPath');
-  if (path === undefined) return (event) => event;
+  return path === undefined ? (event) => event : (event) => JSON.stringify(valueAt(path, event));
+};
+
+const valueAt = (path: string, event: string): unknown => {
   const [root, ...keys] = path.split('.');
   if (root !== '$') throw new Error(`the lab knows no path ${path}`);
-  return (event) =>
-    JSON.stringify(
-      keys.reduce<Parameters>((from, key) => record(from, key), asRecord(JSON.parse(event))),
-    );
+  return keys.reduce<unknown>((from, key) => asRecord(from)[key], JSON.parse(event));
 };

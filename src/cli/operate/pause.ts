@@ -12,6 +12,7 @@ import { WrongUsage } from '../shared/options.ts';
 import { tellInvalid, tellRefusal } from '../shared/refusal.ts';
 import { EXIT, type Exit, paint, type Terminal } from '../shared/terminal.ts';
 import { createPauseDesk } from './pause-desk.ts';
+import { elbWarning } from './pause-warning.ts';
 import { describe, endOf, fleetsOf, reasonOf, refusedFor, type Which, worst } from './pausing.ts';
 
 export interface PauseOptions extends Which {
@@ -31,6 +32,10 @@ export const pause = async (options: PauseOptions, terminal: Terminal): Promise<
     for (const fleet of fleets.fleets) {
       const reply = await desk.change({ kind: 'pause', fleet, ...wanted });
       if (reply.ok) tellPaused({ fleet, reply, wanted }, options, terminal);
+      if (reply.ok && reply.elbHealthChecksOn !== undefined) {
+        for (const line of elbWarning(fleet, reply.elbHealthChecksOn, options))
+          terminal.error(line);
+      }
       exits.push(reply.ok ? EXIT.fine : notPaused(refusedFor(reply, fleet, options), terminal));
     }
     const detour = desk.detour();

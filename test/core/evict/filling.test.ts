@@ -34,7 +34,7 @@ const watch = (sights: Sights, untilMs: number, policy: Policy = POLICY) => {
       state,
       policy,
     })[0]!;
-    const observation = { nowMs: T0 + ms, pause: null };
+    const observation = w.observationAt(T0 + ms, { sights: sights(ms) });
     const { state: heard, message } = tellPeople({ policy, stepped, observation }, stepped.state);
     state = heard;
     if (message !== null) messages.push(`${message.moment} ${message.topic}`);

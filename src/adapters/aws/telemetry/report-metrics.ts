@@ -55,9 +55,9 @@ export const actsStartedIn = ({ outcome }: Report): number =>
     : 0;
 
 /** Without its table (I6) Quorate can neither act nor notify, so the alarm `blind` has to. An empty group needs no judgement. */
-const canJudge = ({ cluster, plan, isScaledToZero = false }: Report): boolean =>
+const canJudge = ({ cluster, plan, isScaledToZero }: Report): boolean =>
   blocksOf(plan).every(({ rail }) => rail !== 'I6') &&
-  (isScaledToZero || (cluster.condition !== 'Blind' && cluster.condition !== 'Unknown'));
+  (isScaledToZero === true || (cluster.condition !== 'Blind' && cluster.condition !== 'Unknown'));
 
 /** One more loss ends the quorum, or it is lost; and not by design: a fleet of two is always one loss away. */
 const isAtRisk = ({ cluster: { condition, core }, seats }: Report): boolean =>

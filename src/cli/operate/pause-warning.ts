@@ -1,0 +1,33 @@
+/** A pause stops Quorate, not Auto Scaling. An operator who then stops a service would lose its instance without this warning. */
+import type { SideName } from '../../core/observation.ts';
+import { ConfigInvalid } from '../../loop/errors.ts';
+import { wrapped } from '../shared/layout.ts';
+import { chooseFleet, type GlobalOptions, WrongUsage } from '../shared/options.ts';
+
+/** Commands stay on one line each, so that they can be copied. */
+export const elbWarning = (
+  fleet: string,
+  side: SideName,
+  options: GlobalOptions,
+): readonly string[] => {
+  const flags = `--auto-scaling-group-name ${groupOf(fleet, side, options)} --scaling-processes HealthCheck ReplaceUnhealthy`;
+  return [
+    ...wrapped(
+      'warning: the group has ELB health checks, and a pause does not stop them. Auto Scaling terminates an instance whose service you stop. To prevent that:',
+    ),
+    `  aws autoscaling suspend-processes ${flags}`,
+    'When the load balancer reports every target as healthy again:',
+    `  aws autoscaling resume-processes ${flags}`,
+  ];
+};
+
+/** A pause works without a readable fleets file, and only that file has the group's name. */
+const groupOf = (fleet: string, side: SideName, options: GlobalOptions): string => {
+  try {
+    const { group, standby } = chooseFleet({ ...options, fleet });
+    return side === 'blue' ? group : (standby?.group ?? 'GROUP');
+  } catch (error) {
+    if (error instanceof ConfigInvalid || error instanceof WrongUsage) return 'GROUP';
+    throw error;
+  }
+};
