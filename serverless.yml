@@ -75,6 +75,8 @@ functions:
         DOCUMENTS: ${self:service}-${sls:stage}
         COURIER: ${file(infra/fleets.cjs):courierName}
         RESUMER: !GetAtt ResumerRole.Arn
+        ACCOUNT: !Ref AWS::AccountId
+        STAGE: ${sls:stage}
       package: { patterns: ['dist/schedule/*'] }
     # The same, woken by alarms and notices of EC2 (infra/entries.yml).
     alarm:

@@ -137,6 +137,10 @@ module.exports = async ({ resolveVariable }) => {
         Description: 'Subscribe people to this topic',
         Value: { Ref: 'PeopleTopic' },
       },
+      EventsTopic: {
+        Description: 'Subscribe programs to this topic for events as JSON',
+        Value: { Ref: 'EventsTopic' },
+      },
     },
   };
 };

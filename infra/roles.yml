@@ -272,6 +272,10 @@ Resources:
                 Effect: Allow
                 Action: states:StartExecution
                 Resource: !GetAtt Mail.Arn
+              - Sid: Forward
+                Effect: Allow
+                Action: sns:Publish
+                Resource: !Ref EventsTopic
   # Step Functions: what the state machine Mail does.
   MailRole:
     Type: AWS::IAM::Role

@@ -78,6 +78,34 @@ Resources:
             # For five minutes.
             Retry: [{ ErrorEquals: [States.ALL], IntervalSeconds: 5, BackoffRate: 2, MaxAttempts: 6 }]
             End: true
+  # Whole events as JSON, for programs: aws sns subscribe --topic-arn (output EventsTopic) ...
+  EventsTopic:
+    Type: AWS::SNS::Topic
+    Properties:
+      DisplayName: Quorate events
+  EventsTopicPolicy:
+    Type: AWS::SNS::TopicPolicy
+    Properties:
+      Topics: [!Ref EventsTopic]
+      PolicyDocument:
+        Version: '2012-10-17'
+        Statement:
+          # Without this, any role of the account with sns:Publish could forge an event.
+          - Sid: NoPerson
+            Effect: Deny
+            Principal: { AWS: '*' }
+            Action: sns:Publish
+            Resource: !Ref EventsTopic
+            Condition:
+              ArnNotEquals: { aws:PrincipalArn: !GetAtt PeopleRole.Arn }
+  EventsRule:
+    Type: AWS::Events::Rule
+    Properties:
+      Description: Events for programs that subscribe to a topic
+      EventBusName: !Ref Bus
+      # Conditions of single nodes are too frequent, and notifications for people have their own topic.
+      EventPattern: { source: [quorate], detail-type: [{ anything-but: [NodeConditionChanged, Message] }] }
+      Targets: [{ Id: events, Arn: !Ref EventsTopic, RoleArn: !GetAtt PeopleRole.Arn }]
   # Invocations that failed, and ticks that the scheduler could not deliver. Empty when all is well.
   DeadLetters:
     Type: AWS::SQS::Queue

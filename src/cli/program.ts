@@ -1,7 +1,6 @@
 /** The command line: names and options here, what they do in a file each. */
 import { existsSync } from 'node:fs';
 import { Argument, Command, CommanderError } from 'commander';
-import { readPlace } from '../config/read-fleets.ts';
 import { followAwsCli } from '../config/settings.ts';
 import { HOME, versionOf } from '../deploy/home.ts';
 import { ConfigInvalid, QuorateError, StateUnreadable, StoreUnavailable } from '../loop/errors.ts';
@@ -17,8 +16,9 @@ import { type CostOptions, cost } from './setup/cost.ts';
 import { addDeploying } from './setup/deploy-commands.ts';
 import { guarded } from './shared/answer.ts';
 import type { BackendOptions } from './shared/backend.ts';
-import { type GlobalOptions, WrongUsage } from './shared/options.ts';
+import { DEFAULT_FLEETS, type GlobalOptions, WrongUsage } from './shared/options.ts';
 import { tellInvalid, tellRefusal } from './shared/refusal.ts';
+import { type GivenOptions, resolveOptions } from './shared/target.ts';
 import { EXIT, type Exit, type Terminal } from './shared/terminal.ts';
 
 /** Where packaging leaves the template: in a repository of one's own, or in the checkout. */
@@ -55,8 +55,9 @@ const createProgram = (about: Omit<Run, 'optionsOf'>): Command => {
   const program = new Command('quorate')
     .description('Keeps a stateful cluster on EC2 quorate.')
     .option('--fleet <name>', 'the fleet that is meant; not needed when there is only one')
-    .option('--fleets <file>', 'fleets file', 'fleets.yml')
+    .option('--fleets <file>', `fleets file (default: ${DEFAULT_FLEETS})`)
     .option('--stage <name>', 'which deployment (default: as in the fleets file, or prod)')
+    .option('--region <name>', 'AWS region (default: as in the fleets file, or as for the AWS CLI)')
     .option(
       '--store <where>',
       'file:PATH or dynamodb:TABLE (default: dynamodb:quorate-STAGE-state)',
@@ -68,10 +69,6 @@ const createProgram = (about: Omit<Run, 'optionsOf'>): Command => {
     // Each command says itself what it takes.
     .configureHelp({ showGlobalOptions: true, subcommandTerm: (command) => command.name() })
     .showHelpAfterError('(--help says what there is)')
-    .hook('preAction', (command) => {
-      const { profile, fleets } = command.opts<{ profile?: string; fleets: string }>();
-      followAwsCli(profile, undefined, readPlace(fleets).region);
-    })
     .exitOverride()
     .configureOutput({
       writeOut: (text) => text.trimEnd().split('\n').forEach(terminal.out),
@@ -79,7 +76,7 @@ const createProgram = (about: Omit<Run, 'optionsOf'>): Command => {
         if (terminal.isJson !== true) text.trimEnd().split('\n').forEach(terminal.error);
       },
     });
-  const optionsOf = (): GlobalOptions => readOptions(program);
+  const optionsOf = (): GlobalOptions => resolveOptions(program.opts<GivenOptions>());
   const running = { ...about, optionsOf };
   program.commandsGroup('Set up:');
   addBeginning(program, running);
@@ -121,15 +118,8 @@ const createProgram = (about: Omit<Run, 'optionsOf'>): Command => {
   return program;
 };
 
-/** The global options. Names that were not given are those of the deployment. */
-const readOptions = (program: Command): GlobalOptions => {
-  const given = program.opts<Omit<GlobalOptions, 'store' | 'stage'> & Partial<GlobalOptions>>();
-  const stage = given.stage ?? readPlace(given.fleets).stage ?? 'prod';
-  return { ...given, stage, store: given.store ?? `dynamodb:quorate-${stage}-state` };
-};
-
 /** Commands for a first fleets file. */
-const addBeginning = (program: Command, { terminal, setExit, optionsOf }: Run): void => {
+const addBeginning = (program: Command, { terminal, setExit }: Run): void => {
   // Sub-commands inherit exitOverride and output when they are made by `command`.
   program
     .command('init')
@@ -138,20 +128,23 @@ const addBeginning = (program: Command, { terminal, setExit, optionsOf }: Run): 
     .option('--no-aws', 'ask AWS for nothing: no groups, subnets and load balancers are offered')
     .action(async (folder: string, { aws }: { aws: boolean }) => {
       const { init } = await import('./setup/init.ts');
+      const { profile, region } = program.opts<GivenOptions>();
+      followAwsCli(profile, undefined, region);
       setExit(await init(folder, { aws }, terminal));
     });
   program
     .command('check')
     .description('whether a fleets file is right, every problem at once')
     .argument('[file]', 'fleets file; --fleets otherwise')
-    .option('--cost', 'say what each fleet costs in a month, line by line')
+    .option('--cost', 'show the monthly cost of each fleet, in --region or eu-central-1')
     .option('--template <file>', 'with --cost: as packaging leaves it', packagedTemplate())
-    .option('--region <name>', 'with --cost: whose prices', 'eu-central-1')
     .option('--nodes <count>', 'with --cost: in each fleet', '3')
-    .action((file: string | undefined, own: CostOptions & { cost?: boolean }) => {
-      const { fleets } = optionsOf();
+    .action((file: string | undefined, own: Omit<CostOptions, 'region'> & { cost?: boolean }) => {
+      const { fleets = DEFAULT_FLEETS, region = 'eu-central-1' } = program.opts<GivenOptions>();
       setExit(
-        own.cost === true ? cost(file ?? fleets, own, terminal) : check(file ?? fleets, terminal),
+        own.cost === true
+          ? cost(file ?? fleets, { ...own, region }, terminal)
+          : check(file ?? fleets, terminal),
       );
     });
 };

@@ -2,6 +2,7 @@
 
 import type { SideName } from '../core/observation.ts';
 import type { Policy } from '../core/policy.ts';
+import type { Target } from './target.ts';
 
 export type HazelcastLine = '2.x' | '3.x' | '4.x' | '5.x';
 
@@ -113,4 +114,6 @@ export interface Settings {
   readonly documents: string;
   /** ARN of the role in which AWS resumes what was suspended in a group; empty in a deployment that has none. */
   readonly resumer: string;
+  /** The deployment that notifications name. */
+  readonly target?: Target;
 }

@@ -1,8 +1,7 @@
 /** Fleets file -> fleets. One run reports every problem with file, line and field; then nothing starts. */
-import { existsSync, readFileSync } from 'node:fs';
 import * as v from 'valibot';
 import { DEFAULT_POLICY, type Policy, PROFILES } from '../core/policy.ts';
-import { ConfigInvalid, type ConfigProblem, fileInvalid } from '../loop/errors.ts';
+import { ConfigInvalid, type ConfigProblem } from '../loop/errors.ts';
 import { asMeant, pathOf } from './as-meant.ts';
 import { canaryMap } from './canary-field.ts';
 import { type Deployment, deployField } from './deploy-field.ts';
@@ -10,75 +9,44 @@ import { formatDuration } from './duration.ts';
 import { field } from './field.ts';
 import type { Fleet } from './fleet.ts';
 import { type FleetEntry, fleetSchema, fleetsSchema } from './fleets-schema.ts';
+import { readFleetsText } from './fleets-text.ts';
 import { nameInFile, POLICY_FIELDS } from './policy-fields.ts';
 import { policyProblems } from './policy-problems.ts';
 import { toRouting, verifiedBy } from './routing.ts';
 import { sharedParts } from './shared-parts.ts';
 import { sideProblems } from './side-problems.ts';
 import { arnsElsewhere, foreignArns, noValues } from './text-rules.ts';
-import { decode } from './typed-text.ts';
 import { isUnknownField } from './wording.ts';
 import { type Problem, readYaml, type Unplaced, type YamlSource } from './yaml-source.ts';
 
+interface ReadOptions {
+  /** The limit on the number of fleets comes from IAM, so it concerns only what is packaged and deployed. */
+  readonly anyNumber?: boolean;
+}
+
 /** @throws ConfigInvalid when the file cannot be read or anything in it is wrong. */
-export const readFleetsFile = (path: string): readonly Fleet[] => readFleets(textOf(path), path);
+export const readFleetsFile = (path: string, options: ReadOptions = {}): readonly Fleet[] =>
+  readFleets(readFleetsText(path), path, options);
 
 /** Where Quorate itself runs. @throws ConfigInvalid as above */
 export const readDeployment = (path: string): Deployment => {
-  const text = textOf(path);
+  const text = readFleetsText(path);
   readFleets(text, path);
   return v.parse(deployField, field(asMeant(readYaml(text)), 'deploy'));
-};
-
-/**
- * Region and stage alone, for commands that need no fleets file. One that is missing or wrong elsewhere must not keep a person
- * from pausing.
- */
-export const readPlace = (path: string): Pick<Deployment, 'region' | 'stage'> => {
-  let text: string;
-  try {
-    text = decode(readFileSync(path));
-  } catch {
-    return {};
-  }
-  // Reading YAML takes longer than the rest of a short command.
-  if (!/^\W*deploy\W/m.test(text)) return {};
-  const source = readYaml(text);
-  const parsed = v.safeParse(deployField, field(asMeant(source), 'deploy'));
-  return source.problems.length === 0 && parsed.success ? parsed.output : {};
-};
-
-const textOf = (path: string): string => {
-  try {
-    return decode(readFileSync(path));
-  } catch (error) {
-    const code = String(field(error, 'code'));
-    const other = code === 'ENOENT' && otherNames(path).find((name) => existsSync(name));
-    const why = UNREADABLE[code] ?? `cannot be read (${code})`;
-    throw fileInvalid(path, other ? `no such file, but there is ${other}: rename it` : why);
-  }
-};
-
-/** As editors save it, too. */
-const otherNames = (path: string): readonly string[] => [
-  path.replace(/\.yml$/, '.yaml'),
-  `${path}.txt`,
-];
-
-const UNREADABLE: Readonly<Record<string, string>> = {
-  ENOENT: 'no such file; npx quorate init writes one',
-  EISDIR: 'is a folder; name the fleets file in it',
-  EACCES: 'may not be read by this user',
 };
 
 /**
  * @param file name for the messages, each `FILE:LINE: FIELD: what was found; what is allowed`.
  * @throws ConfigInvalid
  */
-export const readFleets = (text: string, file: string): readonly Fleet[] => {
+export const readFleets = (
+  text: string,
+  file: string,
+  options: ReadOptions = {},
+): readonly Fleet[] => {
   const source = readYaml(text);
   const { fleets, problems } =
-    source.problems.length > 0 ? { fleets: [], problems: source.problems } : check(source);
+    source.problems.length > 0 ? { fleets: [], problems: source.problems } : check(source, options);
   if (problems.length > 0) {
     const sorted = problems.toSorted((a, b) => a.line - b.line);
     throw new ConfigInvalid(sorted.map((problem) => placedIn(file, problem)));
@@ -93,7 +61,10 @@ const placedIn = (file: string, { line, path, message }: Problem): ConfigProblem
   message,
 });
 
-const check = (source: YamlSource): { fleets: readonly Fleet[]; problems: readonly Problem[] } => {
+const check = (
+  source: YamlSource,
+  options: ReadOptions,
+): { fleets: readonly Fleet[]; problems: readonly Problem[] } => {
   const value = asMeant(source);
   const entries: readonly Entry[] = Object.entries(field(value, 'fleets') ?? {});
   // What a sound fleet says is checked further even while another one is wrong.
@@ -106,7 +77,7 @@ const check = (source: YamlSource): { fleets: readonly Fleet[]; problems: readon
   const outside = outsideOfFleets(value);
   if (outside.length > 0) return { fleets: [], problems: toldOnce(source, outside, []) };
   const problems = toldOnce(source, noValues(value), [
-    ...shapeProblems(value),
+    ...shapeProblems(value, options),
     ...sound.flatMap(({ fleet, raw }) => policyClashes(fleet, raw)),
     ...sound.flatMap(({ fleet, entry }) => sideProblems(fleet.name, entry)),
     ...entries.flatMap(([name, raw]) => foreignArns(name, raw)),
@@ -152,11 +123,13 @@ const outsideOfFleets = (value: unknown): readonly Unplaced[] =>
  * What the schema has to say. The validator names one unknown field per block and run, so each
  * named one is taken out of a copy and the rest is looked at again.
  */
-const shapeProblems = (value: unknown): readonly Unplaced[] => {
+const shapeProblems = (value: unknown, { anyNumber = false }: ReadOptions): readonly Unplaced[] => {
   const copy = structuredClone(value);
   const unknown: Unplaced[] = [];
   for (;;) {
-    const issues = v.safeParse(fleetsSchema, copy).issues ?? [];
+    const issues = (v.safeParse(fleetsSchema, copy).issues ?? []).filter(
+      ({ type, path }) => !(anyNumber && type === 'max_entries' && path?.length === 1),
+    );
     const named = issues.filter(isUnknownField);
     if (named.length === 0) return [...unknown, ...issues.map(placed)];
     for (const issue of named) {

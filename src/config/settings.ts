@@ -37,6 +37,7 @@ export const readSettings = (environment: Environment = process.env): Settings =
     );
   }
   const { TABLE, EVENT_BUS, DOCUMENTS, PROBERS, COURIER, RESUMER } = parsed.output;
+  const { ACCOUNT, AWS_REGION, STAGE } = environment;
   return {
     table: TABLE,
     eventBus: EVENT_BUS,
@@ -44,8 +45,15 @@ export const readSettings = (environment: Environment = process.env): Settings =
     probers: PROBERS,
     courier: COURIER,
     resumer: RESUMER,
+    ...(STAGE !== undefined && {
+      target: { account: ACCOUNT ?? null, region: AWS_REGION ?? null, stage: STAGE },
+    }),
   };
 };
+
+/** CI services set `CI`, mostly to `true` or `1`. */
+export const isCi = ({ CI = '' }: Environment = process.env): boolean =>
+  !/^(|0|false|no)$/i.test(CI);
 
 /** All that a courier needs to be told. @throws ConfigInvalid */
 export const readTable = (environment: Environment = process.env): string => {

@@ -1,5 +1,5 @@
 /** A YAML text that knows where each field stands, and how it is written there. */
-import { isScalar, LineCounter, parseDocument } from 'yaml';
+import { isScalar, Lexer, LineCounter, Parser, parseDocument } from 'yaml';
 import { typedText } from './typed-text.ts';
 import { find, type Path } from './yaml-place.ts';
 import { slipsIn } from './yaml-slips.ts';
@@ -26,8 +26,28 @@ export interface YamlSource {
   readonly writtenAt: (path: Path) => string | undefined;
 }
 
+/** A valid fleets file nests 5 levels deep. Thousands of levels would overflow the stack, or take minutes. */
+const DEPTH_MAX = 32;
+
+/** The line on which the nesting exceeds the limit. Parsing stops there. */
+const tooDeepAt = (text: string): number | null => {
+  const parser = new Parser();
+  for (const lexeme of new Lexer().lex(text)) {
+    Array.from(parser.next(lexeme));
+    if (parser.stack.length > DEPTH_MAX) return text.slice(0, parser.offset).split('\n').length;
+  }
+  return null;
+};
+
 export const readYaml = (typed: string): YamlSource => {
   const text = typedText(typed);
+  const line = tooDeepAt(text);
+  if (line === null) return parseYaml(text);
+  const message = `found more than ${DEPTH_MAX} levels of nesting: is it the right file?`;
+  return { ...parseYaml(''), value: null, problems: [{ line, path: [], message }] };
+};
+
+const parseYaml = (text: string): YamlSource => {
   const lines = new LineCounter();
   const document = parseDocument(text, {
     lineCounter: lines,

@@ -52,7 +52,13 @@ export const statusCaveats = ({
 const failoverOf = (state: State | null) => {
   if (state === null || state.failover === null) return null;
   const other = state.sides[otherSide(state.active)];
-  return { ...state.failover, side: other.lastTickMs === 0 ? null : other };
+  // Scripts read these three fields in every phase; the state has them only while a failover is undone.
+  const always = {
+    undoneFor: null,
+    abortedFor: null,
+    isSwitchAsked: state.failover.phase === 'switch',
+  };
+  return { ...always, ...state.failover, side: other.lastTickMs === 0 ? null : other };
 };
 
 export const statusReport = (told: Status) => {

@@ -36,7 +36,7 @@ describe('a region without a deployment', () => {
     expect([ran.exit, ran.out]).toEqual([3, '']);
     expect(linesOf(ran, lead)).toEqual([
       expect.stringMatching(
-        /: there is no (table|function) quorate-prod-.* in this region; AWS_REG/,
+        /: there is no (table|function) quorate-prod-.* in this region; --region/,
       ),
     ]);
     expect(ran.error).not.toContain('NotFound');

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { inject } from 'vitest';
 import { createFileStore } from '../../src/adapters/system/file-store.ts';
 import { run } from '../../src/cli/program.ts';
+import type { Terminal } from '../../src/cli/shared/terminal.ts';
 import { EMPTY_SIDE, type NodeMemory, type SideMemory } from '../../src/core/side.ts';
 import { INITIAL_STATE, type State } from '../../src/core/state.ts';
 
@@ -106,7 +107,20 @@ export const quorate = async (...args: readonly string[]): Promise<Ran> =>
 export const quorateAsked = async (
   answer: string | null,
   ...args: readonly string[]
-): Promise<Ran> => {
+): Promise<Ran> =>
+  await quorateAt(
+    { ask: answer === null ? null : async () => await Promise.resolve(answer) },
+    withFleets(args),
+  );
+
+export const quorateInCi = async (...args: readonly string[]): Promise<Ran> =>
+  await quorateAt({ isCi: true }, withFleets(args));
+
+const withFleets = (args: readonly string[]): readonly string[] =>
+  args.includes('--fleets') ? args : [...args, '--fleets', FLEETS];
+
+/** Runs exactly these arguments. */
+export const quorateAt = async (own: Partial<Terminal>, args: readonly string[]): Promise<Ran> => {
   const out: string[] = [];
   const error: string[] = [];
   const terminal = {
@@ -114,9 +128,9 @@ export const quorateAsked = async (
     error: (line: string) => void error.push(line),
     colours: false,
     nowMs: () => NOW_MS,
-    ask: answer === null ? null : async () => await Promise.resolve(answer),
+    ask: null,
+    ...own,
   };
-  const given = args.includes('--fleets') ? args : [...args, '--fleets', FLEETS];
-  const exit = await run(given, terminal, new AbortController().signal);
+  const exit = await run(args, terminal, new AbortController().signal);
   return { exit, out: out.join('\n'), error: error.join('\n') };
 };

@@ -1,8 +1,8 @@
 /** `quorate failover` and `quorate abort`: what is asked of the deployment, and what a person is told. */
 import { describe, expect, it } from 'vitest';
 import type { Failover } from '../../src/core/state.ts';
-import { NOW_MS, quorate, quorateAsked, watched } from './cli.ts';
-import { type Answer, startFunctions } from './functions.ts';
+import { FLEETS, NOW_MS, quorate, quorateAsked, watched } from './cli.ts';
+import { type Answer, startFunctions, TARGET } from './functions.ts';
 
 const ORDER = ['--reason', 'new version', '--request-id', 'r-1'] as const;
 
@@ -80,7 +80,9 @@ describe('quorate failover --dry-run', () => {
     expect(exit).toBe(0);
     expect(out.split('\n')).toEqual([
       'api  Quorate: all seats are held',
-      'an order   would be accepted: npx quorate failover --fleet api --reason "..."',
+      'an order   would be accepted:',
+      '           npx quorate failover --fleet api \\',
+      `           --fleets ${FLEETS} --reason "..."`,
       '',
       'way        a move to the other side',
       'would do   launch: 3 instances on the green side',
@@ -114,7 +116,7 @@ describe('quorate failover', () => {
     expect(asked[0]?.event).not.toHaveProperty('instanceId');
     expect([exit, out]).toEqual([0, 'done: done']);
     expect(error.split('\n')).toEqual([
-      'asking fleet api to move to the other side, request id r-1',
+      `asking fleet api (${TARGET}) to move to the other side, request id r-1`,
       'accepted: move begun',
       'failover 4: waits for the sessions to be carried once',
       'failover 4: lets the old side answer the calls that it has',

@@ -17,6 +17,11 @@ export type Answer =
   | { readonly status: number; readonly code: string }
   | 'silent';
 
+export const ACCOUNT = '123456789012';
+/** The deployment that these functions belong to, as commands name it. */
+export const TARGET = `account ${ACCOUNT}, region eu-central-1, stage prod`;
+const IDENTITY = `<GetCallerIdentityResponse><GetCallerIdentityResult><Account>${ACCOUNT}</Account></GetCallerIdentityResult></GetCallerIdentityResponse>`;
+
 /** As EC2 and Auto Scaling spell an error: each reads its own part. */
 const xmlOf = (code: string, message: string): string => {
   const error = `<Error><Code>${code}</Code><Message>${message}</Message></Error>`;
@@ -31,6 +36,7 @@ export const startFunctions = async (
   const reply = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
     const [, functionName = ''] = /functions\/([^/]+)\/invocations/.exec(request.url ?? '') ?? [];
     const body = await text(request);
+    if (body.includes('Action=GetCallerIdentity')) return void response.end(IDENTITY);
     const isJson = body.startsWith('{');
     const one = { functionName, event: (isJson ? parseJson(body) : {}) as Asked['event'] };
     asked.push(one);

@@ -138,7 +138,7 @@ describe('quorate explain', () => {
 
 describe('quorate evict --dry-run', () => {
   it.each([
-    ['i-3', 0, 'would be accepted\ngiven by   npx quorate evict i-3 --fleet api --reason "..."'],
+    ['i-3', 0, 'would be accepted\ngiven by   npx quorate evict i-3 --fleet api'],
     ['i-1', 1, 'would be refused\nheld by    I3: 1 sound member in 3 seats would be left'],
   ])('says what would be said to an order to evict %s', async (id, code, words) => {
     const asked = await startFunctions(() => replyOf('explain', explain(SICK, id)));

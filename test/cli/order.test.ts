@@ -1,7 +1,7 @@
 import { hostname, userInfo } from 'node:os';
 import { describe, expect, it } from 'vitest';
 import { NOW_MS, quorate, quorateAsked, watched } from './cli.ts';
-import { type Answer, startFunctions } from './functions.ts';
+import { type Answer, startFunctions, TARGET } from './functions.ts';
 
 const VICTIM = 'i-0a1b2c3d4e5f60002';
 const EVICT = ['evict', VICTIM, '--reason', 'disk is full', '--request-id', 'r-1'] as const;
@@ -75,7 +75,7 @@ describe('quorate evict', () => {
 
     expect([exit, out]).toEqual([0, 'done: eviction 8 is over']);
     expect(error.split('\n')).toEqual([
-      `asking fleet api to evict ${VICTIM}, request id r-1`,
+      `asking fleet api (${TARGET}) to evict ${VICTIM}, request id r-1`,
       'accepted: eviction 8 has begun',
       'eviction 8: deregister done',
       'eviction 8: kill pending',
@@ -215,7 +215,7 @@ describe('confirmation', () => {
 
     expect([right.exit, wrong.exit]).toEqual([0, 1]);
     expect(right.error).toContain(
-      `evict ${VICTIM} of fleet api: this kills its member and replaces its instance`,
+      `evict ${VICTIM} of fleet api (${TARGET}): this kills its member and replaces its instance`,
     );
     expect(wrong.error).toContain('refused: not confirmed');
     expect(asked).toHaveLength(1);
@@ -228,7 +228,7 @@ describe('confirmation', () => {
 
     expect([exit, error]).toEqual([
       2,
-      `--yes is needed without a terminal to ask on: this would evict ${VICTIM} of fleet api`,
+      `--yes is needed without a terminal to ask on: this would evict ${VICTIM} of fleet api (${TARGET})`,
     ]);
     expect(asked).toEqual([]);
   });

@@ -3,7 +3,16 @@ import { DatabaseSync } from 'node:sqlite';
 import { describe, expect, it } from 'vitest';
 import { createFileStore } from '../../src/adapters/system/file-store.ts';
 import type { Pause } from '../../src/core/observation.ts';
-import { NOW_MS, newFile, quorate, quorateAsked, save, TWO_FLEETS, watched } from './cli.ts';
+import {
+  NOW_MS,
+  newFile,
+  quorate,
+  quorateAsked,
+  quorateInCi,
+  save,
+  TWO_FLEETS,
+  watched,
+} from './cli.ts';
 import { startFunctions } from './functions.ts';
 
 const pauseIn = async (store: string): Promise<Pause | null> => {
@@ -48,7 +57,7 @@ describe('quorate pause', () => {
     );
 
     expect(exit).toBe(0);
-    expect(out).toBe('fleet api is paused for 2h: it only watches and tells');
+    expect(out).toBe('fleet api is paused for 2h: Quorate only monitors and notifies');
     expect(await pauseIn(store)).toEqual({
       by: `${userInfo().username}@${hostname()}`,
       reason: 'deploy',
@@ -63,7 +72,7 @@ describe('quorate pause', () => {
     const paused = await quorate('pause', '--store', store);
     const { exit, out } = await quorate('status', '--store', store);
 
-    expect(paused.out).toContain('is paused until npx quorate resume');
+    expect(paused.out).toContain('is paused until resumed');
     expect(exit).toBe(0);
     expect(out).toContain('pause      until resumed, by ');
     expect(out).toContain('           no reason given');
@@ -86,21 +95,12 @@ describe('quorate pause', () => {
     expect(error).toBe('NOT PAUSED: name another fleet (api): web was never watched');
   });
 
-  it('needs no fleets file when the fleet is named', async () => {
+  it('shortens a long reason, and pauses', async () => {
     const store = await watched();
 
-    const { exit } = await quorate(
-      'pause',
-      '--store',
-      store,
-      '--fleets',
-      'none.yml',
-      '--fleet',
-      'api',
-    );
+    const { exit } = await quorate('pause', '--reason', 'x'.repeat(500), '--store', store);
 
-    expect(exit).toBe(0);
-    expect(await pauseIn(store)).not.toBeNull();
+    expect([exit, (await pauseIn(store))?.reason]).toEqual([0, `${'x'.repeat(197)}...`]);
   });
 });
 
@@ -134,7 +134,7 @@ describe('two pauses at once', () => {
 
     expect(exit).toBe(0);
     expect(out.split('\n')).toEqual([
-      'fleet api is paused for 10m: it only watches and tells',
+      'fleet api is paused for 10m: Quorate only monitors and notifies',
       'it is also paused by ana@desk until resumed: replacing the database',
     ]);
     // An older version reads these fields and no other.
@@ -153,7 +153,7 @@ describe('two pauses at once', () => {
     expect(shorter.out).toBe(
       'fleet api stays paused for 2h 00m more, as you asked before: no pause is\nshortened',
     );
-    expect(longer.out).toContain('is paused until npx quorate resume');
+    expect(longer.out).toContain('is paused until resumed');
     expect(await pauseIn(store)).toMatchObject({ untilMs: null });
     expect(await pauseIn(store)).not.toHaveProperty('others');
   });
@@ -267,14 +267,13 @@ describe('a fleets file with a mistake', () => {
     const { exit, error } = await quorate('pause', '--store', store, '--fleets', BROKEN);
 
     expect(exit).toBe(2);
-    expect(error).toMatch(/^NOT PAUSED: name the fleet with --fleet, or take --all/);
+    expect(error).toMatch(/^NOT PAUSED: to pause without a fleets file, pass --stage/);
   });
 });
 
 describe('a pause that failed', () => {
   it.each([
     [['--for', 'soon'], 2, 'NOT PAUSED: --for is a duration such as 30m or 2h, not soon'],
-    [['--reason', 'x'.repeat(201)], 2, 'NOT PAUSED: --reason takes up to 200 printable characters'],
     [['--resaon', 'x'], 2, "NOT PAUSED: unknown option '--resaon'"],
     [['--all', '--fleet', 'api'], 2, 'NOT PAUSED: take --fleet or --all, not both'],
   ])('says so first: %j', async (args, code, words) => {
@@ -339,7 +338,7 @@ describe('the deployed function', () => {
 
     expect([exit, out]).toEqual([
       0,
-      'fleet api is paused until npx quorate resume: it only watches and tells',
+      expect.stringMatching(/^fleet api is paused \(account 123456789012, .*\)\suntil resumed/),
     ]);
     expect(asked).toEqual([
       {
@@ -354,5 +353,43 @@ describe('the deployed function', () => {
         },
       },
     ]);
+  });
+});
+
+describe('in CI', () => {
+  const OTHER_RUNNER = { by: 'runner@job-1 (CI)', reason: 'deploy' };
+
+  it('resume lifts the pauses of CI, from whichever runner and for whatever reason', async () => {
+    const store = await pausedByAna(OTHER_RUNNER);
+    await quorateInCi('pause', '--reason', 'migration', '--store', store);
+    await quorateInCi('pause', '--reason', 'smoke test', '--store', store);
+
+    expect((await quorateInCi('resume', '--store', store)).exit).toBe(0);
+    expect(await pauseIn(store)).toBeNull();
+  });
+
+  it('resume with a reason leaves the pause of another pipeline', async () => {
+    const store = await pausedByAna(OTHER_RUNNER);
+    await quorateInCi('pause', '--reason', 'migration', '--store', store);
+
+    await quorateInCi('resume', '--reason', 'deploy', '--store', store);
+
+    expect(await pauseIn(store)).toEqual(expect.objectContaining({ reason: 'migration' }));
+  });
+
+  it("resume leaves a person's pause", async () => {
+    const store = await pausedByAna();
+    await quorateInCi('pause', '--store', store);
+
+    await quorateInCi('resume', '--store', store);
+
+    expect(await pauseIn(store)).toEqual(ANA);
+    expect((await quorateInCi('resume', '--store', store)).exit).toBe(1);
+  });
+
+  it('a person is still asked before a pause of CI is lifted', async () => {
+    const store = await pausedByAna(OTHER_RUNNER);
+
+    expect((await quorate('resume', '--store', store)).exit).toBe(1);
   });
 });

@@ -2,7 +2,9 @@
 import { mkdtempSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, inject, it } from 'vitest';
-import { readDeployment, readPlace } from '../../src/config/read-fleets.ts';
+import { readDeployment } from '../../src/config/read-fleets.ts';
+import { readPlace } from '../../src/config/read-place.ts';
+import { ConfigInvalid } from '../../src/loop/errors.ts';
 
 const FLEET =
   'fleets: { api: { group: a, networks: [10.77.0.0/16], member: { service: a.service } } }';
@@ -59,8 +61,18 @@ describe('region and stage for other commands', () => {
     });
   });
 
-  it('are nowhere when there is no file, or no YAML in it', () => {
-    expect(readPlace('/nowhere/fleets.yml')).toEqual({});
-    expect(readPlace(file('deploy: ["'))).toEqual({});
+  it('are those of the default deployment when a broken fleets file does not mention them', () => {
+    expect(readPlace(file('fleets: ["'))).toEqual({});
+  });
+
+  it.each([
+    ['no YAML', 'deploy: ["'],
+    ['no fleets file at all', 'a shopping list'],
+    ['an unknown field under deploy', `deploy: { stge: test, region: us-east-1 }\n${FLEET}`],
+    ['a misspelt deploy', `deplyo: { stage: test }\n${FLEET}`],
+    ['a stage outside of deploy', `deploy: { region: us-east-1 }\nstage: test\n${FLEET}`],
+    ['deploy among the fleets', 'fleets:\n  deploy: { stage: test }'],
+  ])('are refused with %s', (_, text) => {
+    expect(() => readPlace(file(text))).toThrow(ConfigInvalid);
   });
 });

@@ -82,7 +82,7 @@ describe('quorate pause', () => {
     const asked = await startFunctions(() => answer);
     vi.stubEnv('AWS_ENDPOINT_URL_DYNAMODB', endpoint);
 
-    const { exit, out, error } = await quorate('pause', '--all', '--fleets', 'none.yml');
+    const { exit, out, error } = await quorate('pause', '--all');
 
     expect(exit).toBe(0);
     expect(asked.map(({ functionName }) => functionName)).toEqual(['quorate-prod-pause']);

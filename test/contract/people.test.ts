@@ -12,6 +12,11 @@ fleets:
   api: { group: shop-group, networks: [10.77.0.0/16], member: { service: api.service } }
 `;
 
+const SENDER = {
+  flags: '--fleet api',
+  target: { account: '123456789012', region: 'eu-central-1', stage: 'test' },
+};
+
 describe.skipIf(skipWithoutMoto)('people', () => {
   let bench: Bench;
   let stop = async (): Promise<void> => {};
@@ -26,7 +31,7 @@ describe.skipIf(skipWithoutMoto)('people', () => {
   });
 
   it('get a mail for each message, with a subject and lines, and none for other events', async () => {
-    const events = (await reportsOf(SHADOW)).flatMap((each) => messageEvents(each, '--fleet api'));
+    const events = (await reportsOf(SHADOW)).flatMap((each) => messageEvents(each, SENDER));
     const Entries = [...events, { name: 'ActHeld', detail: { fleet: 'api' } }].map((each) => ({
       EventBusName: 'quorate-test',
       Source: 'quorate',
@@ -42,6 +47,9 @@ describe.skipIf(skipWithoutMoto)('people', () => {
       'api: all is well again (shadow mode)',
     ]);
     expect(bench.mails[0]?.text.split('\n')[1]).toMatch(/^Users: /);
+    expect(bench.mails[0]?.text).toMatch(
+      /\nDeployment: account 123456789012, region eu-central-1, stage test$/,
+    );
     // Slack shows all three. PagerDuty gets the page and its resolution.
     const hosts = bench.posted.map(({ url }) => new URL(url).hostname);
     expect(hosts.filter((host) => host === 'hooks.slack.com')).toHaveLength(3);
@@ -52,11 +60,7 @@ describe.skipIf(skipWithoutMoto)('people', () => {
   });
 
   it('are paged by a test, in the words of PagerDuty', async () => {
-    const { name, detail } = testEvent(
-      { fleet: 'api', atMs: 1, mode: 'act' },
-      'ana@desk',
-      '--fleet api',
-    );
+    const { name, detail } = testEvent({ fleet: 'api', atMs: 1, mode: 'act' }, 'ana@desk', SENDER);
     const [before, mails] = [bench.posted.length, bench.mails.length];
     const Detail = JSON.stringify(detail);
     const entry = { EventBusName: 'quorate-test', Source: 'quorate', DetailType: name, Detail };

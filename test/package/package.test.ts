@@ -50,8 +50,8 @@ describe('the template', () => {
       // The bucket that deployments go through.
       'AWS::S3::Bucket': 1,
       'AWS::S3::BucketPolicy': 1,
-      'AWS::SNS::Topic': 1,
-      'AWS::SNS::TopicPolicy': 1,
+      'AWS::SNS::Topic': 2,
+      'AWS::SNS::TopicPolicy': 2,
       'AWS::SQS::Queue': 1,
       'AWS::SQS::QueuePolicy': 1,
       'AWS::SSM::Document': 6,
@@ -138,11 +138,13 @@ describe('the template', () => {
 
     expect(() => readSettings(named)).not.toThrow();
     expect(Object.keys(Variables).toSorted()).toEqual([
+      'ACCOUNT',
       'COURIER',
       'DOCUMENTS',
       'EVENT_BUS',
       'PROBERS',
       'RESUMER',
+      'STAGE',
       'TABLE',
     ]);
     expect(Variables['PROBERS']).toEqual({

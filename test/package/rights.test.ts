@@ -35,7 +35,7 @@ const OTHERS = new Map([
   ['ProbeBRole', [...LOG, ...ATTACH]],
   ['CourierRole', [...LOG, ...ATTACH, ...ITEMS]],
   ['PauseRole', [...LOG, 'dynamodb:GetItem', 'dynamodb:UpdateItem']],
-  ['PeopleRole', ['states:StartExecution']],
+  ['PeopleRole', ['states:StartExecution', 'sns:Publish']],
   ['MailRole', ['sns:Publish']],
   ['SchedulerRole', ['lambda:InvokeFunction', 'sqs:SendMessage']],
   ['ResumerRole', ['autoscaling:ResumeProcesses']],
@@ -46,7 +46,7 @@ describe('rights', () => {
     // The courier's own item and journal, and the vault, are asked for with rights of its own, names of fleets by people; these
     // fleets have no other routing.
     const exclude = [
-      '**/{state-table,keep-tags}.ts',
+      '**/{state-table,keep-tags,identity}.ts',
       '**/courier-{row,journal}.ts',
       '**/vault-store.ts',
       '**/{network,classic,record}-routing.ts',

@@ -134,6 +134,20 @@ describe('mails and announcements', () => {
   });
 });
 
+describe('events as JSON', () => {
+  it('go to a topic of their own, to which only the rule may publish', () => {
+    const role = { 'Fn::GetAtt': ['PeopleRole', 'Arn'] };
+
+    expect(template.propertiesOf('EventsRule')).toMatchObject({
+      EventPattern: { 'detail-type': [{ 'anything-but': ['NodeConditionChanged', 'Message'] }] },
+      Targets: [{ Arn: { Ref: 'EventsTopic' }, RoleArn: role }],
+    });
+    expect(template.propertiesOf('EventsTopicPolicy')['PolicyDocument']).toMatchObject({
+      Statement: [{ Effect: 'Deny', Condition: { ArnNotEquals: { 'aws:PrincipalArn': role } } }],
+    });
+  });
+});
+
 describe('a deployment of frugal fleets alone', () => {
   it('has neither a dashboard, also when it is asked for, nor alarms of probers', () => {
     const frugal = new Template(packaged('frugal').out);

@@ -24,7 +24,7 @@ export const history = async (options: HistoryOptions, terminal: Terminal): Prom
   const sinceMs = sinceOf(options.since, nowMs);
   const { store, close } = await openStore(options.store, false);
   try {
-    const read = fleetNames(options).map(async (fleet): Promise<Past | string> => {
+    const read = (await fleetNames(options)).map(async (fleet): Promise<Past | string> => {
       const row = await store.load(fleet);
       const { state } = row;
       if (state === null) return fleet;

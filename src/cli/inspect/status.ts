@@ -1,11 +1,13 @@
 /** `quorate status`: what the last tick knew. Reads the table alone, so it works while everything else is down. */
 import { byHand } from '../../adapters/aws/sdk/failure.ts';
+import { describeTarget, type Target } from '../../config/target.ts';
 import { StateUnreadable, StoreUnavailable } from '../../loop/errors.ts';
 import { situationOf } from '../../report/situation.ts';
 import { type Status, statusOf, withUnwatched } from '../../report/status.ts';
 import { severityOf, statusReport, statusVerdict } from '../../report/status-report.ts';
 import { type Verdict, worstOf } from '../../report/verdict.ts';
 import { tellAnswer } from '../shared/answer.ts';
+import { labelled } from '../shared/layout.ts';
 import {
   flagsOf,
   fleetNames,
@@ -14,6 +16,7 @@ import {
   openStore,
 } from '../shared/options.ts';
 import { withProgress } from '../shared/progress.ts';
+import { identifyTarget } from '../shared/target.ts';
 import { EXIT, type Exit, exitOf, type Terminal } from '../shared/terminal.ts';
 import { readIncidents, scoreOf, type Told } from './incidents.ts';
 import { overviewLines, statusLines, type Unreadable } from './status-lines.ts';
@@ -21,21 +24,33 @@ import { overviewLines, statusLines, type Unreadable } from './status-lines.ts';
 const DEADLINE_MS = 5_000;
 
 export const status = async (options: GlobalOptions, terminal: Terminal): Promise<Exit> => {
-  const names = fleetNames(options);
+  const names = await fleetNames(options);
+  const asked = { ...options, target: await identifyTarget(options) };
   const [fleet = '', ...others] = names;
   return others.length === 0
-    ? await one(fleet, options, terminal)
-    : await all(names, options, terminal);
+    ? await one(fleet, asked, terminal)
+    : await all(names, asked, terminal);
 };
 
-const one = async (fleet: string, options: GlobalOptions, terminal: Terminal): Promise<Exit> => {
+interface Asked extends GlobalOptions {
+  readonly target: Target | null;
+}
+
+const targetLines = ({ target }: Asked): readonly string[] =>
+  target === null ? [] : labelled('deployment', describeTarget(target));
+
+const one = async (fleet: string, options: Asked, terminal: Terminal): Promise<Exit> => {
   try {
     const [told] = await load([fleet], options, terminal, withScore);
     if (told === undefined || 'error' in told) throw new StateUnreadable(told?.error);
-    if (terminal.isJson === true) tellAnswer(reportOf(told), terminal);
+    if (terminal.isJson === true)
+      tellAnswer({ ...reportOf(told), deployment: options.target }, terminal);
     else {
       const flags = flagsOf(fleet, options);
-      tellAnswer(told, terminal, (shown) => statusLines(shown, flags, terminal));
+      tellAnswer(told, terminal, (shown) => [
+        ...statusLines(shown, flags, terminal),
+        ...targetLines(options),
+      ]);
     }
     return exitOf(statusVerdict(told));
   } catch (error) {
@@ -69,11 +84,7 @@ const reportOf = (told: Told) => ({
 });
 
 /** One line for each, the worst first. */
-const all = async (
-  names: readonly string[],
-  options: GlobalOptions,
-  terminal: Terminal,
-): Promise<Exit> => {
+const all = async (names: readonly string[], options: Asked, terminal: Terminal): Promise<Exit> => {
   const told = await load(names, options, terminal);
   const fleets = told.toSorted((a, b) => rankOf(a) - rankOf(b));
   const verdict = worstOf(fleets.map(verdictOf));
@@ -83,8 +94,13 @@ const all = async (
         ? { fleet: each.fleet, verdict: 'unknown', because: each.error }
         : reportOf(each),
     );
-    tellAnswer({ verdict, fleets: reports }, terminal);
-  } else tellAnswer(fleets, terminal, (shown) => overviewLines(shown, terminal));
+    tellAnswer({ verdict, fleets: reports, deployment: options.target }, terminal);
+  } else {
+    tellAnswer(fleets, terminal, (shown) => [
+      ...overviewLines(shown, terminal),
+      ...targetLines(options),
+    ]);
+  }
   return exitOf(verdict);
 };
 

@@ -9,6 +9,7 @@ import { type BackendOptions, commandReplyIn, openBackend } from '../shared/back
 import { caller } from '../shared/caller.ts';
 import { chooseFleetName, flagsOf, WrongUsage } from '../shared/options.ts';
 import { tellRefusal } from '../shared/refusal.ts';
+import { identifyTarget, inTarget } from '../shared/target.ts';
 import { EXIT, type Exit, paint, type Session, type Terminal } from '../shared/terminal.ts';
 import { follow } from './follow.ts';
 
@@ -58,13 +59,14 @@ export const order = async (
   check(Reason, reason);
   check(RequestId, requestId);
   const verb = verbOf(asked);
-  const what = instanceId === null ? `${verb}: fleet ${fleet}` : `${verb} of fleet ${fleet}`;
+  const where = inTarget(await identifyTarget(options));
+  const what = `${verb}${instanceId === null ? ':' : ' of'} fleet ${fleet}${where}`;
   const name = instanceId ?? fleet;
   const confirmed = await confirm(what, MEANS[asked.kind], { name, options, terminal });
   if (!confirmed) {
     return tellRefusal({ ok: false, why: 'refused', message: 'not confirmed' }, terminal);
   }
-  terminal.error(`asking fleet ${fleet} to ${verb}, request id ${requestId}`);
+  terminal.error(`asking fleet ${fleet}${where} to ${verb}, request id ${requestId}`);
   const backend = await openBackend(options, terminal);
   try {
     const command = commandOf(asked, { fleet, reason, by: caller(), requestId });

@@ -24,7 +24,7 @@ export const addPauses = (program: Command, run: Run): void => {
     .option(...ALL)
     .configureOutput(beginningWith('NOT PAUSED'))
     .action(async (own: Omit<PauseOptions, keyof GlobalOptions>) =>
-      setExit(await pause({ ...optionsOf(), ...own }, terminal)),
+      setExit(await pause(optionsOf, own, terminal)),
     );
   program
     .command('resume')

@@ -6,14 +6,23 @@ import { pausesInForce } from '../../requests/pause-list.ts';
 import type { Paused } from '../../requests/pauses.ts';
 import { type Refusal, refusal } from '../../requests/reply.ts';
 import { tellAnswer } from '../shared/answer.ts';
-import { caller } from '../shared/caller.ts';
 import { wrapped } from '../shared/layout.ts';
-import { WrongUsage } from '../shared/options.ts';
+import { flagsOf, type GlobalOptions, WrongUsage } from '../shared/options.ts';
 import { tellInvalid, tellRefusal } from '../shared/refusal.ts';
+import { identifyTarget, inTarget } from '../shared/target.ts';
 import { EXIT, type Exit, paint, type Terminal } from '../shared/terminal.ts';
 import { createPauseDesk } from './pause-desk.ts';
 import { elbWarning } from './pause-warning.ts';
-import { describe, endOf, fleetsOf, reasonOf, refusedFor, type Which, worst } from './pausing.ts';
+import {
+  describe,
+  endOf,
+  fleetsOf,
+  pauser,
+  reasonOf,
+  refusedFor,
+  type Which,
+  worst,
+} from './pausing.ts';
 
 export interface PauseOptions extends Which {
   readonly reason: string;
@@ -22,16 +31,23 @@ export interface PauseOptions extends Which {
 
 type Wanted = Pick<Pause, 'by' | 'reason' | 'untilMs'>;
 
-export const pause = async (options: PauseOptions, terminal: Terminal): Promise<Exit> => {
-  const desk = createPauseDesk(options, terminal);
+/** @param optionsOf is called here, so that a wrong fleets file is also reported as NOT PAUSED */
+export const pause = async (
+  optionsOf: () => GlobalOptions,
+  own: Omit<PauseOptions, keyof GlobalOptions>,
+  terminal: Terminal,
+): Promise<Exit> => {
   try {
+    const options = { ...optionsOf(), ...own };
+    const desk = createPauseDesk(options, terminal);
     const wanted = wantedBy(options, terminal);
+    const where = inTarget(await identifyTarget(options));
     const fleets = await fleetsOf(options, desk);
     if (!fleets.ok) return notPaused(fleets, terminal);
     const exits: Exit[] = [];
     for (const fleet of fleets.fleets) {
       const reply = await desk.change({ kind: 'pause', fleet, ...wanted });
-      if (reply.ok) tellPaused({ fleet, reply, wanted }, options, terminal);
+      if (reply.ok) tellPaused({ fleet, reply, wanted, where }, options, terminal);
       if (reply.ok && reply.elbHealthChecksOn !== undefined) {
         for (const line of elbWarning(fleet, reply.elbHealthChecksOn, options))
           terminal.error(line);
@@ -51,13 +67,17 @@ export const pause = async (options: PauseOptions, terminal: Terminal): Promise<
 };
 
 /** @throws WrongUsage */
-const wantedBy = ({ reason: given, for: text }: PauseOptions, { nowMs }: Terminal): Wanted => {
+const wantedBy = ({ reason: given, for: text }: PauseOptions, terminal: Terminal): Wanted => {
   const forMs = text === undefined ? null : parseDuration(text);
   if (text !== undefined && (forMs === null || forMs === 0)) {
     throw new WrongUsage(`--for is a duration such as 30m or 2h, not ${text}`);
   }
   const reason = reasonOf(given);
-  return { by: caller(), reason, untilMs: forMs === null ? null : nowMs() + forMs };
+  return {
+    by: pauser(terminal),
+    reason,
+    untilMs: forMs === null ? null : terminal.nowMs() + forMs,
+  };
 };
 
 /** Whatever went wrong, the reader must learn that the fleet is not paused. */
@@ -67,7 +87,7 @@ const refusalOf = (error: unknown): Refusal =>
     : refusal('unknown', error instanceof Error ? error.message : String(error));
 
 const NO_FILE =
-  'NOT PAUSED: name the fleet with --fleet, or take --all: then no fleets file is needed';
+  'NOT PAUSED: to pause without a fleets file, pass --stage, --region, and --fleet or --all';
 
 /** Which fleet is meant stands in a file that is wrong. */
 const notRead = (error: ConfigInvalid, terminal: Terminal): Exit => {
@@ -97,10 +117,11 @@ interface Told {
   readonly fleet: string;
   readonly reply: Paused;
   readonly wanted: Wanted;
+  readonly where: string;
 }
 
 const tellPaused = (
-  { fleet, reply, wanted }: Told,
+  { fleet, reply, wanted, where }: Told,
   options: PauseOptions,
   terminal: Terminal,
 ): void =>
@@ -109,13 +130,17 @@ const tellPaused = (
     const isOwn = ({ by, reason }: Pause): boolean => by === wanted.by && reason === wanted.reason;
     const pauses = pausesInForce(reply.pause, nowMs);
     const own = pauses.find(isOwn);
-    const end = options.for === undefined ? 'until npx quorate resume' : `for ${options.for}`;
+    const end = options.for === undefined ? 'until resumed' : `for ${options.for}`;
     const words =
       own === undefined || own.untilMs === wanted.untilMs
-        ? `${paint(terminal, 'yellow', `fleet ${fleet} is paused`)} ${end}: it only watches and tells`
-        : `${paint(terminal, 'yellow', `fleet ${fleet} stays paused`)} ${endOf(own, nowMs)}, as you asked before: no pause is shortened`;
+        ? `${paint(terminal, 'yellow', `fleet ${fleet} is paused`)}${where} ${end}: Quorate only monitors and notifies`
+        : `${paint(terminal, 'yellow', `fleet ${fleet} stays paused`)}${where} ${endOf(own, nowMs)}, as you asked before: no pause is shortened`;
     const others = pauses.filter((each) => !isOwn(each));
-    return [words, ...others.map((each) => `it is also paused ${describe(each, nowMs)}`)].flatMap(
-      (each) => wrapped(each),
-    );
+    return [
+      words,
+      ...others.map((each) => `it is also paused ${describe(each, nowMs)}`),
+      ...(options.for === undefined
+        ? [`to resume: npx quorate resume ${flagsOf(fleet, options)}`]
+        : []),
+    ].flatMap((each) => wrapped(each));
   });

@@ -4,11 +4,12 @@ import type { Pause } from '../../core/observation.ts';
 import { NO_REASON } from '../../requests/pause-list.ts';
 import type { Fleets } from '../../requests/pauses.ts';
 import { type Refusal, refusal } from '../../requests/reply.ts';
-import { REASON_MAX, Reason } from '../../requests/words.ts';
+import { BY_MAX, REASON_MAX, Reason } from '../../requests/words.ts';
 import { printable, quoted } from '../../text/printable.ts';
+import { caller } from '../shared/caller.ts';
 import { span } from '../shared/layout.ts';
 import { chooseFleet, type GlobalOptions, WrongUsage } from '../shared/options.ts';
-import { EXIT, type Exit } from '../shared/terminal.ts';
+import { EXIT, type Exit, type Terminal } from '../shared/terminal.ts';
 import type { PauseDesk } from './pause-desk.ts';
 
 export interface Which extends GlobalOptions {
@@ -37,12 +38,20 @@ export const refusedFor = (reply: Refusal, fleet: string, { all }: Which): Refus
 export const worst = (exits: readonly Exit[]): Exit =>
   exits.reduce((one, other) => (other > one ? other : one), EXIT.fine);
 
-/** As it is kept: on one line. Who gives an empty one, as a script with an unset variable does, pauses all the same. @throws WrongUsage */
+/** A reason never prevents a pause: an empty one is replaced, and a long one is shortened. */
 export const reasonOf = (given: string): string => {
-  const reason = printable(given).trim() || NO_REASON;
-  if (v.is(Reason, reason)) return reason;
-  throw new WrongUsage(`--reason takes up to ${REASON_MAX} printable characters`);
+  const reason = printable(given).trim();
+  return [reason, printable(reason, REASON_MAX)].find((each) => v.is(Reason, each)) ?? NO_REASON;
 };
+
+/** CI jobs run on changing hosts, so their pauses are marked as those of CI. */
+const CI_MARK = ' (CI)';
+
+/** The name under which a pause is stored. */
+export const pauser = ({ isCi }: Terminal): string =>
+  isCi === true ? `${printable(caller(), BY_MAX - CI_MARK.length)}${CI_MARK}` : caller();
+
+export const isByCi = ({ by }: Pause): boolean => by.endsWith(CI_MARK);
 
 export const endOf = ({ untilMs }: Pause, nowMs: number): string =>
   untilMs === null ? 'until resumed' : `for ${span(untilMs - nowMs)} more`;

@@ -14,9 +14,16 @@ import { isStale, type Status, statusOf } from '../../report/status.ts';
 import { type Refusal, refusal } from '../../requests/reply.ts';
 import { tellAnswer } from '../shared/answer.ts';
 import { span, wrapped } from '../shared/layout.ts';
-import { chooseFleet, type GlobalOptions, openStore, WrongUsage } from '../shared/options.ts';
+import {
+  chooseFleet,
+  flagsOf,
+  type GlobalOptions,
+  openStore,
+  WrongUsage,
+} from '../shared/options.ts';
 import { withProgress } from '../shared/progress.ts';
 import { tellRefusal } from '../shared/refusal.ts';
+import { identifyTarget, inTarget } from '../shared/target.ts';
 import { EXIT, type Exit, type Session } from '../shared/terminal.ts';
 import { confirm } from './order.ts';
 
@@ -96,7 +103,8 @@ const play = async (stand: Stand, seconds: number): Promise<Cured | Refusal> => 
     }
     const means = `holds ${victim} still for ${span(seconds * 1_000)} at most; Quorate will replace it`;
     const who = { name: fleet.name, options, terminal };
-    if (!(await confirm(`rehearse a hung member in fleet ${fleet.name}`, means, who))) {
+    const where = inTarget(await identifyTarget(options));
+    if (!(await confirm(`rehearse a hung member in fleet ${fleet.name}${where}`, means, who))) {
       return refusal('refused', 'nothing was begun: not confirmed');
     }
     const held = { member: fleet.member, stage: options.stage, seconds, nowMs: terminal.nowMs() };
@@ -169,7 +177,7 @@ const follow = async (stand: Stand, instanceId: InstanceId): Promise<Cured | Ref
   }
   return refusal(
     'unknown',
-    `the end was not seen: ${instanceId} goes on by itself, and npx quorate status --fleet ${fleet.name} says how it is`,
+    `the end was not seen: ${instanceId} goes on by itself, and npx quorate status ${flagsOf(fleet.name, stand.options)} says how it is`,
   );
 };
 

@@ -4,12 +4,21 @@ import { pausesInForce } from '../../requests/pause-list.ts';
 import type { Paused } from '../../requests/pauses.ts';
 import { type Refusal, refusal } from '../../requests/reply.ts';
 import { tellAnswer } from '../shared/answer.ts';
-import { caller } from '../shared/caller.ts';
 import { wrapped } from '../shared/layout.ts';
 import { tellRefusal } from '../shared/refusal.ts';
+import { identifyTarget } from '../shared/target.ts';
 import { EXIT, type Exit, paint, type Session, type Terminal } from '../shared/terminal.ts';
 import { createPauseDesk, type PauseDesk } from './pause-desk.ts';
-import { describe, fleetsOf, reasonOf, refusedFor, type Which, worst } from './pausing.ts';
+import {
+  describe,
+  fleetsOf,
+  isByCi,
+  pauser,
+  reasonOf,
+  refusedFor,
+  type Which,
+  worst,
+} from './pausing.ts';
 
 export interface ResumeOptions extends Which {
   /** Lift all without asking. */
@@ -20,6 +29,7 @@ export interface ResumeOptions extends Which {
 
 export const resume = async (options: ResumeOptions, terminal: Session): Promise<Exit> => {
   const desk = createPauseDesk(options, terminal);
+  await identifyTarget(options);
   const fleets = await fleetsOf(options, desk);
   if (!fleets.ok) return notResumed(fleets, terminal);
   const exits: Exit[] = [];
@@ -32,21 +42,26 @@ export const resume = async (options: ResumeOptions, terminal: Session): Promise
 const notResumed = (reply: Refusal, terminal: Terminal): Exit =>
   tellRefusal(reply, terminal, 'not resumed: ');
 
-/** The caller's own pause at once; others, or one of several, when the caller has read whose they are. */
+/** Lifts the caller's own pause, and in CI those of CI. Any other pause needs a confirmation. */
 const resumeOne = async (
   fleet: string,
   desk: PauseDesk,
   options: ResumeOptions,
   terminal: Session,
 ): Promise<Exit> => {
-  const by = caller();
+  const by = pauser(terminal);
   const which = options.reason === undefined ? {} : { reason: reasonOf(options.reason) };
   let reply = await desk.change({ kind: 'resume', fleet, by, own: true, ...which });
   if (!reply.ok) return notResumed(refusedFor(reply, fleet, options), terminal);
-  const { lifted } = reply;
-  const left = pausesInForce(reply.pause, terminal.nowMs()).filter(
-    ({ reason }) => (which.reason ?? reason) === reason,
-  );
+  const isMeant = ({ reason }: Pause): boolean => (which.reason ?? reason) === reason;
+  const lifted = [...reply.lifted];
+  const ofCi = pausesInForce(reply.pause, terminal.nowMs()).filter(isMeant).filter(isByCi);
+  for (const { atMs } of terminal.isCi === true ? ofCi : []) {
+    reply = await desk.change({ kind: 'resume', fleet, by, pausedAtMs: atMs });
+    if (!reply.ok) return notResumed(refusedFor(reply, fleet, options), terminal);
+    lifted.push(...reply.lifted);
+  }
+  const left = pausesInForce(reply.pause, terminal.nowMs()).filter(isMeant);
   const tell = (what: string, pauses: readonly Pause[]): void => {
     for (const each of pauses) terminal.error(`${what} ${describe(each, terminal.nowMs())}`);
   };

@@ -36,7 +36,7 @@ export const watch = async (options: WatchOptions, terminal: Session): Promise<E
     }
     const { eventBus, documents } = options;
     const log = createLog();
-    const names = { eventBus, documents, ...deployedParts(options) };
+    const names = { eventBus, documents, ...(await deployedParts(options)) };
     const deps = await localDeps(fleet, { store, clients, log, ...names });
     const id = watcherId();
     terminal.error(`watching fleet ${fleet.name} in mode ${fleet.policy.mode} as ${id}`);

@@ -3,7 +3,8 @@ import { join, resolve } from 'node:path';
 import { isAbsent } from '../../adapters/aws/sdk/call.ts';
 import { createTableClients, whyNoAws } from '../../adapters/aws/sdk/connections.ts';
 import { deleteTable } from '../../adapters/aws/store/state-table.ts';
-import { readFleetsFile } from '../../config/read-fleets.ts';
+import type { Deployment } from '../../config/deploy-field.ts';
+import { readDeployment, readFleetsFile } from '../../config/read-fleets.ts';
 import { evictionsOf } from '../../core/state.ts';
 import { framework, type Running } from '../../deploy/framework.ts';
 import { packageService } from '../../deploy/package.ts';
@@ -13,9 +14,10 @@ import { QuorateError } from '../../loop/errors.ts';
 import { refusal } from '../../requests/reply.ts';
 import { confirm } from '../operate/order.ts';
 import { tellAnswer } from '../shared/answer.ts';
-import { type GlobalOptions, openStore } from '../shared/options.ts';
+import { commandLine, type GlobalOptions, openStore, WrongUsage } from '../shared/options.ts';
 import { withProgress } from '../shared/progress.ts';
 import { tellRefusal } from '../shared/refusal.ts';
+import { identifyTarget, inTarget } from '../shared/target.ts';
 import { EXIT, type Exit, paint, type Session } from '../shared/terminal.ts';
 
 interface PackageOptions extends GlobalOptions {
@@ -36,15 +38,25 @@ const running = ({ out, verbose }: PackageOptions, { signal }: Session): Running
   signal,
 });
 
-const argumentsOf = ({ stage, param }: PackageOptions): readonly string[] => [
+const argumentsOf = ({ stage, region, param }: PackageOptions): readonly string[] => [
   '--stage',
   stage,
+  ...(region === undefined ? [] : ['--region', region]),
   ...param.map((pair) => `--param=${pair}`),
 ];
+
+/** The subnets and groups of a fleets file exist only in its own region. @throws WrongUsage */
+const assertSameRegion = ({ region, fleets }: PackageOptions, deploy: Deployment): void => {
+  if (region === undefined || region === (deploy.region ?? region)) return;
+  throw new WrongUsage(
+    `${fleets} is for region ${deploy.region}, not ${region}: leave out --region`,
+  );
+};
 
 /** @throws ConfigInvalid, QuorateError */
 const packaged = async (options: PackageOptions, terminal: Session): Promise<WatchedFleets> => {
   const watched = watchedFleets(options.fleets);
+  assertSameRegion(options, watched.deploy);
   const packaging = { ...running(options, terminal), options: argumentsOf(options) };
   await withProgress('the package', packageService(watched, packaging), terminal);
   return watched;
@@ -58,7 +70,7 @@ export const packageFleets = async (options: PackageOptions, terminal: Session):
   const template = join(out, PLAIN_FOLDER, 'template.json');
   tellAnswer({ ok: true, stage, fleets, folder: out, template }, terminal, () => [
     `${paint(terminal, 'green', 'packaged')}  stage ${stage}, ${fleets.join(', ')}: ${out}`,
-    `next      npx quorate deploy; or by other means with ${template} (docs/deploy.md)`,
+    `next      ${commandLine('deploy', options)}; or by other means with ${template} (docs/deploy.md)`,
   ]);
   return EXIT.fine;
 };
@@ -91,7 +103,7 @@ export const deploy = async (options: PackageOptions, terminal: Session): Promis
       : [
           `people    aws sns subscribe --topic-arn ${topic} --protocol email --notification-endpoint YOU`,
         ]),
-    'next      npx quorate status, after a minute',
+    `next      ${commandLine('status', options)}, after a minute`,
   ]);
   return EXIT.fine;
 };
@@ -99,13 +111,15 @@ export const deploy = async (options: PackageOptions, terminal: Session): Promis
 /** Never in the middle of an act: nobody would end it, or undo it. */
 export const remove = async (options: RemoveOptions, terminal: Session): Promise<Exit> => {
   const name = `quorate-${options.stage}`;
+  assertSameRegion(options, readDeployment(options.fleets));
   const underWay = await actsUnderWay(options);
   if (underWay !== null) {
-    const remedy = 'npx quorate pause, and wait until npx quorate status shows none';
+    const remedy = `wait until ${commandLine('status', options)} shows none, then run ${commandLine('pause --all', options)}`;
     return tellRefusal(refusal('refused', `${underWay}: ${remedy}`), terminal);
   }
   const means = `leaves its fleets without a watcher${options.state === true ? ', and deletes what it remembers' : ''}`;
-  if (!(await confirm(`remove ${name}`, means, { name, options, terminal }))) {
+  const where = inTarget(await identifyTarget(options));
+  if (!(await confirm(`remove ${name}${where}`, means, { name, options, terminal }))) {
     return tellRefusal(refusal('refused', 'not confirmed'), terminal);
   }
   // The folder may hold the package of another fleets file, for another region.
@@ -130,7 +144,7 @@ export const remove = async (options: RemoveOptions, terminal: Session): Promise
     ...(kept === null
       ? []
       : [
-          `kept     table ${kept}, with what Quorate remembers: delete it before stage ${options.stage} is deployed again (npx quorate remove --state)`,
+          `kept     table ${kept}, with what Quorate remembers: delete it before stage ${options.stage} is deployed again (${commandLine('remove --state', options)})`,
         ]),
   ]);
   return EXIT.fine;

@@ -27,8 +27,46 @@ export const listed = (label: string, texts: readonly string[]): readonly string
 /** A number and its unit stay together. */
 const BETWEEN_WORDS = /(?<!\d) | (?!(?:%|ms|s|min|h|MB|GB)(?:\W|$))/;
 
-/** Lines of at most `width`, broken at spaces, or inside a word that is longer than a line. Nothing is left out. */
+const VALUE = String.raw`(?:'[^']*'|"[^"]*"|\S+)`;
+const FLAG = `--(?:fleets?|stage|region|profile|reason|for|request-id) ${VALUE}|--[\\w-]+`;
+/** A command that the reader may paste. */
+const COMMAND = new RegExp(`npx quorate [a-z]+(?: (?:i-\\w+|${FLAG}))*`);
+/** Where a command may be broken: before one of its flags. */
+const BEFORE_FLAG = / (?=--)/;
+const CONTINUED = ' \\';
+
+/**
+ * Lines of at most `width`. A command that needs several lines is continued with a backslash, because its first line alone
+ * could reach another deployment.
+ */
 export const wrapped = (text: string, width = COLUMNS): readonly string[] => {
+  const lines = wrappedProse(text, width);
+  const found = COMMAND.exec(text);
+  if (found === null || lines.some((line) => line.includes(found[0]))) return lines;
+  const before = text.slice(0, found.index).trim();
+  const after = text.slice(found.index + found[0].length).trim();
+  return [
+    ...(before === '' ? [] : wrappedProse(before, width)),
+    ...wrappedCommand(found[0], width),
+    ...(after === '' ? [] : wrapped(after, width)),
+  ];
+};
+
+const wrappedCommand = (command: string, width: number): readonly string[] => {
+  if (widthOf(command) <= width) return [command];
+  const lines: string[] = [];
+  const [start = '', ...flags] = command.split(BEFORE_FLAG);
+  let line = start;
+  for (const flag of flags) {
+    const fits = widthOf(`${line} ${flag}${CONTINUED}`) <= width;
+    if (!fits) lines.push(`${line}${CONTINUED}`);
+    line = fits ? `${line} ${flag}` : flag;
+  }
+  return [...lines, line];
+};
+
+/** Breaks at spaces, or inside a word that is longer than a line. Nothing is left out. */
+const wrappedProse = (text: string, width: number): readonly string[] => {
   const lines: string[] = [];
   let line = '';
   for (const word of text.split(BETWEEN_WORDS)) {

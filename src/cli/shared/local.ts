@@ -4,11 +4,13 @@ import { hostname } from 'node:os';
 import type { AwsClients } from '../../adapters/aws/sdk/clients.ts';
 import type { Log } from '../../adapters/system/log.ts';
 import type { Fleet } from '../../config/fleet.ts';
+import type { Target } from '../../config/target.ts';
 import type { Deps, StateStore } from '../../loop/ports.ts';
 import { carryOut } from '../../requests/command.ts';
 import { answerQuery } from '../../requests/query.ts';
 import type { Backend } from './deployed.ts';
 import { chooseFleet, type GlobalOptions, openStore } from './options.ts';
+import { identifyTarget } from './target.ts';
 import type { Terminal } from './terminal.ts';
 
 /** Unique for each process that may hold the lease, and readable for people. */
@@ -23,13 +25,21 @@ interface LocalParts {
   /** Of the deployment: its courier and the table that it tells in. */
   readonly courier: string;
   readonly table: string;
+  readonly target?: Target;
 }
 
 /** A courier runs in the VPC, also for local commands. A local state store holds no courier rows. */
-export const deployedParts = ({ stage, store }: GlobalOptions) => ({
-  courier: `quorate-${stage}-courier`,
-  table: /^dynamodb:(.+)$/.exec(store)?.[1] ?? `quorate-${stage}-state`,
-});
+export const deployedParts = async (
+  options: GlobalOptions,
+): Promise<Pick<LocalParts, 'courier' | 'table' | 'target'>> => {
+  const { stage, store } = options;
+  const target = await identifyTarget(options);
+  return {
+    courier: `quorate-${stage}-courier`,
+    table: /^dynamodb:(.+)$/.exec(store)?.[1] ?? `quorate-${stage}-state`,
+    ...(target !== null && { target }),
+  };
+};
 
 /** Everything that the loop needs, with this machine as its only observer. */
 export const localDeps = async (fleet: Fleet, parts: LocalParts): Promise<Deps> => {
@@ -56,7 +66,7 @@ export const local = async (options: GlobalOptions, terminal: Terminal): Promise
     log,
     eventBus: names,
     documents: names,
-    ...deployedParts(options),
+    ...(await deployedParts(options)),
   });
   const { name, policy, sessions } = fleet;
   const watchable = [{ name, policy, sessions, deps }];

@@ -10,9 +10,19 @@ export interface GlobalOptions {
   readonly fleet?: string;
   readonly fleets: string;
   readonly store: string;
-  /** Of the deployment that is meant: part of its names. */
+  /** Part of the name of every deployed resource. */
   readonly stage: string;
+  /** Set only by `--region`. */
+  readonly region?: string;
+  readonly profile?: string;
+  /** The account that the fleets file names for this stage. */
+  readonly account?: string;
+  /** Both `--stage` and `--region` were given, so the deployment does not depend on a fleets file. */
+  readonly isPinned?: boolean;
+  readonly isStageGiven?: boolean;
 }
+
+export const DEFAULT_FLEETS = 'fleets.yml';
 
 /** The command line is wrong. The message is for people. */
 export class WrongUsage extends Error {
@@ -67,16 +77,39 @@ export const troubleWith = async (
   }
 };
 
-/** What a command that is told to a person needs to mean this fleet. */
-export const flagsOf = (fleet: string, { stage }: Pick<GlobalOptions, 'stage'>): string =>
-  `--fleet ${fleet}${stage === 'prod' ? '' : ` --stage ${stage}`}`;
+/** The flags with which a printed command reaches the same deployment. */
+const deploymentFlags = (options: GlobalOptions): readonly string[] => {
+  const { fleets, stage, region, profile } = options;
+  const flags = {
+    fleets: fleets === DEFAULT_FLEETS ? undefined : fleets,
+    stage: options.isStageGiven === true ? stage : undefined,
+    region,
+    profile,
+  };
+  return Object.entries(flags).flatMap(([name, value]) =>
+    value === undefined ? [] : `--${name} ${shellWord(value)}`,
+  );
+};
+
+/** The flags with which a printed command reaches the same fleet of the same deployment. */
+export const flagsOf = (fleet: string, options: GlobalOptions): string =>
+  [`--fleet ${fleet}`, ...deploymentFlags(options)].join(' ');
+
+/** A command for the same deployment, ready to be pasted. */
+export const commandLine = (command: string, options: GlobalOptions): string =>
+  ['npx quorate', command, ...deploymentFlags(options)].join(' ');
+
+const shellWord = (text: string): string =>
+  /^[\w@%+=:,./-]+$/.test(text) ? text : `'${text.replaceAll("'", String.raw`'\''`)}'`;
+
+const readAllFleets = (file: string): readonly Fleet[] => readFleetsFile(file, { anyNumber: true });
 
 /**
  * The fleet meant by `--fleet`, or the only one in the fleets file.
  * @throws WrongUsage, ConfigInvalid
  */
 export const chooseFleet = ({ fleet, fleets }: GlobalOptions): Fleet => {
-  const known = readFleetsFile(fleets);
+  const known = readAllFleets(fleets);
   const names = known.map(({ name }) => name).join(', ');
   const [first, ...others] = known.filter(({ name }) => fleet === undefined || name === fleet);
   if (first === undefined) throw new WrongUsage(`${fleets} has no fleet ${fleet}, only: ${names}`);
@@ -86,12 +119,21 @@ export const chooseFleet = ({ fleet, fleets }: GlobalOptions): Fleet => {
 
 /** The name alone is enough where only the store is asked: then no fleets file is needed. */
 export const chooseFleetName = (options: GlobalOptions): string =>
-  options.fleet !== undefined && !existsSync(options.fleets)
+  options.fleet !== undefined && (options.isPinned === true || !existsSync(options.fleets))
     ? options.fleet
     : chooseFleet(options).name;
 
-/** All fleets of the file, unless one is meant. @throws as above */
-export const fleetNames = (options: GlobalOptions): readonly string[] =>
-  options.fleet === undefined
-    ? readFleetsFile(options.fleets).map(({ name }) => name)
-    : [chooseFleetName(options)];
+/**
+ * The fleet named by `--fleet`, or all fleets of the file. With `--stage` and `--region` but no `--fleets`, all fleets of the store.
+ * @throws WrongUsage, ConfigInvalid, StoreUnavailable
+ */
+export const fleetNames = async (options: GlobalOptions): Promise<readonly string[]> => {
+  if (options.fleet !== undefined) return [chooseFleetName(options)];
+  if (options.isPinned !== true || options.fleets !== DEFAULT_FLEETS) {
+    return readAllFleets(options.fleets).map(({ name }) => name);
+  }
+  const { fleets, close } = await openStore(options.store, false);
+  const names = await fleets().finally(close);
+  if (names.length === 0) throw new StoreUnavailable(`${options.store} has no fleet yet`);
+  return names;
+};

@@ -1,6 +1,7 @@
 /** Where a command writes, and what its end means. */
 import { createInterface } from 'node:readline/promises';
 import { styleText } from 'node:util';
+import { isCi } from '../../config/settings.ts';
 import type { Verdict } from '../../report/verdict.ts';
 
 export const EXIT = {
@@ -21,6 +22,8 @@ export interface Terminal {
   readonly colours: boolean;
   /** Programs read it, and no person. */
   readonly isJson?: boolean;
+  /** The command runs in a CI job. */
+  readonly isCi?: boolean;
   readonly nowMs: () => number;
   /** Asks the person and returns the typed answer; `null` without a terminal, as in a pipe. */
   readonly ask: ((question: string, signal: AbortSignal) => Promise<string>) | null;
@@ -47,6 +50,7 @@ export const processTerminal: Terminal = {
   error: (line) => void process.stderr.write(`${line}\n`),
   // `hasColors` honours NO_COLOR and FORCE_COLOR.
   colours: process.stdout.isTTY && process.stdout.hasColors(),
+  isCi: isCi(),
   nowMs: () => Date.now(),
   ask: process.stdin.isTTY && process.stderr.isTTY ? ask : null,
 };

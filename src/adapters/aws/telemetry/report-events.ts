@@ -1,9 +1,11 @@
 /** One tick's report as events for other programs and for people. */
+import { describeTarget, type Target } from '../../../config/target.ts';
 import { blocksOf, type Change } from '../../../core/acts.ts';
 import { type Eviction, evictionsOf } from '../../../core/state.ts';
 import type { Advice, Report } from '../../../loop/ports.ts';
 import { type Written, writeAdvice, writeMessage, writeTest } from '../../../report/message.ts';
 import { postsOf } from '../../../report/posts.ts';
+import { printable } from '../../../text/printable.ts';
 import type { QuorateEvent } from './event-schemas.ts';
 import { failoverActEvent, failoverEvents } from './failover-events.ts';
 
@@ -121,15 +123,27 @@ const usersFailingEvents = (report: Report): readonly QuorateEvent[] => {
   return [{ name: 'UsersFailing', detail }];
 };
 
-/** What people are told. @param flags what a command needs to mean this fleet */
-export const messageEvents = (report: Report, flags: string): readonly QuorateEvent[] => {
+/** The deployment that a notification comes from. */
+export interface Sender {
+  /** The flags with which a command reaches this fleet. */
+  readonly flags: string;
+  readonly target: Target | null;
+}
+
+const signed = ({ subject, text }: Written, { target }: Sender): Written => ({
+  subject,
+  text: target === null ? text : `${text}\nDeployment: ${printable(describeTarget(target))}`,
+});
+
+/** The notification of this tick, if there is one. */
+export const messageEvents = (report: Report, sender: Sender): readonly QuorateEvent[] => {
   const { fleet, message } = report;
   if (message === undefined) return [];
   const told = {
     moment: message.moment,
     severity: SEVERITIES[message.moment],
     incident: `${fleet}-${message.sinceMs}`,
-    ...writeMessage(report, message, flags),
+    ...signed(writeMessage(report, message, sender.flags), sender),
   };
   return [{ name: 'Message', detail: { ...everyOf(report), ...told, ...postsOf(told) } }];
 };
@@ -137,11 +151,19 @@ export const messageEvents = (report: Report, flags: string): readonly QuorateEv
 export type Every = Pick<Report, 'fleet' | 'atMs' | 'mode'>;
 
 /** As urgent as the worst of them: what it is to prove is that it wakes a person. */
-export const testEvent = (every: Every, by: string, flags: string): QuorateEvent =>
-  noticeOf(every, { moment: 'test', severity: 'critical' }, writeTest(every.fleet, by, flags));
+export const testEvent = (every: Every, by: string, sender: Sender): QuorateEvent =>
+  noticeOf(
+    every,
+    { moment: 'test', severity: 'critical' },
+    signed(writeTest(every.fleet, by, sender.flags), sender),
+  );
 
-export const adviceEvent = (every: Every, advice: Advice, flags: string): QuorateEvent =>
-  noticeOf(every, { moment: 'advice', severity: 'info' }, writeAdvice(advice, flags));
+export const adviceEvent = (every: Every, advice: Advice, sender: Sender): QuorateEvent =>
+  noticeOf(
+    every,
+    { moment: 'advice', severity: 'info' },
+    signed(writeAdvice(advice, sender.flags), sender),
+  );
 
 /** A message that is about no incident. */
 const noticeOf = (

@@ -23,6 +23,7 @@ import {
   holdKeysOf,
   knownHoldsOf,
   messageEvents,
+  type Sender,
   testEvent,
 } from './report-events.ts';
 import {
@@ -73,9 +74,9 @@ export const createReporter = (parts: ReporterParts): Reporter => {
         [events, metrics, incidents].map(async (send) => await send(report, deadline)),
       );
     },
-    notify: async (by) => await sendOne(parts, (every, flags) => testEvent(every, by, flags)),
+    notify: async (by) => await sendOne(parts, (every, sender) => testEvent(every, by, sender)),
     advise: async (advice) =>
-      await sendOne(parts, (every, flags) => adviceEvent(every, advice, flags)),
+      await sendOne(parts, (every, sender) => adviceEvent(every, advice, sender)),
   };
 };
 
@@ -96,7 +97,7 @@ type Send = (report: Report, signal: AbortSignal) => Promise<void>;
 
 const createEvents = ({ fleet, clients, settings, clock, log }: ReporterParts): Send => {
   const attempt = createAttempt('events', { clock, log });
-  const flags = flagsOf(fleet.name, settings.eventBus);
+  const sender = senderOf(fleet.name, settings);
   let told: { readonly atMs: number; readonly holds: readonly string[] } | null = null;
   let unsent: readonly PutEventsRequestEntry[] = [];
   return async (report, abortSignal) => {
@@ -104,7 +105,7 @@ const createEvents = ({ fleet, clients, settings, clock, log }: ReporterParts): 
     const fresh = [
       ...eventsOf(report, isRecent ? (told?.holds ?? []) : knownHoldsOf(report)).map(printableIn),
       // Its lines are printable, and stay apart.
-      ...messageEvents(report, flags),
+      ...messageEvents(report, sender),
     ].map((event) => entryOf(settings, event));
     told = { atMs: report.atMs, holds: holdKeysOf(report) };
     unsent = [...unsent, ...fresh].slice(-UNSENT_MAX);
@@ -139,21 +140,25 @@ const TEST_DEADLINE_MS = 5_000;
 
 const sendOne = async (
   { fleet, settings, clients, clock }: ReporterParts,
-  eventOf: (every: Every, flags: string) => QuorateEvent,
+  eventOf: (every: Every, sender: Sender) => QuorateEvent,
 ): Promise<void> => {
   const { name, policy } = fleet;
   const every = { fleet: name, atMs: clock.nowMs(), mode: policy.mode };
-  const event = eventOf(every, flagsOf(name, settings.eventBus));
+  const event = eventOf(every, senderOf(name, settings));
   const command = new PutEventsCommand({ Entries: [entryOf(settings, event)] });
   const abortSignal = within(TEST_DEADLINE_MS);
   const sent = clients.retried.events.send(command, { abortSignal });
   throwIfRefused((await call('events:PutEvents', sent)).Entries ?? []);
 };
 
-/** The bus is named after its stage (infra/telling.yml), and commands need to know that of every stage but the usual one. */
-const flagsOf = (fleet: string, eventBus: string): string => {
-  const [, stage = 'prod'] = /^quorate-(.+)$/.exec(eventBus) ?? [];
-  return `--fleet ${fleet}${stage === 'prod' ? '' : ` --stage ${stage}`}`;
+/** With stage and region, a command reaches this deployment from any folder, whatever fleets file is there. */
+const senderOf = (fleet: string, { target, eventBus }: Settings): Sender => {
+  // The bus is named after its stage (infra/telling.yml).
+  const stage = target?.stage ?? /^quorate-(.+)$/.exec(eventBus)?.[1] ?? 'prod';
+  const region = target?.region ?? null;
+  const place = region === null ? '' : ` --region ${region}`;
+  const flags = `--fleet ${fleet}${stage === 'prod' && region === null ? '' : ` --stage ${stage}`}${place}`;
+  return { flags, target: target ?? null };
 };
 
 /** A status of 200 may still hold entries that were refused; of those only these are worth another try. */

@@ -1,0 +1,51 @@
+/** Reads the text of a fleets file from disk. */
+import { closeSync, existsSync, openSync, readSync } from 'node:fs';
+import { fileInvalid } from '../loop/errors.ts';
+import { field } from './field.ts';
+import { decode } from './typed-text.ts';
+
+/** Twenty fleets with comments take about 40 KB. */
+const BYTES_MAX = 1024 * 1024;
+
+const UNREADABLE: Readonly<Record<string, string>> = {
+  ENOENT: 'no such file; npx quorate init writes one',
+  EISDIR: 'is a folder; name the fleets file in it',
+  EACCES: 'may not be read by this user',
+};
+
+/** @throws ConfigInvalid when the file is missing, unreadable or too large. */
+export const readFleetsText = (path: string): string => {
+  let bytes: Uint8Array;
+  try {
+    bytes = readUpTo(path, BYTES_MAX + 1);
+  } catch (error) {
+    const code = String(field(error, 'code'));
+    const other = code === 'ENOENT' ? misnamed(path) : undefined;
+    const why = UNREADABLE[code] ?? `cannot be read (${code})`;
+    throw fileInvalid(path, other ? `no such file, but there is ${other}: rename it` : why);
+  }
+  if (bytes.length <= BYTES_MAX) return decode(bytes);
+  throw fileInvalid(
+    path,
+    'is larger than 1 MB, the limit for a fleets file: is it the right file?',
+  );
+};
+
+/** The same file under a name that an editor may have given it. */
+export const misnamed = (path: string): string | undefined =>
+  [path.replace(/\.yml$/, '.yaml'), `${path}.txt`].find((name) => existsSync(name));
+
+/** A pipe or device has no size to check beforehand, so the read itself is limited. */
+const readUpTo = (path: string, limit: number): Uint8Array => {
+  const file = openSync(path, 'r');
+  try {
+    const buffer = Buffer.alloc(limit);
+    let length = 0;
+    for (let count = -1; count !== 0 && length < limit; length += count) {
+      count = readSync(file, buffer, length, limit - length, null);
+    }
+    return buffer.subarray(0, length);
+  } finally {
+    closeSync(file);
+  }
+};

@@ -1,0 +1,51 @@
+/**
+ * Reads only the account, region and stage of a fleets file. A mistake inside a fleet must not prevent a pause, but a mistake
+ * that could hide the region or stage must not send the command to another deployment.
+ */
+import * as v from 'valibot';
+import { fileInvalid } from '../loop/errors.ts';
+import { asMeant } from './as-meant.ts';
+import { type Deployment, deployField } from './deploy-field.ts';
+import { field } from './field.ts';
+import { readFleetsText } from './fleets-text.ts';
+import { readFleets } from './read-fleets.ts';
+import { readYaml } from './yaml-source.ts';
+
+export type Place = Pick<Deployment, 'account' | 'region' | 'stage'>;
+
+/** @throws ConfigInvalid when the file cannot be read, or leaves in doubt which deployment it describes. */
+export const readPlace = (path: string): Place => {
+  const text = readFleetsText(path);
+  // A fleets file without these words means the default deployment, whatever else is wrong in it.
+  if (/^\W*fleets\W/m.test(text) && !/deploy|stage|region|account/i.test(text)) return {};
+  const place = placeIn(text);
+  if (place !== null) return place;
+  // The full check reports each problem with its line.
+  readFleets(text, path);
+  throw fileInvalid(path, 'does not say which deployment it describes');
+};
+
+const placeIn = (text: string): Place | null => {
+  const source = readYaml(text);
+  if (source.problems.length > 0) return null;
+  const value = asMeant(source);
+  const deploy = field(value, 'deploy');
+  const parsed = v.safeParse(deployField, deploy);
+  if (!parsed.success) return null;
+  const { region, stage } = parsed.output;
+  if (region !== undefined && stage !== undefined) return parsed.output;
+  return field(value, 'fleets') === undefined || hasStrayPlace(value) ? null : parsed.output;
+};
+
+/** A misspelt or wrongly indented `deploy:` block shows as an unknown top-level field, or as its fields among the fleets. */
+const hasStrayPlace = (value: unknown): boolean =>
+  Object.keys(value ?? {}).some((name) => !/^(fleets|deploy|x-.*)$/.test(name)) ||
+  mentionsPlace(field(value, 'fleets'));
+
+const mentionsPlace = (value: unknown): boolean =>
+  typeof value === 'object' &&
+  value !== null &&
+  Object.entries(value).some(
+    ([name, inner]) =>
+      (/^(stage|region|account)$/.test(name) && typeof inner !== 'object') || mentionsPlace(inner),
+  );
