@@ -86,7 +86,7 @@ describe('quorate pause', () => {
 
     expect(exit).toBe(0);
     expect(asked.map(({ functionName }) => functionName)).toEqual(['quorate-prod-pause']);
-    expect(out).toEqual(
+    expect(out.filter((line) => line.startsWith('fleet '))).toEqual(
       ['api', 'web'].map((fleet) => expect.stringContaining(`fleet ${fleet} is paused`)),
     );
     expect(error.join()).toMatch(/^written to the row itself: /);

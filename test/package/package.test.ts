@@ -39,7 +39,7 @@ describe('the template', () => {
       'AWS::DynamoDB::Table': 1,
       'AWS::Events::EventBus': 1,
       'AWS::Events::EventBusPolicy': 1,
-      'AWS::Events::Rule': 5,
+      'AWS::Events::Rule': 6,
       // One a function, and one each for schedules, for what is resumed, for what people hear, and for mails.
       'AWS::IAM::Role': 12,
       'AWS::Lambda::EventInvokeConfig': 8,
