@@ -192,6 +192,26 @@ describe('cluster-safe', () => {
       safe: { answer: 'silent' },
     });
   });
+
+  it('that hangs is not sent again, and its late answer is reported with its age', async () => {
+    const held: (() => void)[] = [];
+    const node = await nodes.start((socket, head) => {
+      if (head.includes('cluster-safe')) held.push(() => socket.end(http('')));
+      else healthy(socket, head);
+    });
+    const safe = async () => (await see(node, '5.x', { deadlineMs: 1_000 }, { safety: true })).safe;
+    await safe();
+    const waiting = await safe();
+    expect(waiting?.answer).toBe('silent');
+    expect(held).toHaveLength(1);
+
+    held[0]?.();
+    const late = await safe();
+    expect(late).toMatchObject({ answer: 'ok', value: true });
+    expect(late?.tookMs).toBeGreaterThanOrEqual(waiting?.tookMs ?? Infinity);
+    await safe();
+    expect(held).toHaveLength(2);
+  });
 });
 
 describe('a member whose queues are clogged by reads of ours', () => {

@@ -18,6 +18,8 @@ export interface Bounds {
   readonly connectMs?: number;
   /** Ends the probe at once. Its result is not used then. */
   readonly signal: AbortSignal;
+  /** The probe may outlast its round, and must not keep the process alive. */
+  readonly isBackground?: boolean;
 }
 
 export type Verdict<T> = { readonly answer: 'ok'; readonly value: T } | Failure;
@@ -32,7 +34,7 @@ export type Settle<T> = (verdict: Verdict<T>) => void;
  */
 export const attempt = <T>(
   { address, port }: Endpoint,
-  { deadlineMs, connectMs = deadlineMs, signal }: Bounds,
+  { deadlineMs, connectMs = deadlineMs, signal, isBackground = false }: Bounds,
   use: (socket: Socket, settle: Settle<T>) => void,
 ): Promise<Probe<T>> =>
   new Promise((resolve) => {
@@ -54,6 +56,7 @@ export const attempt = <T>(
     // A busy process runs late timers before it reads its sockets: read first what has already arrived.
     const timer = setTimeout(() => setImmediate(giveUp), deadlineMs);
     const early = setTimeout(() => setImmediate(() => connected || giveUp()), connectMs);
+    if (isBackground) for (const handle of [socket, timer, early]) handle.unref();
     signal.addEventListener('abort', giveUp);
     socket.once('connect', () => {
       connected = true;
