@@ -15,7 +15,7 @@ export const canaryField = v.pipe(
     STANDARD,
   ),
   v.description(
-    `Map without a MapStore that the canary reads a missing key of, or off. Default ${STANDARD}.`,
+    `Map that the canary probes, or off. On 2.x it must have no MapStore. Default ${STANDARD}.`,
   ),
 );
 

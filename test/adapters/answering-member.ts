@@ -1,6 +1,6 @@
 /** A member behind its connection: whether and when it answers is in the test's hands. */
-import type { Asker, Asking } from '../../src/adapters/hazelcast/client/asker.ts';
-import type { ClientQuestion, Outcome } from '../../src/adapters/hazelcast/client/line.ts';
+import type { Asker, Asking, ClientQuestion } from '../../src/adapters/hazelcast/client/asker.ts';
+import type { Outcome } from '../../src/adapters/hazelcast/client/line.ts';
 
 export const REPLY: Outcome = { outcome: 'replied', tookMs: 4 };
 
@@ -10,16 +10,11 @@ export class Member implements Pick<Asker, 'ask'> {
   readonly #held: ((outcome: Outcome) => void)[] = [];
   answers: Outcome | 'holds' = REPLY;
   connects: boolean | 'hangs' = true;
-  /** How long connecting takes, when it succeeds. */
-  connectMs = 0;
   owned: readonly number[] = [3, 5, 8];
-  /** Partitions whose thread does nothing. */
-  stuck: readonly number[] = [];
 
   async ask(question: ClientQuestion): Promise<Asking> {
     if (this.connects === 'hangs') await new Promise((resolve) => setTimeout(resolve, 3_000));
     if (this.connects !== true) return { absent: 'notConnected' };
-    if (this.connectMs > 0) await new Promise((resolve) => setTimeout(resolve, this.connectMs));
     const { partition, turn } = question;
     const chosen =
       partition !== null && this.owned.includes(partition)
@@ -28,7 +23,7 @@ export class Member implements Pick<Asker, 'ask'> {
     if (chosen === undefined) return { absent: 'noPartition' };
     this.asked.push(question);
     const ended = Promise.withResolvers<Outcome>();
-    if (this.answers === 'holds' || this.stuck.includes(chosen)) this.#held.push(ended.resolve);
+    if (this.answers === 'holds') this.#held.push(ended.resolve);
     else ended.resolve(this.answers);
     return { partition: chosen, ended: ended.promise };
   }

@@ -1,255 +1,249 @@
-/** When the canary is sent, and what a look says of it. */
+/** Which partitions the canary samples, and what a round says about stalls and latency. */
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { askCanary } from '../../src/adapters/hazelcast/canary.ts';
-import { createOpenQuestions } from '../../src/adapters/hazelcast/client/open-questions.ts';
+import { type AskCanary, createCanary } from '../../src/adapters/hazelcast/canary.ts';
+import { createLines } from '../../src/adapters/hazelcast/client/lines.ts';
 import type { Canary } from '../../src/adapters/hazelcast/judge/sight.ts';
-import type { Questions } from '../../src/core/observation.ts';
-import { NO_QUESTIONS } from '../questions.ts';
-import { Member, REPLY } from './answering-member.ts';
+import { ThreadedMember } from './threaded-member.ts';
 
 const DEADLINE_MS = 500;
+const ROUND_MS = 1_000;
 const NODE = { instanceId: 'i-1', address: '10.0.0.1' };
+const NOT_CONNECTED: Canary = { answer: 'none', why: 'notConnected' };
 
-let member: Member;
-let questions: ReturnType<typeof createOpenQuestions>;
+let member: ThreadedMember;
+let ask: AskCanary;
+let turn: number;
+let confirm: Record<string, number>;
+
+const startProber = (): void => {
+  ask = createCanary(
+    createLines(
+      async () => await member.open(),
+      () => performance.now(),
+    ),
+  );
+};
 
 beforeEach(() => {
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'setImmediate', 'performance'] });
-  member = new Member();
-  questions = createOpenQuestions(member, () => performance.now());
+  member = new ThreadedMember();
+  turn = 0;
+  confirm = {};
+  startProber();
 });
 afterEach(() => {
   vi.useRealTimers();
 });
 
-/** One look that begins now; the clock goes on to its end. */
-const look = async (more: Partial<Questions> = {}, isAnswering = true): Promise<Canary> => {
+/** One round, which must end by its deadline. As in the core, a stalled partition is confirmed in the next one. */
+const round = async (isAnswering = true, target = NODE): Promise<Canary> => {
   const bounds = { deadlineMs: DEADLINE_MS, port: 5701, isAnswering, isSilent: !isAnswering };
-  const told = askCanary(questions, NODE, { ...NO_QUESTIONS, ...more }, bounds);
-  await vi.advanceTimersByTimeAsync(DEADLINE_MS + 1);
-  return await told;
+  const told = ask(target, { turn, confirm }, bounds);
+  await vi.advanceTimersByTimeAsync(DEADLINE_MS + 5);
+  const canary = await told;
+  await vi.advanceTimersByTimeAsync(ROUND_MS - DEADLINE_MS - 5);
+  turn += 1;
+  confirm = canary.answer === 'silent' ? { [target.instanceId]: canary.partition } : {};
+  return canary;
 };
-const CONFIRM_5 = { confirm: { 'i-1': 5 } };
-const pass = async (ms: number): Promise<void> => {
-  await vi.advanceTimersByTimeAsync(ms);
+
+const rounds = async (count: number): Promise<readonly Canary[]> => {
+  const told: Canary[] = [];
+  while (told.length < count) told.push(await round());
+  return told;
 };
-const silent = (partition: number, forMs: number): Canary => ({
-  answer: 'silent',
-  partition,
-  forMs: expect.closeTo(forMs, -1) as number,
-});
-const ok = (partition: number): Canary => ({ answer: 'ok', partition, tookMs: 4 });
 
-describe('a canary that is answered', () => {
-  it('goes round the partitions of the member by the turn', async () => {
-    const turns = [0, 1, 2, 3];
-    const told: Canary[] = [];
-    for (const turn of turns) told.push(await look({ turn }));
-    expect(told).toEqual([ok(3), ok(5), ok(8), ok(3)]);
+const kindOf = (canary: Canary): string => {
+  if (canary.answer !== 'silent') return canary.answer;
+  return canary.fastestMs === undefined ? 'full stall' : 'partial stall';
+};
+const kindsOf = (told: readonly Canary[]): readonly string[] => [...new Set(told.map(kindOf))];
+
+describe('a healthy member', () => {
+  it('is read four times a round, starting at the partition of the turn', async () => {
+    expect(await round()).toEqual({ answer: 'ok', partition: 0, tookMs: 2, fastestMs: 2 });
+    await round();
+    expect(member.reads).toEqual([0, 3, 6, 9, 3, 6, 9, 12]);
   });
 
-  it('asks four of them in a look, and tells of the one that is not answered: a member has several threads', async () => {
-    member.owned = [3, 5, 8, 9, 11];
-    await look({ turn: 3 });
-    expect(member.asked).toHaveLength(4);
-    member.stuck = [8];
-    expect(await look({ turn: 0 })).toEqual(silent(8, DEADLINE_MS));
-    expect(member.asked).toHaveLength(7);
-  });
-
-  it('proves life by an error as well, but not by a lack of memory', async () => {
-    member.answers = { outcome: 'outOfMemory', detail: 'java.lang.OutOfMemoryError: Metaspace' };
-    expect(await look()).toEqual({
-      answer: 'outOfMemory',
-      partition: 3,
-      detail: 'java.lang.OutOfMemoryError: Metaspace',
-    });
-  });
-
-  it('of a member that owns nothing says so', async () => {
+  it('that owns no partition says so', async () => {
     member.owned = [];
-    expect(await look()).toEqual({ answer: 'none', why: 'noPartition' });
+    expect(await round()).toEqual({ answer: 'none', why: 'noPartition' });
   });
 
-  it('is not sent while the member does not answer its health', async () => {
-    expect(await look({}, false)).toEqual({ answer: 'none', why: 'notConnected' });
-    expect(member.asked).toEqual([]);
+  it('is not read while it fails its health probe', async () => {
+    expect(await round(false)).toEqual(NOT_CONNECTED);
+    expect(member.connections).toEqual([]);
+  });
+
+  it('is not blamed for the stall of an earlier instance at its address', async () => {
+    member.stick(() => true);
+    await round();
+    member.stick(() => false);
+    expect(kindOf(await round(true, { ...NODE, instanceId: 'i-2' }))).toBe('ok');
   });
 });
 
-describe('a canary that is not answered', () => {
+it('reports a member that is out of memory', async () => {
+  member.isOutOfMemory = true;
+  expect(await round()).toEqual({ answer: 'outOfMemory', partition: 0, detail: 'Metaspace' });
+});
+
+describe.each([2, 4, 64])('a member with %i partition threads', (threads) => {
+  beforeEach(() => {
+    member.threads = threads;
+  });
+
+  it('of which one is stuck replies in every round, and the same partition is named', async () => {
+    member.stick((thread) => thread === 0);
+    const told = await rounds(120);
+    expect(kindsOf(told)).toEqual(['partial stall']);
+    expect(told.at(-1)).toMatchObject({ partition: 0, forMs: expect.closeTo(119_500, -2) });
+    expect(member.queued.length).toBeLessThanOrEqual(Math.ceil(90 / threads));
+    expect(member.connections).toHaveLength(1);
+  });
+
+  it('of which one is stuck replies to each new prober, even if its first sample is all on that thread', async () => {
+    const onStuckThread = [0, 1, 2, 3, 4].map((n) => n * threads);
+    member.owned = [...onStuckThread, 4 * threads + 1];
+    member.stick((thread) => thread === 0);
+    for (let prober = 0; prober < 6; prober += 1) {
+      startProber();
+      expect(kindOf(await round())).toBe('partial stall');
+    }
+  });
+
+  it('of which only one runs is found to reply within three rounds, and from then on always', async () => {
+    member.stick((thread) => thread !== 189 % threads);
+    expect(kindsOf((await rounds(40)).slice(2))).toEqual(['partial stall']);
+  });
+
+  it('which are all stuck replies in no round, and holds one read per partition', async () => {
+    member.stick(() => true);
+    expect(kindsOf(await rounds(120))).toEqual(['full stall']);
+    expect(member.reads.toSorted((a, b) => a - b)).toEqual(member.owned);
+    expect(member.connections).toHaveLength(1);
+  });
+});
+
+describe('a stall', () => {
   beforeEach(async () => {
-    member.answers = 'holds';
-    await look({ turn: 1 });
+    member.stick((thread) => thread === 0);
+    await round();
   });
 
-  it('is silent since it was sent', async () => {
-    expect(await look()).toEqual(silent(5, 2 * DEADLINE_MS));
+  it('ends with a late reply, which is reported once with its true duration', async () => {
+    await rounds(11);
+    member.release();
+    expect(await round()).toMatchObject({
+      answer: 'ok',
+      partition: 0,
+      fastestMs: 2,
+      tookMs: expect.closeTo(12_000, -2),
+    });
+    expect(await round()).toMatchObject({ answer: 'ok', tookMs: 2 });
   });
 
-  it('is not sent again, whatever the turn, and told with its age', async () => {
-    await pass(2_000);
-    expect(await look({ turn: 2 })).toEqual(silent(5, 3_000));
-    expect(member.asked).toHaveLength(1);
+  it('is not hidden by late replies of another thread', async () => {
+    member.delayOf = (thread) => [Infinity, 700][thread] ?? 2;
+    expect(kindsOf(await rounds(40))).toEqual(['partial stall']);
   });
 
-  it('is still told when the member no longer answers anything', async () => {
-    await pass(1_000);
-    expect(await look({}, false)).toEqual(silent(5, 1_500));
-    expect(await look({ ...CONFIRM_5 }, false)).toEqual(silent(5, 2_000));
-    expect(member.asked).toHaveLength(1);
+  it('is still reported while the member fails its health probe', async () => {
+    expect(await round(false)).toMatchObject({ answer: 'silent', partition: 0 });
   });
 
-  it('is sent once more for the same partition after 30 s, and its age goes on', async () => {
-    await pass(29_000);
-    expect(await look()).toEqual(silent(5, 30_000));
-    expect(member.asked).toHaveLength(1);
-    expect(await look()).toEqual(silent(5, 30_500));
-    expect(member.asked).toHaveLength(2);
-    expect(member.asked[1]).toMatchObject({ partition: 5, isFresh: false });
-    await pass(10_000);
-    await look();
-    expect(member.asked).toHaveLength(2);
+  it('ends when the partition has moved to another member', async () => {
+    member.owned = member.owned.filter((partition) => partition % 4 !== 0);
+    expect(kindOf(await round())).toBe('ok');
   });
 
-  it('is sent again for each last look', async () => {
-    await look({ isLast: true });
-    expect(await look({ isLast: true })).toEqual(silent(5, 1_500));
-    expect(member.asked.map(({ partition }) => partition)).toEqual([null, 5, 5]);
-  });
-
-  it('that is answered late is what the next look tells, without asking; the one after asks again', async () => {
-    await pass(1_000);
-    member.release(REPLY);
-    member.answers = REPLY;
-    expect(await look({ turn: 0 })).toEqual(ok(5));
-    expect(member.asked).toHaveLength(1);
-    expect(await look({ turn: 0 })).toEqual(ok(3));
-  });
-
-  it('that is answered late for a last look stands for it', async () => {
-    member.release(REPLY);
-    await pass(1);
-    expect(await look({ isLast: true })).toEqual(ok(5));
-    expect(member.asked).toHaveLength(1);
-  });
-
-  it('that is answered during a look is told by that look', async () => {
-    setTimeout(() => member.release(REPLY), 100);
-    expect(await look()).toEqual(ok(5));
-  });
-
-  it('that is answered late by a lack of memory is told as such', async () => {
-    member.release({ outcome: 'outOfMemory', detail: 'x' });
-    expect(await look()).toMatchObject({ answer: 'outOfMemory', partition: 5 });
-  });
-
-  it('is answered by any of those that were sent for the partition', async () => {
-    await look({ isLast: true });
-    member.releaseFirst({ outcome: 'lost' });
-    expect(await look()).toMatchObject({ answer: 'silent' });
-    member.releaseFirst(REPLY);
-    expect(await look()).toEqual(ok(5));
-  });
-
-  it('whose connection broke has no answer: it is asked again', async () => {
-    member.release({ outcome: 'lost' });
-    await pass(1);
-    expect(await look({ turn: 0 })).toEqual(silent(3, DEADLINE_MS));
-    expect(member.asked).toHaveLength(2);
-  });
-
-  it('whose connection breaks during the look says nothing', async () => {
-    setTimeout(() => member.release({ outcome: 'lost' }), 100);
-    expect(await look()).toEqual({ answer: 'none', why: 'notConnected' });
-  });
-
-  it('of a member that is gone is no burden of another instance at its address', async () => {
-    member.answers = REPLY;
-    const heir = { instanceId: 'i-2', address: NODE.address };
-    const bounds = { deadlineMs: DEADLINE_MS, port: 5701, isAnswering: true, isSilent: false };
-    expect(await askCanary(questions, heir, NO_QUESTIONS, bounds)).toEqual(ok(3));
+  it('is confirmed at once by a new prober, whatever its turn', async () => {
+    member.threads = 64;
+    turn = 30;
+    startProber();
+    expect(await round()).toMatchObject({ answer: 'silent', partition: 0, fastestMs: 2 });
   });
 });
 
-describe('a confirmation', () => {
-  beforeEach(async () => {
-    member.answers = 'holds';
-    await look({ turn: 1 });
+describe('a slow member', () => {
+  it.each([340, 700, 2_600])(
+    'with one thread at %i ms reports that latency in every round, and its other threads as fast',
+    async (tookMs) => {
+      member.threads = 64;
+      member.delayOf = (thread) => (thread === 0 ? tookMs : 2);
+      const told = await rounds(60);
+      const late = told.filter((canary) => canary.answer === 'ok' && canary.tookMs === tookMs);
+      expect(late.length).toBeGreaterThanOrEqual(Math.floor(59 / Math.ceil(tookMs / ROUND_MS)));
+      for (const canary of told) expect(canary).toMatchObject({ fastestMs: 2 });
+      expect(member.connections).toHaveLength(1);
+    },
+  );
+
+  it('whose threads all take 2.6 s is late, not stalled, once its first reply has arrived', async () => {
+    member.delayOf = () => 2_600;
+    for (const canary of (await rounds(70)).slice(3)) {
+      expect(canary).toMatchObject({ answer: 'ok', tookMs: 2_600, fastestMs: 2_600 });
+    }
+    expect(member.connections).toHaveLength(1);
   });
 
-  it('asks for the same partition over a fresh connection, once', async () => {
-    expect(await look({ turn: 2, ...CONFIRM_5 })).toEqual(silent(5, DEADLINE_MS));
-    expect(await look({ turn: 3, ...CONFIRM_5 })).toEqual(silent(5, 2 * DEADLINE_MS));
-    expect(member.asked.map(({ isFresh, partition }) => [isFresh, partition])).toEqual([
-      [false, null],
-      [true, 5],
-    ]);
-  });
-
-  it('is sent again after 30 s and for each last look', async () => {
-    await look(CONFIRM_5);
-    await pass(30_000);
-    await look(CONFIRM_5);
-    await look({ ...CONFIRM_5, isLast: true });
-    expect(member.asked.filter(({ isFresh }) => isFresh)).toHaveLength(3);
-  });
-
-  it('that is answered clears the old connection', async () => {
-    member.answers = REPLY;
-    expect(await look(CONFIRM_5)).toEqual(ok(5));
-    expect(await look({ turn: 2 })).toEqual(ok(8));
-  });
-
-  it('goes round again when the member no longer owns the partition', async () => {
-    member.owned = [3, 8];
-    member.answers = REPLY;
-    expect(await look({ turn: 1, ...CONFIRM_5 })).toEqual(ok(8));
-  });
-
-  it('that gets no connection leaves the first question unanswered', async () => {
-    member.connects = false;
-    expect(await look(CONFIRM_5)).toEqual(silent(5, DEADLINE_MS));
-    member.connects = 'hangs';
-    expect(await look(CONFIRM_5)).toEqual(silent(5, 3 * DEADLINE_MS));
-  });
-
-  it('that gets no connection, and no question is open, says nothing', async () => {
-    member.release({ outcome: 'lost' });
-    member.connects = false;
-    expect(await look(CONFIRM_5)).toEqual({ answer: 'none', why: 'notConnected' });
+  it('is sampled as usual 10 s after its last slow reply', async () => {
+    member.delayOf = (thread) => (thread === 0 ? 340 : 2);
+    await round();
+    member.release();
+    await rounds(11);
+    member.reads.length = 0;
+    await round();
+    expect(member.reads).toEqual([36, 39, 42, 45]);
   });
 });
 
-describe('a member that takes long to connect', () => {
-  it('holds no look longer than its deadline, and is connected to once', async () => {
-    member.connects = 'hangs';
-    const spy = vi.spyOn(member, 'ask');
-    const none: Canary = { answer: 'none', why: 'notConnected' };
-    for (let each = 0; each < 5; each += 1) expect(await look()).toEqual(none);
-    expect(spy).toHaveBeenCalledTimes(1);
+describe('a connection', () => {
+  const breakConnection = (): void => {
+    member.connections.at(-1)!.isBroken = true;
+  };
+
+  it('that breaks unnoticed is replaced in the next round, each time', async () => {
+    await round();
+    for (let times = 0; times < 2; times += 1) {
+      breakConnection();
+      expect((await rounds(3)).map(kindOf)).toEqual(['full stall', 'ok', 'ok']);
+    }
+    expect(member.connections).toHaveLength(3);
   });
 
-  it('is not silent because there was no time left to answer', async () => {
+  it('that breaks during a partial stall makes it look full for one round only', async () => {
+    member.stick((thread) => thread === 0);
+    await round();
+    breakConnection();
+    expect(kindsOf((await rounds(5)).slice(1))).toEqual(['partial stall']);
+  });
+
+  it('that cannot be replaced leaves the member stalled', async () => {
+    await round();
+    breakConnection();
+    member.connectMs = Infinity;
+    expect(kindsOf(await rounds(5))).toEqual(['full stall']);
+  });
+
+  it('is replaced only every 30 s when the member answers nothing on any of them', async () => {
+    member.stick(() => true);
+    member.answersState = false;
+    expect(kindsOf(await rounds(60))).toEqual(['full stall']);
+    expect(member.connections).toHaveLength(3);
+  });
+
+  it('that takes long is opened once, and holds no round past its deadline', async () => {
+    member.connectMs = 2_700;
+    expect((await rounds(4)).map(kindOf)).toEqual(['none', 'none', 'none', 'ok']);
+    expect(member.connections).toHaveLength(1);
+  });
+
+  it('that leaves the member too little time to reply is no stall', async () => {
     member.connectMs = DEADLINE_MS - 100;
-    member.answers = 'holds';
-    expect(await look({ turn: 1 })).toEqual({ answer: 'none', why: 'notConnected' });
-    expect(await look({ turn: 2 })).toEqual(silent(5, 600));
-  });
-
-  it('leaves a fresh question no time, and is as silent as it was', async () => {
-    member.answers = 'holds';
-    await look({ turn: 1 });
-    member.connectMs = DEADLINE_MS - 100;
-    expect(await look(CONFIRM_5)).toEqual(silent(5, 2 * DEADLINE_MS));
-    expect(await look(CONFIRM_5)).toEqual(silent(5, 600));
-  });
-
-  it('is told as soon as it is connected and answers', async () => {
-    member.connects = 'hangs';
-    await look({ turn: 0 });
-    member.connects = true;
-    await pass(3_000);
-    expect(await look({ turn: 1 })).toEqual(ok(3));
+    member.stick(() => true);
+    expect(await round()).toEqual(NOT_CONNECTED);
+    expect(kindOf(await round())).toBe('full stall');
   });
 });

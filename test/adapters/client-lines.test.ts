@@ -23,7 +23,7 @@ const stage = () => {
       members: async () => await Promise.resolve([]),
       measured: async () => await Promise.resolve(null),
       failure: () => (record.isOpen ? null : HUNG_UP),
-      choose: async () => await Promise.resolve(0),
+      partitionsOf: async () => await Promise.resolve([0]),
       read: async () => await Promise.resolve({ outcome: 'replied', tookMs: 1 }),
       close: () => {
         record.isClosed = true;

@@ -77,8 +77,8 @@ const answersTo = (asked: Message, told: Told): readonly Buffer[] => {
       ];
     case 0x20_0e_00:
       return [answer(asked, Buffer.concat([Buffer.from([state]), Buffer.alloc(8)]))];
-    case 0x01_02_00:
-      return [answer(asked, NOTHING, [NOTHING])];
+    case 0x01_12_00:
+      return [answer(asked, Buffer.from([0]))];
     case 0x20_01_00: {
       const { migrations } = told;
       // It answers when it has measured again.

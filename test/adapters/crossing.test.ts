@@ -1,8 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { askCanary } from '../../src/adapters/hazelcast/canary.ts';
 import { createOpenQuestions } from '../../src/adapters/hazelcast/client/open-questions.ts';
 import { askCrossing } from '../../src/adapters/hazelcast/crossings.ts';
-import { NO_QUESTIONS } from '../questions.ts';
 import { Member, REPLY } from './answering-member.ts';
 
 const DEADLINE_MS = 500;
@@ -53,11 +51,22 @@ describe('a peer witness', () => {
     expect(await cross()).toBe('none');
   });
 
-  it('is no canary of either of them', async () => {
+  it('is asked for the same partition once more after 30 s, and either reply counts', async () => {
     member.answers = 'holds';
     await cross();
-    member.answers = REPLY;
-    const bounds = { deadlineMs: DEADLINE_MS, port: 5701, isAnswering: true, isSilent: false };
-    expect(await askCanary(questions, NODE, NO_QUESTIONS, bounds)).toMatchObject({ answer: 'ok' });
+    await vi.advanceTimersByTimeAsync(30_000);
+    expect(await cross()).toBe('silent');
+    expect(member.asked.map(({ partition }) => partition)).toEqual([null, 5]);
+    member.releaseFirst({ outcome: 'lost' });
+    expect(await cross()).toBe('silent');
+    member.releaseFirst(REPLY);
+    expect(await cross()).toBe('ok');
+  });
+
+  it('holds no round longer than its deadline while it connects, and connects once', async () => {
+    member.connects = 'hangs';
+    const spy = vi.spyOn(member, 'ask');
+    expect([await cross(), await cross()]).toEqual(['none', 'none']);
+    expect(spy).toHaveBeenCalledTimes(1);
   });
 });

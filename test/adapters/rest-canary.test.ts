@@ -88,6 +88,7 @@ describe('the canary of 2.x', () => {
         answer: 'ok',
         partition,
         tookMs: expect.any(Number) as number,
+        fastestMs: expect.any(Number) as number,
       })),
     );
     expect(asked(1)).toEqual(['GET /hazelcast/rest/maps/m/quorate-canary-8']);
@@ -191,6 +192,19 @@ describe('the canary of 2.x', () => {
     for (const answer of held) answer();
     await new Promise((resolve) => setTimeout(resolve, 100));
     expect(brief(await round(8))).toEqual(['ok', 'ok', 'ok']);
+  });
+
+  it("does not report a slow owner's reply as the fastest of a healthy member", async () => {
+    await round(0);
+    stuck.add(2);
+    await round(2);
+    stuck.clear();
+    for (const answer of held) answer();
+    await new Promise((resolve) => setTimeout(resolve, 100));
+    const [late] = await round(3);
+    if (late?.answer !== 'ok') throw new Error('the late reply was lost');
+    expect(late.partition).toBe(2);
+    expect(late.fastestMs).toBeLessThan(late.tookMs);
   });
 
   it('of a member that hangs up says nothing', async () => {

@@ -1,14 +1,23 @@
 /** Members with their REST API off, as by default: what a client of Hazelcast is told, beside a member that hangs and after one was killed. */
 import { describe, expect, it } from 'vitest';
 import type { Sight } from '../../src/adapters/hazelcast/judge/sight.ts';
+import { expectPartialStall } from './cases/stuck.ts';
 import { eventually, type Member } from './cluster.ts';
-import { RELEASES, withoutRest } from './lines.ts';
+import { RELEASES, withElements, withoutRest, withPartitionThreads } from './lines.ts';
 import { canaryOf, crossingOf, sightOf } from './observer.ts';
 import { chosenWithClient, isMissing } from './selection.ts';
 import { SOON_MS, setStage } from './stage.ts';
 
 /** Of 127.x.0.0/16. */
 const FIRST_NET = 100;
+
+/** The maps that the members use themselves have no store. */
+const STORE_ON_DEFAULT = `
+  <map name="default">
+    <map-store enabled="true"><class-name>quorate.versions.Store</class-name></map-store>
+  </map>
+  <map name="used"/>
+  <map name="stick"/>`;
 
 const releases = chosenWithClient(['5.7.0']);
 
@@ -22,7 +31,7 @@ const toldBy = ({ health, client }: Sight): string => {
 
 describe.skipIf(isMissing).each(releases)('Hazelcast $version without REST', (release) => {
   const { observer, all, addresses, first, second, third } = setStage(
-    withoutRest(release),
+    withPartitionThreads(withElements(withoutRest(release), STORE_ON_DEFAULT), 2),
     FIRST_NET + RELEASES.indexOf(release),
   );
 
@@ -75,6 +84,18 @@ describe.skipIf(isMissing).each(releases)('Hazelcast $version without REST', (re
     await until(all(), 'ACTIVE 3');
   });
 
+  it('has not had its MapStore called by any canary or peer check', async () => {
+    const storeCalls = () => all().flatMap((member) => member.output().match(/store: .*/g) ?? []);
+    expect(storeCalls()).toEqual([]);
+    // The store is in effect for a map without a configuration of its own, such as the canary's.
+    await first().tell('load', 'loaded');
+    await eventually(SOON_MS, 'the store is called', () => storeCalls().length > 0);
+  });
+
+  it('reports a partial stall while one of two partition threads is stuck', async () => {
+    await expectPartialStall(release, third());
+  });
+
   it('has its stuck member named by the canary alone', async () => {
     await third().tell('stick', 'stuck');
     const seen = await observer().see(all());
@@ -82,6 +103,7 @@ describe.skipIf(isMissing).each(releases)('Hazelcast $version without REST', (re
       all().map(() => 'ACTIVE 3'),
     );
     expect(all().map((member) => canaryOf(seen, member))).toEqual(['ok', 'ok', 'silent']);
+    expect(sightOf(seen, third()).canary).not.toHaveProperty('fastestMs');
   });
 
   it('drops a member that is killed from its lists, and its host refuses', async () => {

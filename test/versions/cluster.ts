@@ -41,10 +41,14 @@ export interface Member {
   joined(): Promise<void>;
   /** In the same place, by another configuration; resolves when it has joined. */
   startAgain(config: string): Promise<void>;
+  /** What the process has printed on its standard output. */
+  output(): string;
+  /** What the member has logged. */
+  log(): string;
   /** Tells it what to do, and waits for its word. */
   tell(
-    order: 'stick' | 'crawl' | 'use' | 'leave',
-    word: 'stuck' | 'crawls' | 'used' | 'left',
+    order: 'stick' | 'stick one' | 'crawl' | 'use' | 'load' | 'leave',
+    word: 'stuck' | 'one thread blocked' | 'crawls' | 'used' | 'loaded' | 'left',
   ): Promise<void>;
 }
 
@@ -94,7 +98,9 @@ export const startCluster = async (
     await mkdir(folder, { recursive: true });
     for (const address of addresses) {
       const child = await start(address, release.config(address, addresses));
-      members.push(memberOf(child, address, `i-${members.length + 1}`, start));
+      members.push(
+        memberOf(child, { address, instanceId: `i-${members.length + 1}`, folder }, start),
+      );
     }
     await Promise.all(members.map(async (member) => await member.joined()));
     if (release.hasRest !== false) await formed(addresses);
@@ -116,8 +122,7 @@ type Start = (address: string, config: string) => Promise<ChildProcess>;
 
 const memberOf = (
   first: ChildProcess,
-  address: string,
-  instanceId: string,
+  { address, instanceId, folder }: Record<'address' | 'instanceId' | 'folder', string>,
   start: Start,
 ): Member => {
   let child = first;
@@ -134,6 +139,8 @@ const memberOf = (
   return {
     instanceId,
     address,
+    output: () => output,
+    log: () => readFileSync(join(folder, `${address}.log`), 'utf8'),
     hang: () => hang(child),
     resume: () => void child.kill('SIGCONT'),
     kill: async () => await killAll(child),

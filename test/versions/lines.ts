@@ -68,6 +68,21 @@ export const withoutRest = (release: Release): Release => ({
   config: (own, all) => release.config(own, all).replace('<rest-api enabled="true"/>', ''),
 });
 
+/** Adds elements to the configuration of 4.x or 5.x. */
+export const withElements = (release: Release, xml: string): Release => ({
+  ...release,
+  config: (own, all) => release.config(own, all).replace('</hazelcast>', `${xml}</hazelcast>`),
+});
+
+export const withPartitionThreads = (release: Release, count: number): Release => {
+  const property = `<property name="hazelcast.operation.thread.count">${count}</property>`;
+  return {
+    ...release,
+    config: (own, all) =>
+      release.config(own, all).replace('</properties>', `${property}</properties>`),
+  };
+};
+
 export const RELEASES: readonly Release[] = [
   { version: '2.6.10', line: '2.x', stick: 'suspend-2', config: before4('') },
   { version: '3.12.13', line: '3.x', stick: 'processor-3', config: before4(REST) },

@@ -6,7 +6,7 @@ import { describe, expect, it } from 'vitest';
 import type { Stepped } from '../../src/core/step.ts';
 import { makeCertificate } from '../adapters/certificate.ts';
 import { type Cluster, type Member, startCluster } from './cluster.ts';
-import { PORT, RELEASES, type Release, withoutRest } from './lines.ts';
+import { PORT, RELEASES, type Release, withoutRest, withPartitionThreads } from './lines.ts';
 import { isMissing, isThorough } from './selection.ts';
 import { APPLICATION_PORT, actsIn, nodesAfter, startWatcher, type Watcher } from './watcher.ts';
 
@@ -26,12 +26,7 @@ const lite = changed((text, own) =>
 );
 
 /** As many as the member that crawls keeps busy (java/processor-4). */
-const twoThreads = changed((text) =>
-  text.replace(
-    '</properties>',
-    '<property name="hazelcast.operation.thread.count">2</property></properties>',
-  ),
-);
+const twoThreads = withPartitionThreads(newest, 2);
 
 /** Members speak on one port, clients on another; nobody speaks HTTP. */
 const advanced = changed((text) => {

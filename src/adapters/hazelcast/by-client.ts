@@ -1,8 +1,9 @@
 /** What a member tells a client of Hazelcast: its list and state, where its REST API, which is off by default, does not tell them. */
 import type { Probe } from '../../core/observation.ts';
 import type { Endpoint } from './attempt.ts';
-import { isLine, type Line, type Measured, type NoLine, type Word } from './client/line.ts';
+import { isLine, type Line, type NoLine, type Word } from './client/line.ts';
 import type { Lines } from './client/lines.ts';
+import type { Measured } from './client/measured.ts';
 import { lackOfMemory } from './client/messages.ts';
 import { type Failure, wrong } from './failure.ts';
 import type { ClientSight, MemberHealth } from './judge/sight.ts';

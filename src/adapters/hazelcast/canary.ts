@@ -1,18 +1,18 @@
 /**
- * The partition canary of 4.x and 5.x: one read of a key that the member itself owns.
+ * The partition canary of 4.x and 5.x: reads that the member's own partition threads must serve (ADR 0005).
  *
- * - Rotates over the member's partitions by the round's turn, so that all observers ask for the same: four of them one after the
- *   other, for a member has a thread for each of its cores, and one that is stuck is to be met at once. Answers take some ms.
- * - A partition that was not answered is confirmed over a fresh connection to that member alone: if it
- *   answers there, the old connection was to blame, and the fresh one is kept instead.
- * - Asked only of a member that answers its health: of the others it could say nothing new, and a hung
- *   one would only have one more connection in its queue (ADR 0001).
+ * A member does not tell how many partition threads it has, so the canary assumes nothing about them. Each round samples a few of the
+ * member's partitions, and many more when none of those replies. A partition with an unanswered read is skipped, so the sample moves
+ * to the threads that still run, and a member never holds more than one read per partition and connection.
  */
 
 import type { Questions, Target } from '../../core/observation.ts';
-import type { OpenQuestions, Told } from './client/open-questions.ts';
+import { isLine, type Line, PATIENCE_MS } from './client/line.ts';
+import type { Lines, Place } from './client/lines.ts';
+import { createPartitionReads, type PartitionReads } from './client/partition-reads.ts';
 import { SLOW_FROM_MS } from './judge/latency.ts';
-import type { Canary } from './judge/sight.ts';
+import type { Canary, CanaryAbsence } from './judge/sight.ts';
+import { within } from './within.ts';
 
 export interface CanaryBounds {
   readonly deadlineMs: number;
@@ -25,69 +25,141 @@ export interface CanaryBounds {
   readonly isSilent: boolean;
 }
 
+type CanaryQuestions = Pick<Questions, 'turn' | 'confirm'>;
+
 /** Never rejects, and takes no longer than the deadline. */
-export const askCanary = async (
-  { ask, open, forget }: OpenQuestions,
-  { instanceId, address }: Target,
-  { turn, confirm, isLast }: Pick<Questions, 'turn' | 'confirm' | 'isLast'>,
-  { deadlineMs, port, isAnswering }: CanaryBounds,
-): Promise<Canary> => {
-  // An address is used again by another instance, which is not to blame for the first one's silence.
-  const kept = `${instanceId} ${address} kept`;
-  const fresh = `${instanceId} ${address} fresh`;
-  const partition = confirm[instanceId] ?? null;
-  const isFresh = partition !== null;
-  if (!isAnswering) return canaryOf((isFresh ? open(fresh) : null) ?? open(kept) ?? NOT_CONNECTED);
-  const question = { address, port, owner: address, isFresh, partition };
-  const untilMs = performance.now() + deadlineMs;
-  const askOne = async (each: number): Promise<Told> => {
-    const bounds = { deadlineMs: Math.max(0, untilMs - performance.now()), isLast };
-    return await ask(isFresh ? fresh : kept, { ...question, turn: each }, bounds);
+export type AskCanary = (
+  target: Target,
+  questions: CanaryQuestions,
+  bounds: CanaryBounds,
+) => Promise<Canary>;
+
+/** Partitions that are sampled in every round. */
+const SAMPLE = 4;
+/** Further partitions, sampled when none of the first replies. With one of two threads stuck, all 36 stall by a chance of 2^-36. */
+const WIDE_SAMPLE = 32;
+/** Healthy members reply within 10 ms (measured). This is well below PATIENCE_MS, so the wide sample precedes any report of a stall. */
+const WIDEN_AFTER_MS = 100;
+/** The core forgets a slow member after this long without a slow reply. */
+const RESAMPLE_SLOW_MS = 10_000;
+/** Each new connection may leave more reads queued on the member. */
+const RECONNECT_EVERY_MS = 30_000;
+/** Members that are gone leave their records behind. */
+const FORGET_MS = 600_000;
+
+interface Member {
+  readonly reads: PartitionReads;
+  /** The partition of the latest slow reply. */
+  slow: { readonly partition: number; readonly atMs: number } | null;
+  /** The previous round got no reply from any partition. */
+  isMute: boolean;
+  reconnectAfterMs: number;
+  probedAtMs: number;
+}
+
+export const createCanary = (lines: Lines): AskCanary => {
+  // The members are kept in the order of their last probe.
+  const members = new Map<string, Member>();
+  const memberOf = ({ instanceId, address }: Target): Member => {
+    // An address may be reused by another instance, which is not to blame for the first one's silence.
+    const key = `${instanceId} ${address}`;
+    const member = members.get(key) ?? newMember();
+    member.probedAtMs = performance.now();
+    members.delete(key);
+    members.set(key, member);
+    for (const [each, { probedAtMs }] of members) {
+      if (member.probedAtMs - probedAtMs <= FORGET_MS) break;
+      members.delete(each);
+    }
+    return member;
   };
-  const told = await askOne(turn);
-  // What an earlier look asked is answered: that is news enough.
-  const remarkable = isFresh || !isWell(told) ? null : await firstRemarkable(askOne, turn);
-  if (remarkable !== null) return canaryOf(remarkable);
-  if (isFresh && told.says === 'ended') forget(kept);
-  // A member that takes no fresh connection has still not answered what it was asked before.
-  return canaryOf(isFresh && told.says === 'absent' ? (open(kept) ?? told) : told);
+  return async (target, questions, bounds) => {
+    const member = memberOf(target);
+    // A member that fails its health probe is not read: a hung one would only have one more connection in its queue (ADR 0001).
+    const why = bounds.isAnswering
+      ? await probe(lines, member, { target, questions, bounds })
+      : null;
+    const canary = member.reads.report() ?? { answer: 'none', why: why ?? 'notConnected' };
+    member.isMute = canary.answer === 'silent' && canary.fastestMs === undefined;
+    if (canary.answer === 'ok' && canary.tookMs >= SLOW_FROM_MS) {
+      member.slow = { partition: canary.partition, atMs: performance.now() };
+    }
+    return canary;
+  };
 };
 
-const PARTITIONS_A_ROUND = 4;
+const newMember = (): Member => ({
+  reads: createPartitionReads(),
+  slow: null,
+  isMute: false,
+  reconnectAfterMs: 0,
+  probedAtMs: 0,
+});
 
-/** Of the partitions after the first one of a look; `null`: all are answered at once, as far as there is time. */
-const firstRemarkable = async (
-  askOne: (turn: number) => Promise<Told>,
-  turn: number,
-): Promise<Told | null> => {
-  for (let next = 1; next < PARTITIONS_A_ROUND; next += 1) {
-    const told = await askOne(turn + next);
-    if (told.says === 'absent') return null;
-    const isFast =
-      told.says === 'ended' &&
-      told.outcome.outcome === 'replied' &&
-      told.outcome.tookMs < SLOW_FROM_MS;
-    if (!isFast) return told;
+interface Round {
+  readonly target: Target;
+  readonly questions: CanaryQuestions;
+  readonly bounds: CanaryBounds;
+}
+
+/** Sends the reads of one round and waits for them. Returns why none could be sent, or `null`. */
+const probe = async (lines: Lines, member: Member, round: Round): Promise<CanaryAbsence | null> => {
+  const { target, bounds } = round;
+  const untilMs = performance.now() + bounds.deadlineMs;
+  const leftMs = (): number => Math.max(0, untilMs - performance.now());
+  const line = await within(connect(lines, member, `${target.address}:${bounds.port}`), leftMs());
+  if (line === 'late' || line === null) return 'notConnected';
+  const owned = await within(line.partitionsOf(target.address), leftMs());
+  if (owned === 'late') return 'notConnected';
+  const { reads } = member;
+  reads.keepOnly(owned);
+  if (owned.length === 0) return 'noPartition';
+
+  const { first, more } = sampleOf(member, owned, round);
+  const sent = first.map(async (partition) => await reads.send(line, partition));
+  const hasReplied =
+    sent.length > 0 && (await within(Promise.race(sent), Math.min(WIDEN_AFTER_MS, leftMs() / 2)));
+  if (hasReplied !== true) {
+    for (const partition of more) void reads.send(line, partition);
+    // No partition thread takes part in this request, so its answer shows that the connection works.
+    void line.state();
   }
+  await within(reads.allEnded(), leftMs());
   return null;
 };
 
-const isWell = (told: Told): boolean =>
-  told.says === 'ended' && told.isLate !== true && told.outcome.outcome === 'replied';
+/** A partition that another prober found stalled, and one that was slow, are sampled before the partitions whose turn it is. */
+const sampleOf = (
+  { reads, slow }: Member,
+  owned: readonly number[],
+  { target, questions: { turn, confirm } }: Round,
+): { readonly first: readonly number[]; readonly more: readonly number[] } => {
+  const idle = owned.filter((partition) => !reads.isWaiting(partition));
+  const wasSlow = slow !== null && performance.now() - slow.atMs < RESAMPLE_SLOW_MS;
+  const suspects = [confirm[target.instanceId], wasSlow ? slow.partition : undefined].flatMap(
+    (partition) => idle.filter((each) => each === partition),
+  );
+  const start = turn % Math.max(1, idle.length);
+  const order = [...new Set([...suspects, ...idle.slice(start), ...idle.slice(0, start)])];
+  const count = new Set(suspects).size + SAMPLE;
+  return { first: order.slice(0, count), more: order.slice(count, count + WIDE_SAMPLE) };
+};
 
-const NOT_CONNECTED: Told = { says: 'absent', why: 'notConnected' };
+/** A connection on which nothing at all is answered may be broken, and is replaced if the member accepts another one. */
+const connect = async (lines: Lines, member: Member, place: Place): Promise<Line | null> => {
+  const kept = await lines.kept(place);
+  if (!isLine(kept)) return null;
+  const isSuspect = (): boolean => member.isMute && kept.silentMs() >= PATIENCE_MS;
+  if (!isSuspect() || performance.now() < member.reconnectAfterMs) return kept;
+  const fresh = await lines.fresh(place);
+  if (!isLine(fresh) || !isSuspect()) return kept;
+  lines.promote(place, fresh);
+  member.reconnectAfterMs = performance.now() + RECONNECT_EVERY_MS;
+  void allowReconnectOnAnswer(member, fresh);
+  return fresh;
+};
 
-const canaryOf = (told: Told): Canary => {
-  switch (told.says) {
-    case 'absent':
-      return { answer: 'none', why: told.why };
-    case 'silent':
-      return { answer: 'silent', partition: told.partition, forMs: told.forMs };
-    case 'ended': {
-      const { partition, outcome } = told;
-      return outcome.outcome === 'replied'
-        ? { answer: 'ok', partition, tookMs: outcome.tookMs }
-        : { answer: 'outOfMemory', partition, detail: outcome.detail };
-    }
-  }
+/** An answer on the new connection shows that the old one was broken, and the next broken one is replaced without a pause. */
+const allowReconnectOnAnswer = async (member: Member, line: Line): Promise<void> => {
+  if ((await line.state()).says !== 'lost') member.reconnectAfterMs = 0;
 };

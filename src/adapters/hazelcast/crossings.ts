@@ -16,14 +16,14 @@ export const askCrossing = async (
     address: via.address,
     port,
     owner: to.address,
-    isFresh: false,
     partition: null,
     turn,
   };
-  const told = await ask(`${via.instanceId} to ${to.instanceId} ${to.address}`, question, {
+  const told = await ask(
+    `${via.instanceId} to ${to.instanceId} ${to.address}`,
+    question,
     deadlineMs,
-    isLast: false,
-  });
+  );
   return { via: via.instanceId, to: to.instanceId, answer: ANSWERS[told.says] };
 };
 

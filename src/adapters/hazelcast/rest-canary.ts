@@ -21,6 +21,7 @@ import { connect } from 'node:net';
 import type { Questions, Target } from '../../core/observation.ts';
 import type { Endpoint } from './attempt.ts';
 import type { CanaryBounds } from './canary.ts';
+import { startStopwatch } from './client/stopwatch.ts';
 import type { Canary } from './judge/sight.ts';
 import { within } from './within.ts';
 
@@ -32,6 +33,8 @@ const STRIDE = 5;
 const HANGING_MAX = { before: 3, after: 5 };
 /** Reads that hang although another member has answered them since. */
 const NAMED_BY = 2;
+/** A late reply may be another owner's fault, whereas a slow member delays every read: so its fastest reply is taken from this many. */
+const RECENT_REPLIES = 8;
 /** How long a member counts as silent after it was seen to be: rounds are 2.5 s apart at most. */
 const SILENCE_MS = 5_000;
 /** Members that are gone leave their reads behind. */
@@ -50,6 +53,8 @@ interface Asked {
   readonly answered: Map<number, number>;
   /** The last answer that was not reported yet. */
   heard: { readonly key: number; readonly tookMs: number } | null;
+  /** How long the latest replies took. */
+  recentMs: readonly number[];
   lookedAtMs: number;
   isSilent: boolean;
 }
@@ -108,21 +113,24 @@ export const createRestCanary = (map: string, nowMs: () => number): RestCanary =
   const send = (member: Asked, { address, port }: Endpoint, key: number): void => {
     const askedAtMs = nowMs();
     const path = `/hazelcast/rest/maps/${map}/quorate-canary-${key}`;
+    const stop = startStopwatch();
     const read = readOnce({ address, port }, path);
     const hanging: Hanging = { key, askedAtMs, ended: follow() };
     async function follow(): Promise<void> {
       const isAnswered = await read;
+      const tookMs = stop();
       member.hanging.delete(hanging);
-      if (!isAnswered) return;
-      member.answered.set(key, nowMs());
-      member.heard = { key, tookMs: Math.round(nowMs() - askedAtMs) };
+      if (isAnswered) noteReply(member, { key, tookMs }, nowMs());
     }
     member.hanging.add(hanging);
   };
   const tell = (member: Asked): Canary => {
     const { heard } = member;
     member.heard = null;
-    if (heard !== null) return { answer: 'ok', partition: heard.key, tookMs: heard.tookMs };
+    if (heard !== null) {
+      const fastestMs = Math.min(...member.recentMs);
+      return { answer: 'ok', partition: heard.key, tookMs: heard.tookMs, fastestMs };
+    }
     const first = firstOf(member);
     if (first === undefined)
       return { answer: 'none', why: isHeldBack() ? 'resting' : 'notConnected' };
@@ -149,12 +157,19 @@ export const createRestCanary = (map: string, nowMs: () => number): RestCanary =
   };
 };
 
+const noteReply = (member: Asked, reply: NonNullable<Asked['heard']>, atMs: number): void => {
+  member.answered.set(reply.key, atMs);
+  member.heard = reply;
+  member.recentMs = [...member.recentMs, reply.tookMs].slice(-RECENT_REPLIES);
+};
+
 const nameOf = ({ instanceId, address }: Target): string => `${instanceId} ${address}`;
 
 const fresh = (): Asked => ({
   hanging: new Set(),
   answered: new Map(),
   heard: null,
+  recentMs: [],
   lookedAtMs: 0,
   isSilent: false,
 });

@@ -2,7 +2,7 @@
 import type { Fleet } from '../../config/fleet.ts';
 import type { Crossing, Questions, Target } from '../../core/observation.ts';
 import { askClient, askCopies } from './by-client.ts';
-import { askCanary, type CanaryBounds } from './canary.ts';
+import { type CanaryBounds, createCanary } from './canary.ts';
 import { createAsker, openLines } from './client/asker.ts';
 import { createOpenQuestions } from './client/open-questions.ts';
 import { askCrossing } from './crossings.ts';
@@ -53,7 +53,7 @@ const createWitnesses = ({ member }: Fleet): Witnesses => {
   const restOff = createRestOff(now);
   return {
     ...NONE,
-    canary: async (target, asked, bounds) => await askCanary(questions, target, asked, bounds),
+    canary: createCanary(lines),
     client: ({ instanceId, address }, { isLast }) => {
       const name = `${instanceId} ${address}`;
       return {

@@ -1,8 +1,17 @@
 /** The third member's partition threads never come back: what a deadlock looks like from outside. */
 import { expect, it } from 'vitest';
 import { findJdk } from '../../../lab/tools.ts';
-import { eventually } from '../cluster.ts';
-import { canaryOf, crossingOf, healthOf, partitionOf, sightOf, viewOf } from '../observer.ts';
+import { eventually, type Member } from '../cluster.ts';
+import type { Release } from '../lines.ts';
+import {
+  canaryOf,
+  createObserver,
+  crossingOf,
+  healthOf,
+  partitionOf,
+  sightOf,
+  viewOf,
+} from '../observer.ts';
 import { SOON_MS, type Stage } from '../stage.ts';
 
 /** Java's `Thread.suspend`, which blocks a member of 2.x. */
@@ -23,9 +32,40 @@ export const stuckByClient = ({ observer, all, addresses, first, third }: Stage)
       expect(viewOf(seen, third()).toSorted()).toEqual(addresses());
       expect(all().map((member) => canaryOf(seen, member))).toEqual(['ok', 'ok', 'silent']);
       expect(partitionOf(sightOf(seen, third()).canary)).toBe(partitionOf(canary));
+      expect(sightOf(seen, third()).canary).not.toHaveProperty('fastestMs');
     }
     expect(confirmed.crossings[0]?.answer).toBe('silent');
   });
+};
+
+/** Blocks one partition thread. The prober that finds the stall, and a new one that confirms it, both get replies from other threads. */
+export const expectPartialStall = async (release: Release, member: Member): Promise<void> => {
+  await member.tell('stick one', 'one thread blocked');
+  const [finder, newcomer] = [createObserver(release), createObserver(release)];
+  try {
+    let turn = 0;
+    const canaryBy = async (observer = finder, confirm = {}) => {
+      turn += 1;
+      return sightOf(await observer.see([member], { turn, confirm }), member).canary;
+    };
+    await eventually(
+      SOON_MS,
+      'the stall is found',
+      async () => (await canaryBy()).answer === 'silent',
+    );
+    const found = await canaryBy();
+    const confirmed = await canaryBy(newcomer, { [member.instanceId]: partitionOf(found) });
+    for (const canary of [found, confirmed]) {
+      expect(canary).toMatchObject({
+        answer: 'silent',
+        partition: partitionOf(found),
+        fastestMs: expect.any(Number),
+      });
+    }
+  } finally {
+    finder.close();
+    newcomer.close();
+  }
 };
 
 export const stuckByRest = ({ observer, all, third }: Stage): void => {

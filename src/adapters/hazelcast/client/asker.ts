@@ -1,13 +1,21 @@
 /** Puts questions to members, each through a connection to it alone. */
+import type { Address } from '../../../core/observation.ts';
 import type { CanaryAbsence } from '../judge/sight.ts';
-import {
-  type ClientQuestion,
-  type ClientSettings,
-  isLine,
-  type Outcome,
-  openLine,
-} from './line.ts';
+import { type ClientSettings, isLine, type Outcome, openLine } from './line.ts';
 import { createLines, type Lines } from './lines.ts';
+
+/** A peer check: one read of a key that another member owns. */
+export interface ClientQuestion {
+  /** The member that is connected to. */
+  readonly address: Address;
+  readonly port: number;
+  /** The member that owns the key. */
+  readonly owner: Address;
+  /** Asked for if the owner still owns it. */
+  readonly partition: number | null;
+  /** Chooses among the owner's partitions otherwise. */
+  readonly turn: number;
+}
 
 /** The question was sent and may end some time, or could not be sent. */
 export type Asking =
@@ -29,18 +37,12 @@ export const openLines = (settings: ClientSettings): Lines =>
   );
 
 export const createAsker = (lines: Lines): Asker => ({
-  ask: async (question) => {
-    const { address, port, isFresh } = question;
-    const place = `${address}:${port}` as const;
-    const line = await (isFresh ? lines.fresh(place) : lines.kept(place));
+  ask: async ({ address, port, owner, partition: wanted, turn }) => {
+    const line = await lines.kept(`${address}:${port}`);
     if (!isLine(line)) return { absent: 'notConnected' };
-    const partition = await line.choose(question);
-    if (partition === null) return { absent: 'noPartition' };
-    const read = async (): Promise<Outcome> => {
-      const outcome = await line.read(partition);
-      if (isFresh && outcome.outcome !== 'lost') lines.promote(place, line);
-      return outcome;
-    };
-    return { partition, ended: read() };
+    const owned = await line.partitionsOf(owner);
+    const partition = owned.find((each) => each === wanted) ?? owned[turn % owned.length];
+    if (partition === undefined) return { absent: 'noPartition' };
+    return { partition, ended: line.read(partition) };
   },
 });

@@ -9,6 +9,7 @@ import type { Address } from '../../../core/observation.ts';
 import type { Endpoint } from '../attempt.ts';
 import type { Failure } from '../failure.ts';
 import { within } from '../within.ts';
+import { createMeasured, type Measured } from './measured.ts';
 import {
   ASK_STATE,
   authenticate,
@@ -17,37 +18,21 @@ import {
   type Listed,
   lackOfMemory,
   membersIn,
-  metricsIn,
   ownersIn,
   readIn,
-  readMetrics,
   stateIn,
   type Unwelcome,
   type Welcome,
   welcomeIn,
 } from './messages.ts';
-import { metricIn } from './metrics.ts';
+import { onceAtATime } from './once-at-a-time.ts';
 import { connectPeer, type Peer } from './peer.ts';
+import { startStopwatch } from './stopwatch.ts';
 
 /** What is to be known of a fleet. */
 export interface ClientSettings {
   readonly cluster: string;
   readonly map: string;
-}
-
-/** One read of a key, through a connection to one member and no other. */
-export interface ClientQuestion {
-  /** The member that is connected to. */
-  readonly address: Address;
-  readonly port: number;
-  /** The member that owns the key: the same one for a canary, another one for a peer witness. */
-  readonly owner: Address;
-  /** A connection that was not there before, instead of the one that is kept. */
-  readonly isFresh: boolean;
-  /** Asked for if the owner still owns it. */
-  readonly partition: number | null;
-  /** Chooses among the owner's partitions otherwise. */
-  readonly turn: number;
 }
 
 /** How a question that was sent ended. */
@@ -78,8 +63,8 @@ export interface Line {
   readonly members: () => Promise<readonly Listed[]>;
   /** What the member measured last. Never rejects. */
   readonly measured: () => Promise<Measured | null>;
-  /** `null` when the owner owns nothing, as far as this member knows. */
-  readonly choose: (question: ClientQuestion) => Promise<number | null>;
+  /** The partitions that the member at this address owns, in ascending order, as far as this member knows. */
+  readonly partitionsOf: (owner: Address) => Promise<readonly number[]>;
   /** Never rejects. Stays open as long as the member does not answer and the connection lasts. */
   readonly read: (partition: number) => Promise<Outcome>;
   readonly close: () => void;
@@ -90,6 +75,8 @@ export type NoLine = Failure | { readonly answer: 'unwelcome'; readonly why: Unw
 
 export const isLine = (opened: Line | NoLine): opened is Line => 'read' in opened;
 
+/** A shorter wait is not silence: connecting may leave little of a round. A healthy member replies within 10 ms (measured). */
+export const PATIENCE_MS = 300;
 /** A member answers within 100 ms (measured); one that hangs accepts and says nothing. */
 const CONNECT_MS = 3_000;
 /** List and table follow the connection within 100 ms (measured); an unused cluster has no table. */
@@ -157,49 +144,6 @@ const createPushed = () => {
   };
 };
 
-const onceAtATime = <T>(ask: () => Promise<T>) => {
-  let open: { readonly answer: Promise<T>; readonly sinceMs: number } | null = null;
-  return {
-    ask: async (): Promise<T> => {
-      open ??= { answer: ask().finally(() => (open = null)), sinceMs: performance.now() };
-      return await open.answer;
-    },
-    openMs: (): number => (open === null ? 0 : performance.now() - open.sinceMs),
-  };
-};
-
-/** What a member says of its own work. */
-export interface Measured {
-  /** Partitions and copies that have yet to be moved or made, as far as this member sees to it. */
-  readonly migrations: number | null;
-  /** How old it may be. */
-  readonly ageMs: number;
-}
-
-/** Members measure every 5 s, and keep it as long. */
-const MEASURED_MS = 5_000;
-
-const createMeasured = (peer: Peer, uuid: string): Line['measured'] => {
-  let next = 0n;
-  let last: { readonly migrations: number | null; readonly atMs: number } | null = null;
-  const renewed = onceAtATime(async (): Promise<void> => {
-    const isFirst = next === 0n;
-    const answer = await peer.ask(readMetrics(uuid, next));
-    const told = answer && metricsIn(answer);
-    if (told !== null) next = told.next;
-    const migrations = told && metricIn(told.packed, 'partitions', 'migrationQueueSize');
-    // Only the first answer does not wait for something new.
-    last = { migrations, atMs: performance.now() - (isFirst ? MEASURED_MS : 0) };
-  });
-  const ageMs = (): number => (last === null ? Infinity : performance.now() - last.atMs);
-  return async () => {
-    const renewal = renewed.ask();
-    // What is older was measured before the last question.
-    if (ageMs() > 2 * MEASURED_MS) await renewal;
-    return last && { migrations: last.migrations, ageMs: Math.round(ageMs()) };
-  };
-};
-
 type Ends = Welcome & Pick<ClientSettings, 'map'> & { readonly address: Address };
 
 const lineOf = (peer: Peer, pushed: Pushed, { uuid, map, address }: Ends): Line => {
@@ -213,13 +157,12 @@ const lineOf = (peer: Peer, pushed: Pushed, { uuid, map, address }: Ends): Line 
       : { says: 'state', clusterState };
   });
   const read = async (partition: number): Promise<Outcome> => {
-    const beganMs = performance.now();
+    const stop = startStopwatch();
     const answer = await peer.ask(readIn(map, partition));
+    const tookMs = stop();
     if (answer === null) return { outcome: 'lost' };
     const detail = lackOfMemory(errorIn(answer) ?? '');
-    return detail === null
-      ? { outcome: 'replied', tookMs: Math.round(performance.now() - beganMs) }
-      : { outcome: 'outOfMemory', detail };
+    return detail === null ? { outcome: 'replied', tookMs } : { outcome: 'outOfMemory', detail };
   };
   const nameOf = async (owner: Address): Promise<string | undefined> =>
     owner === address
@@ -232,18 +175,17 @@ const lineOf = (peer: Peer, pushed: Pushed, { uuid, map, address }: Ends): Line 
     silentMs: state.openMs,
     members: pushed.members,
     measured: createMeasured(peer, uuid),
-    choose: async ({ owner, partition, turn }) => {
+    partitionsOf: async (owner) => {
       const owners = await pushed.owners();
       if (owners.size === 0) {
         // The first operation of an unused cluster makes its members share out the partitions.
         if (!isAwakened) void read(0);
         isAwakened = true;
-        return null;
+        return [];
       }
       const name = await nameOf(owner);
       const owned = [...owners].flatMap(([id, each]) => (each === name ? [id] : []));
-      if (partition !== null && owned.includes(partition)) return partition;
-      return owned.sort((a, b) => a - b)[turn % owned.length] ?? null;
+      return owned.sort((a, b) => a - b);
     },
     read,
     close: peer.close,

@@ -104,17 +104,18 @@ const bytesOf = (value: Value | undefined): Buffer => (Buffer.isBuffer(value) ? 
 const STRING = -11;
 const KEY = Buffer.from('quorate-canary');
 
-/** A read of a key that no application stores, done by the thread of that partition. */
+/**
+ * `Map.IsLocked` for a key that no application stores, served by the thread of that partition. It touches no MapStore, whereas `Map.Get`
+ * loads the key on each call and `Map.GetEntryView` starts the map's initial load (measured on 4.2, 5.0 and 5.7).
+ */
 export const readIn = (map: string, partition: number): Request => {
   // The partition's own hash is left to the member.
   const front = Buffer.alloc(12);
   front.writeInt32BE(STRING, 4);
   front.writeInt32BE(KEY.length, 8);
   return {
-    type: 0x01_02_00,
+    type: 0x01_12_00,
     partition,
-    // The number of the client's thread: there is one.
-    fields: Buffer.alloc(8),
     values: [Buffer.from(map), Buffer.concat([front, KEY])],
   };
 };

@@ -1,13 +1,13 @@
 /**
- * Questions that may stay unanswered for longer than a look.
+ * Peer checks that may stay unanswered for longer than a round.
  *
  * One that a member does not answer stays queued on it, so while one is open no other is sent: but one
- * more every 30 s, and one more for a last look. Whatever answer comes later is the next look's answer.
+ * more every 30 s. Whatever answer comes later is the next look's answer.
  */
 import type { CanaryAbsence } from '../judge/sight.ts';
 import { within } from '../within.ts';
-import type { Asker, Asking } from './asker.ts';
-import type { ClientQuestion, Outcome } from './line.ts';
+import type { Asker, Asking, ClientQuestion } from './asker.ts';
+import { type Outcome, PATIENCE_MS } from './line.ts';
 
 /** What a look may say of a question. */
 export type Told =
@@ -16,30 +16,17 @@ export type Told =
       readonly says: 'ended';
       readonly partition: number;
       readonly outcome: Ended;
-      /** An earlier look asked. */
-      readonly isLate?: true;
     }
   | { readonly says: 'silent'; readonly partition: number; readonly forMs: number };
 
 type Ended = Exclude<Outcome, { outcome: 'lost' }>;
 
-export interface LookBounds {
-  readonly deadlineMs: number;
-  /** Ask although a question is open. */
-  readonly isLast: boolean;
-}
-
 export interface OpenQuestions {
   /** Never rejects, and takes no longer than the deadline. */
-  readonly ask: (key: string, question: ClientQuestion, bounds: LookBounds) => Promise<Told>;
-  /** What is open, without asking anything. `null`: nothing, or not for long. */
-  readonly open: (key: string) => Told | null;
-  readonly forget: (key: string) => void;
+  readonly ask: (key: string, question: ClientQuestion, deadlineMs: number) => Promise<Told>;
 }
 
 const REPEAT_MS = 30_000;
-/** Less is no silence: connecting may leave nothing of a look. A member that is well answers within 10 ms (measured). */
-const PATIENCE_MS = 300;
 /** Nodes that are gone leave their questions behind. */
 const FORGET_MS = 600_000;
 
@@ -100,13 +87,13 @@ export const createOpenQuestions = (
       if (nowMs() - lastAskedAtMs > FORGET_MS) opens.delete(key);
     }
   };
-  const ask: OpenQuestions['ask'] = async (key, question, { deadlineMs, isLast }) => {
+  const ask: OpenQuestions['ask'] = async (key, question, deadlineMs) => {
     sweep();
     const begunMs = nowMs();
     const told = tell(key);
-    if (told?.says === 'ended') return { ...told, isLate: true };
+    if (told?.says === 'ended') return told;
     const open = opens.get(key);
-    if (open === undefined || isLast || begunMs - open.lastAskedAtMs >= REPEAT_MS) {
+    if (open === undefined || begunMs - open.lastAskedAtMs >= REPEAT_MS) {
       const partition = open?.partition ?? question.partition;
       const begun = asking.get(key) ?? send(key, { ...question, partition });
       asking.set(key, begun);
@@ -116,10 +103,9 @@ export const createOpenQuestions = (
     }
     const leftMs = Math.max(0, deadlineMs - (nowMs() - begunMs));
     await within(opens.get(key)?.ended.promise ?? Promise.resolve(), leftMs);
-    const end = tell(key) ?? ({ says: 'absent', why: 'notConnected' } as const);
-    return end.says === 'ended' && open !== undefined ? { ...end, isLate: true } : end;
+    return tell(key) ?? { says: 'absent', why: 'notConnected' };
   };
-  return { ask, open: tell, forget: (key) => void opens.delete(key) };
+  return { ask };
 };
 
 const openOf = (partition: number, nowMs: number): Open => ({

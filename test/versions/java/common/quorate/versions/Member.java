@@ -20,6 +20,11 @@ public final class Member {
         Stick.all(instance);
         System.out.println("stuck");
       }
+      if (line.equals("stick one")) {
+        // Since 4.0.
+        Stick.class.getDeclaredMethod("one", HazelcastInstance.class).invoke(null, instance);
+        System.out.println("one thread blocked");
+      }
       if (line.equals("crawl")) {
         // Since 4.0.
         Class.forName("quorate.versions.Crawl")
@@ -30,6 +35,10 @@ public final class Member {
       if (line.equals("use")) {
         instance.getMap("used").put("key", "value");
         System.out.println("used");
+      }
+      if (line.equals("load")) {
+        instance.getMap("loaded").get("key");
+        System.out.println("loaded");
       }
       if (line.equals("leave")) {
         instance.getLifecycleService().shutdown();

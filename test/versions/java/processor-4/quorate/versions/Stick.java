@@ -29,6 +29,16 @@ final class Stick {
     ENTERED.await();
   }
 
+  /** Blocks the thread of one partition that this member owns. */
+  static void one(HazelcastInstance instance) throws InterruptedException {
+    int i = 0;
+    while (!instance.getPartitionService().getPartition("key-" + i).getOwner().localMember()) {
+      i++;
+    }
+    instance.<String, String>getMap("stick").submitToKey("key-" + i, new Never());
+    ENTERED.await();
+  }
+
   private static final class Never implements EntryProcessor<String, String, Object> {
     private static final long serialVersionUID = 1L;
 

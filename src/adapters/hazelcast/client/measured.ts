@@ -1,0 +1,67 @@
+/** Reads a member's migration queue from its metrics, which tell a client whether backups are in sync. */
+import { errorIn, metricsIn, readMetrics } from './messages.ts';
+import { metricIn } from './metrics.ts';
+import { onceAtATime } from './once-at-a-time.ts';
+import type { Peer } from './peer.ts';
+import { startStopwatch } from './stopwatch.ts';
+
+export interface Measured {
+  /** Partitions and backups that this member has yet to move or create. `null`: the member does not tell. */
+  readonly migrations: number | null;
+  /** An upper bound of the measurement's age. */
+  readonly ageMs: number;
+}
+
+/** Members measure every 5 s by default. */
+const MEASURED_EVERY_MS = 5_000;
+/** An answer that took this long waited for a new measurement. A quicker one may have been stored already. */
+const WAITED_FROM_MS = 1_000;
+/** A member with metrics off logs a stack trace at level SEVERE for each request (measured on 4.2 and 5.7). */
+const PAUSE_AFTER_ERROR_MS = 600_000;
+
+interface Answer {
+  readonly migrations: number | null;
+  readonly isError: boolean;
+  /** The earliest time at which the member can have measured. */
+  readonly measuredAtMs: number;
+  readonly answeredAtMs: number;
+}
+
+/** The returned function never rejects. */
+export const createMeasured = (
+  peer: Pick<Peer, 'ask'>,
+  uuid: string,
+): (() => Promise<Measured | null>) => {
+  let next = 0n;
+  let last: Answer | null = null;
+  const renewed = onceAtATime(async (): Promise<void> => {
+    const askedAtMs = performance.now();
+    const stop = startStopwatch();
+    const answer = await peer.ask(readMetrics(uuid, next));
+    const answeredAtMs = askedAtMs + stop();
+    const told = answer && metricsIn(answer);
+    const hasWaited = next > 0n && answeredAtMs - askedAtMs >= WAITED_FROM_MS;
+    // A member answers only with a measurement that is newer than its previous answer.
+    const storedSinceMs = Math.max(askedAtMs - MEASURED_EVERY_MS, last?.answeredAtMs ?? -Infinity);
+    if (told !== null) next = told.next;
+    last = {
+      migrations: told && metricIn(told.packed, 'partitions', 'migrationQueueSize'),
+      isError: answer !== null && errorIn(answer) !== null,
+      measuredAtMs: hasWaited ? answeredAtMs : storedSinceMs,
+      answeredAtMs,
+    };
+  });
+  return async () => {
+    const sinceAnswerMs = performance.now() - (last?.answeredAtMs ?? -Infinity);
+    if (last?.isError !== true || sinceAnswerMs >= PAUSE_AFTER_ERROR_MS) {
+      const renewal = renewed.ask();
+      // After a pause in the questions the member has a newer measurement, and answers at once.
+      if (sinceAnswerMs > 2 * MEASURED_EVERY_MS) await renewal;
+    }
+    if (last === null) return null;
+    return {
+      migrations: last.migrations,
+      ageMs: Math.round(performance.now() - last.measuredAtMs),
+    };
+  };
+};
