@@ -1,7 +1,7 @@
 # Says in one word what becomes of the member's service, and changes nothing. Run by the SSM agent as root, behind order.sh,
 # processes.sh and counters.sh.
 #
-#   running    it runs, or is being stopped; behind the word: how full its JVM's memory is, and its age in seconds
+#   running    it runs, or is being stopped; behind the word: how full its JVM's memory is, its age in seconds, and "stopping"
 #   exhausted  it runs, and its JVM has no memory left
 #   starting   it starts, or systemd will start it again
 #   failed     it has ended, and systemd does not start it again
@@ -28,6 +28,7 @@ case $unit in
       memory=$memory$(memory_of "$pid")
     done
     if [ -n "$main" ] && age=$(age_ms "$main"); then memory="$memory age=$((age / 1000))"; fi
+    case $unit in *ActiveState=deactivating*) memory="$memory stopping" ;; esac
     finish 0 "running$memory"
     ;;
   *ActiveState=activating*) finish 0 starting ;;

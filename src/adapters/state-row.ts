@@ -121,11 +121,16 @@ const unflattened = ({ active, failover: stored, ...row }: Stored): State => {
   const { schema: _, ...flat } = row;
   const { lastTickMs, nodes, seats, core, cluster, clusterSinceMs, ...rest } = flat;
   const { resync, loss, lostMs, cuts, symptomsSinceMs, muteSinceMs, boots, ...others } = rest;
-  const { usersFail, ...ofFleet } = others;
+  const { usersFail, backups, ...ofFleet } = others;
   const here = { lastTickMs, nodes, seats, core, cluster, clusterSinceMs };
   const more = { resync, loss, lostMs, cuts, symptomsSinceMs, muteSinceMs, boots };
   const there = stored?.side ?? EMPTY_SIDE;
-  const own = { ...here, ...more, ...(usersFail !== undefined && { usersFail }) };
+  const own = {
+    ...here,
+    ...more,
+    ...(usersFail !== undefined && { usersFail }),
+    ...(backups && { backups }),
+  };
   return {
     ...ofFleet,
     active,

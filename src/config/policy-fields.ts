@@ -48,6 +48,10 @@ const FIELDS: Readonly<Record<PolicyKey, readonly [Range, help: string]>> = {
     'How long a member may be silent. Set by the profile; it may be a long GC pause.',
   ],
   faultToleranceMs: [DURATION, 'How long a member may give wrong answers. Set by the profile.'],
+  partialStallToleranceMs: [
+    DURATION,
+    'How long some partitions of a member may stall while others answer. Set by the profile.',
+  ],
   startupGraceMs: [DURATION, 'From launch until a node that never worked counts as failed.'],
   stableAfterMs: [DURATION_OR_NONE, 'How long the core must list a joiner before it takes a seat.'],
   lateAfterMs: [DURATION, 'A tick that begins later than this does not act.'],
@@ -78,6 +82,10 @@ const FIELDS: Readonly<Record<PolicyKey, readonly [Range, help: string]>> = {
   confirmMs: [
     DURATION_OR_NONE,
     'How long there must be no majority, beyond doubt, until a failover begins.',
+  ],
+  stallFailoverMs: [
+    DURATION,
+    'How long a stalled cluster may be without quorum until it fails over to the standby.',
   ],
   launchDeadlineMs: [DURATION, 'Failover: from asking for instances until all of them run.'],
   copyDeadlineMs: [DURATION, 'Failover: how long the courier may take for all sessions, once.'],

@@ -146,7 +146,20 @@ export interface ActOutcome extends Performed {
   readonly hosts: readonly InstanceId[];
 }
 
-type RailId = 'I1' | 'I2' | 'I3' | 'I4' | 'I5' | 'I6' | 'I9' | 'I10' | 'I11' | 'I12';
+type RailId =
+  | 'I1'
+  | 'I2'
+  | 'I3'
+  | 'I4'
+  | 'I5'
+  | 'I6'
+  | 'I9'
+  | 'I10'
+  | 'I11'
+  | 'I12'
+  | 'I13'
+  | 'I14'
+  | 'I15';
 
 /** A rail that holds an act back, and when to ask again (`null`: when something changes). */
 export interface Hold {
@@ -163,6 +176,10 @@ export const heldBy = (
   instanceId: InstanceId | null = null,
   untilMs: number | null = null,
 ): Hold => ({ rail, instanceId, reason, untilMs });
+
+/** The command that overrides a block. It goes at the end of the block's reason, where the CLI and notifications look for it. */
+export const overrideFor = (instanceId: InstanceId): string =>
+  `npx quorate evict ${instanceId} --reason "..."`;
 
 export type Plan =
   | { readonly kind: 'watch'; readonly nextCheckAtMs: number }
@@ -186,6 +203,7 @@ export const blocksOf = (plan: Plan): readonly Hold[] =>
 export interface Upkeep {
   readonly acts: readonly Act[];
   readonly reason: string;
+  readonly holds?: readonly Hold[];
 }
 
 /** All that a decision is taken from. */
@@ -230,6 +248,15 @@ export const acting = (
   acts: readonly Act[],
   reason: string,
 ): Planned => ({ plan: { kind: 'act', acts, lastLook: false, reason, nextCheckAtMs }, state });
+
+/** Adds blocks to a plan, whether or not it has actions. */
+export const withBlocks = (plan: Plan, more: readonly Hold[]): Plan => {
+  if (more.length === 0) return plan;
+  const holds = [...blocksOf(plan), ...more];
+  return plan.kind === 'act'
+    ? { ...plan, holds }
+    : { kind: 'hold', holds, nextCheckAtMs: plan.nextCheckAtMs };
+};
 
 /** The result of a plan, for `settle`. `untouched`: no act of this eviction can ever have been tried. */
 export type Outcome =

@@ -1,13 +1,13 @@
 /**
- * Auto Scaling's own processes: held still while they would do harm, and resumed once they would replace no member that works.
+ * Suspends Auto Scaling's health checks while they would do harm, and resumes them once they would replace no healthy member.
  *
- * With health check type ELB it replaces what the load balancer finds unhealthy. While one member is sick that may be every
- * member, and the healthy ones go first as often as not. So its checks are held still from the second round on that fails users on
- * several members, until the incident is over. They cure what Quorate does not, so they go on as well once nothing has been evicted
- * for minutes, and people are told. They are also held still for a member that may be starting again: it fails the check meanwhile.
+ * With health check type ELB, Auto Scaling replaces what the load balancer finds unhealthy, and may replace a deregistered target. One
+ * unhealthy member or a shared dependency can fail that check on every member. So the checks are suspended from the second such round
+ * on, and stay suspended while Auto Scaling would destroy what the gate protects, or the application fails on several responsive
+ * members. Where no responsive member is at stake and nothing was evicted for 5 min, the cure is left to Auto Scaling.
  *
- * Before they are suspended, a schedule of AWS is made that resumes them: it comes when no watcher is left to do so, and is put off
- * while one is. What a failover suspends besides is its own.
+ * Before the suspension, an EventBridge schedule is created that resumes the checks if Quorate stops running; Quorate postpones it for
+ * as long as it runs. What a failover suspends besides is the failover's to resume.
  */
 import type { ActOutcome, MoveAct, Tick, Upkeep } from './acts.ts';
 import {
@@ -20,10 +20,19 @@ import {
   type SideName,
   targetOf,
 } from './observation.ts';
-import { activeSide, type Changed, evictionsOf, type State, type Still } from './state.ts';
+import { blocksDestruction } from './safety/gate.ts';
+import { isPaused } from './safety/operator-intent.ts';
+import {
+  activeSide,
+  type Changed,
+  type Diagnosis,
+  evictionsOf,
+  type State,
+  type Still,
+} from './state.ts';
 
 /** From the suspension, or its last renewal, until the schedule. */
-const HELD_MS = 600_000;
+export const SUSPENDED_MS = 600_000;
 /** A call that AWS refused, or whose answer was lost, is repeated after this long. */
 const AGAIN_MS = 5_000;
 /** A sick member may answer now and then, and a good round between bad ones ends nothing. */
@@ -43,26 +52,29 @@ export const holdHealthChecks = (tick: Tick, state: State): Kept => {
   const { observation } = tick;
   const { inventory, nowMs } = observation;
   const { still, failover, active: side } = state;
-  if (!inventory.ok || tick.holds.length > 0) return kept(still);
+  if (!inventory.ok) return kept(still);
   const { isCheckedByBalancer = false } = inventory.value;
-  const isBad =
-    failsOnSeveral(tick, inventory.value) || mayStartAgain(tick, state, inventory.value);
+  if (still === null && !isCheckedByBalancer) return kept(null);
+  const failing = failingMembers(tick, inventory.value);
+  const isProtecting = protectsMembers({ ...tick, state }, inventory.value, failing);
+  if (tick.holds.length > 0)
+    return isProtecting ? renewedDuringPause(tick, still, inventory.value) : kept(still);
+  const isBad = isProtecting || failing.length > 1 || mayStartAgain(tick, inventory.value);
   if (still === null) {
-    const isFirst = isBad && isCheckedByBalancer && failover === null;
+    const isFirst = isBad && failover === null;
     const first = { side, processes: [], badAtMs: nowMs, curingAtMs: nowMs, untilMs: 0 };
     return kept(isFirst ? first : null);
   }
-  // Users have left that side. Should this one call fail, the schedule does it.
-  if (still.side !== side) return letGo(still);
+  // Traffic has left that group, which may yet be retained. Should the one call to resume fail, the schedule does it.
+  if (still.side !== side) return failover?.phase === 'drain' ? kept(still) : letGo(still);
   // It suspends what runs when it begins, and resumes that itself.
   if (failover !== null && !isInForce(still, inventory.value)) return kept(null);
-  const isCuring = failover !== null || isEvicting(tick, state);
+  const isCuring = failover !== null || isProtecting || isEvicting(tick, state);
   const curingAtMs = isCuring ? nowMs : (still.curingAtMs ?? nowMs);
   const now = {
     ...still,
     curingAtMs,
     ...((isBad || failover !== null) && { badAtMs: nowMs }),
-    ...(failingApplications(observation.rounds).length > 1 && { callsFailedAtMs: nowMs }),
   };
   const isOver = nowMs - now.badAtMs >= QUIET_MS;
   if (isOver) return resume(tick, now, { sinceMs: now.badAtMs, left: null });
@@ -70,38 +82,71 @@ export const holdHealthChecks = (tick: Tick, state: State): Kept => {
   return now.badAtMs === nowMs ? hold(now, inventory.value) : kept(now);
 };
 
-/** Users fail on several members, and for minutes nothing was evicted that could be to blame. */
-export const isLeftToAutoScaling = (still: Still): boolean => {
-  const { badAtMs, curingAtMs = badAtMs, callsFailedAtMs = 0, processes } = still;
-  // Applications that serve again are unhealthy to the load balancer for minutes more.
-  const isRecovering = processes.length > 0 && callsFailedAtMs < badAtMs;
-  return badAtMs - Math.max(curingAtMs, isRecovering ? callsFailedAtMs : 0) >= RECHECK_MS;
+/** A pause keeps things as they are: without renewal, the schedule would hand the protected members to Auto Scaling. */
+const renewedDuringPause = (tick: Tick, still: Still | null, inventory: Inventory): Kept => {
+  const { policy, state, observation } = tick;
+  const isRenewed =
+    policy.mode === 'act' &&
+    isPaused(observation) &&
+    still?.side === state.active &&
+    isInForce(still, inventory);
+  const { nowMs } = observation;
+  return isRenewed ? hold({ ...still, badAtMs: nowMs, curingAtMs: nowMs }, inventory) : kept(still);
 };
 
-/** From the first wrong answer on: a check every 5 s makes a target unhealthy before its member is set aside. */
+/** Requests fail on several members, none of which Quorate protects, and for minutes it has evicted nothing. */
+export const isLeftToAutoScaling = ({ badAtMs, curingAtMs = badAtMs }: Still): boolean =>
+  badAtMs - curingAtMs >= RECHECK_MS;
+
+/**
+ * Whether Auto Scaling would replace members that must stay.
+ * @param failing members that fail the application's check
+ */
+const protectsMembers = (
+  tick: Tick,
+  { instances }: Inventory,
+  failing: readonly Instance[],
+): boolean => {
+  const { state, nodes } = tick;
+  const staying = nodes.filter(
+    (node) =>
+      (node.isResponsive === true ||
+        activeSide(state).nodes[node.instanceId]?.hasWorked === true) &&
+      instances.some((each) => isSame(node)(each) && !isLeaving(each)),
+  );
+  const isDeregistered = (node: Diagnosis): boolean =>
+    state.aside.some(
+      (each) =>
+        isSame(node)(each) && each.deregistrations !== undefined && each.service !== 'failed',
+    );
+  const isThreatened = (node: Diagnosis): boolean =>
+    node.suspicion !== null || failing.some(isSame(node));
+  return (
+    staying.filter((node) => node.isResponsive === true && failing.some(isSame(node))).length > 1 ||
+    staying.some(
+      (node) =>
+        isDeregistered(node) ||
+        (isThreatened(node) && blocksDestruction(tick, node.instanceId).length > 0),
+    )
+  );
+};
+
+/** A check every 5 s makes a restarting member's target unhealthy before its tolerance is over. */
 const mayStartAgain = (
-  { nodes, observation: { nowMs } }: Tick,
-  state: State,
+  { state, nodes, observation: { nowMs } }: Tick,
   { instances }: Inventory,
 ): boolean =>
-  nodes.some((node) => {
-    const { suspicion, instanceId } = node;
-    const aside = state.aside.find(isSame(node));
-    const hasTime =
-      aside === undefined
-        ? suspicion?.evidence === 'fault' && nowMs < suspicion.ripeAtMs
-        : aside.service !== 'failed' && nowMs < aside.untilMs;
-    return (
-      hasTime &&
-      activeSide(state).nodes[instanceId]?.hasWorked === true &&
-      instances.some((each) => isSame(node)(each) && !isLeaving(each))
-    );
-  });
+  nodes.some(
+    (node) =>
+      node.suspicion?.evidence === 'fault' &&
+      nowMs < node.suspicion.ripeAtMs &&
+      activeSide(state).nodes[node.instanceId]?.hasWorked === true &&
+      instances.some((each) => isSame(node)(each) && !isLeaving(each)),
+  );
 
-/** A member is on its way out, or may be soon: its tolerance runs, or the time that it has to start again. */
+/** A member is being evicted, or may be soon: its tolerance runs. */
 const isEvicting = ({ nodes, observation: { nowMs } }: Tick, state: State): boolean =>
   evictionsOf(state).some(({ evictedAtMs }) => evictedAtMs === null) ||
-  state.aside.some(({ untilMs }) => nowMs < untilMs) ||
   nodes.some(({ suspicion }) => suspicion !== null && nowMs < suspicion.ripeAtMs);
 
 /** @param left what is remembered once they go on */
@@ -122,19 +167,18 @@ const isInForce = ({ processes }: Still, { suspended }: Inventory): boolean =>
   processes.length > 0 && processes.every((each) => suspended.includes(each));
 
 /** Members that have worked and now fail users, by our own calls or by those of the load balancer. */
-const failsOnSeveral = (
+const failingMembers = (
   { state, observation: { rounds } }: Tick,
   { instances }: Inventory,
-): boolean => {
+): readonly Instance[] => {
   const failing = failingApplications(rounds);
   const { nodes } = activeSide(state);
-  const struck = instances.filter(
+  return instances.filter(
     (each) =>
       !isLeaving(each) &&
       nodes[each.instanceId]?.hasWorked === true &&
       (each.target === 'unhealthy' || failing.includes(each.instanceId)),
   );
-  return struck.length > 1;
 };
 
 const hold = (still: Still, inventory: Inventory): Kept => {
@@ -145,11 +189,11 @@ const hold = (still: Still, inventory: Inventory): Kept => {
     ? HASTY.filter((each) => !inventory.suspended.includes(each))
     : still.processes;
   const { scheduleMisses = 0 } = still;
-  const restsMs = isInForce(still, inventory) && scheduleMisses === 0 ? HELD_MS / 2 : AGAIN_MS;
+  const restsMs = isInForce(still, inventory) && scheduleMisses === 0 ? SUSPENDED_MS / 2 : AGAIN_MS;
   // The first miss is retried in the next tick. Later ones wait, because each costs the tick a second.
-  const isDue = isNew || scheduleMisses === 1 || nowMs - (untilMs - HELD_MS) >= restsMs;
+  const isDue = isNew || scheduleMisses === 1 || nowMs - (untilMs - SUSPENDED_MS) >= restsMs;
   if (processes.length === 0 || !isDue) return kept(still);
-  const next = { ...still, processes, untilMs: nowMs + HELD_MS };
+  const next = { ...still, processes, untilMs: nowMs + SUSPENDED_MS };
   return {
     still: next,
     acts: [{ kind: 'suspend', side, processes, untilMs: next.untilMs }],

@@ -420,6 +420,12 @@ export type CommandResult = CommandStatus & {
  */
 export const OrderKind = v.picklist(['evict', 'replace', 'failover', 'move', 'abort']);
 
+/**
+ * The command `retire` is stored as `replace` with this name in place of an instance id. Earlier versions cannot read a new kind of
+ * order; this one they read, and refuse.
+ */
+export const RETAINED_GROUP = 'retained-group';
+
 /** What a person asked for by hand. Decided by the loop like anything else, and once for each `id`. */
 export const Order = v.looseObject({
   /** The person's request id: the same one again is the same order. */

@@ -4,9 +4,19 @@ import { beginEviction } from './evict/eviction.ts';
 import { beginRetirement, holdsRetirement } from './evict/replacement.ts';
 import { begin, type Way, wayOut } from './failover/begin.ts';
 import { abort } from './failover/failover.ts';
-import type { Order } from './observation.ts';
-import { blocksEviction } from './safety/rules.ts';
-import { activeSide, type Diagnosis, type OrderRecord, type State } from './state.ts';
+import { beginRetiringGroup, blocksRetiringGroup } from './failover/retained.ts';
+import type { Summary } from './history.ts';
+import { type InstanceId, isSame, type Order, RETAINED_GROUP } from './observation.ts';
+import { blocksDestruction } from './safety/gate.ts';
+import { blocksEviction, blocksNextEvictionStep } from './safety/rules.ts';
+import {
+  activeSide,
+  type Diagnosis,
+  type Eviction,
+  evictionsOf,
+  type OrderRecord,
+  type State,
+} from './state.ts';
 
 /** Results kept for repeated requests; older ones are forgotten. */
 const KEPT_MAX = 20;
@@ -34,13 +44,45 @@ export const decideOrder = (tick: Tick): Planned | null => {
     holds.some(({ rail }) => rail === 'I2') ||
     holds.every(({ untilMs }) => untilMs !== null && untilMs < lateAtMs);
   if (holds.length > 0 && isPassing && observation.nowMs < lateAtMs) return null;
+  if (order.instanceId === RETAINED_GROUP && holds.length === 0)
+    return beginRetiringGroup(accepted(tick, order, 'retire'), order.id);
   if (node === undefined || holds.length > 0) return refused(tick, order, wordsOf(holds));
-  const next = accepted(tick, order, order.kind);
   const orderId = order.id;
+  const next = accepted(tick, order, order.kind);
+  if (evictionsOf(state).some(isSame(node)))
+    return watching(next, asOrdered(next.state, node, orderId));
   return order.kind === 'replace' && isWorking(node)
     ? beginRetirement(next, node, { because: reasonOf(order), orderId })
     : beginEviction(next, node, { begunBy: 'order', orderId });
 };
+
+/** An eviction that the gate has stopped goes on as the operator's. */
+const asOrdered = (state: State, node: Diagnosis, orderId: string): State => {
+  const ordered = (eviction: Eviction): Eviction =>
+    isSame(node)(eviction) ? { ...eviction, begunBy: 'order', orderId } : eviction;
+  const { inFlight, finishing } = state;
+  return { ...state, inFlight: inFlight && ordered(inFlight), finishing: finishing.map(ordered) };
+};
+
+/** The commands that would be accepted now, so that no page recommends one that would be refused. */
+export const acceptedCommands = (tick: Tick): NonNullable<Summary['accepted']> => {
+  const troubled = tick.nodes.filter(
+    ({ suspicion, condition, slow }) =>
+      suspicion !== null || condition !== 'Healthy' || slow !== undefined,
+  );
+  const acceptedFor = (kind: Order['kind']): readonly InstanceId[] =>
+    troubled
+      .filter((node) => holdsOrder(tick, { kind, instanceId: node.instanceId }, node).length === 0)
+      .map(({ instanceId }) => instanceId);
+  const failover = holdsFleetOrder(tick, 'failover', wayOut(tick, 'order')).length === 0;
+  return { evict: acceptedFor('evict'), replace: acceptedFor('replace'), failover };
+};
+
+const holdsFleetOrder = (tick: Tick, kind: Order['kind'], way: Way): readonly Hold[] => [
+  ...tick.holds,
+  ...(tick.state.failover === null ? [] : [BUSY_FAILOVER]),
+  ...holdsMove(tick, kind, way),
+];
 
 const BUSY_FAILOVER = heldBy(
   'I1',
@@ -53,23 +95,20 @@ const decideFleetOrder = (tick: Tick, order: Order): Planned | null => {
   if (order.kind === 'abort') return decideAbort(tick, order);
   const kind = activeSide(state).loss === null ? 'order' : 'loss';
   const way = wayOut(tick, 'order');
-  const holds = [
-    ...tick.holds,
-    ...(state.failover === null ? [] : [BUSY_FAILOVER]),
-    ...holdsMove(tick, order, way),
-  ];
+  const holds = holdsFleetOrder(tick, order.kind, way);
   const isPassing = holds.some(({ rail }) => rail === 'I2');
   // What it needs to see is read from the next tick on.
   if (isPassing && observation.nowMs < order.atMs + WAITED_MS) return null;
   if (holds.length > 0) return refused(tick, order, wordsOf(holds));
-  const asked = { begunBy: kind, isPlanned: order.kind === 'move', orderId: order.id } as const;
+  const isPlanned = order.kind === 'move';
+  const asked = { begunBy: kind, isPlanned, isForced: !isPlanned, orderId: order.id } as const;
   return begin(accepted(tick, order, way.path), { ...way, because: reasonOf(order) }, asked);
 };
 
 /** A planned move is of a cluster that works, and never becomes a rebuilding, which loses what it has. */
 const holdsMove = (
   { policy, state, cluster }: Tick,
-  { kind }: Order,
+  kind: Order['kind'],
   way: Way,
 ): readonly Hold[] => {
   const busy = state.retirement ?? (kind === 'move' ? state.inFlight : null);
@@ -100,7 +139,7 @@ const decideAbort = (tick: Tick, order: Order): Planned => {
 const isWorking = ({ condition, suspicion }: Diagnosis): boolean =>
   suspicion === null && ['Healthy', 'Impaired', 'Severed'].includes(condition);
 
-type NodeOrder = Order & { readonly instanceId: string };
+type NodeOrder = Pick<Order, 'kind'> & { readonly instanceId: string };
 
 const holdsOrder = (tick: Tick, order: NodeOrder, node: Diagnosis | undefined): readonly Hold[] => {
   const { state } = tick;
@@ -108,6 +147,13 @@ const holdsOrder = (tick: Tick, order: NodeOrder, node: Diagnosis | undefined): 
   const leaving = state.finishing.find((each) => each.instanceId === instanceId);
   const busy = state.inFlight ?? state.retirement ?? leaving ?? null;
   if (state.failover !== null) return [BUSY_FAILOVER];
+  if (instanceId === RETAINED_GROUP) return blocksRetiringGroup(tick);
+  if (order.kind === 'evict' && node !== undefined && isStoppedAtGate(tick, node)) {
+    const isBegun = evictionsOf(state).find(isSame(node))?.confirmedAtMs != null;
+    return isBegun
+      ? blocksNextEvictionStep(tick, node)
+      : blocksEviction(tick, instanceId, { isOrdered: true });
+  }
   if (busy !== null) {
     const reason = `${busy.instanceId} is on its way out: one at a time, ask again when it is over`;
     return [heldBy('I1', reason, instanceId)];
@@ -116,6 +162,16 @@ const holdsOrder = (tick: Tick, order: NodeOrder, node: Diagnosis | undefined): 
     return holdsRetirement(tick, instanceId, true);
   }
   return blocksEviction(tick, instanceId, { isOrdered: true });
+};
+
+/** The member's removal has begun, and only the gate keeps it from going on. */
+const isStoppedAtGate = (tick: Tick, node: Diagnosis): boolean => {
+  const { retirement, inFlight } = tick.state;
+  const isStopping = inFlight === null && retirement?.phase === 'stop' && isSame(node)(retirement);
+  return (
+    (isStopping || evictionsOf(tick.state).some(isSame(node))) &&
+    blocksDestruction(tick, node.instanceId).length > 0
+  );
 };
 
 const wordsOf = (holds: readonly Hold[]): string =>

@@ -4,6 +4,7 @@
  * (I1); of several ripe nodes the one that has hurt longest.
  */
 import {
+  blocksOf,
   heldBy,
   holding,
   type Plan,
@@ -11,19 +12,23 @@ import {
   type Situation,
   type Tick,
   type Upkeep,
+  withBlocks,
 } from './acts.ts';
 import { holdHealthChecks } from './auto-scaling.ts';
-import { holdsReturning, isWaitedFor, keepAsides, setAside } from './evict/aside.ts';
+import { blocksUselessKill, isWaitedFor, keepAsides, setAside } from './evict/aside.ts';
 import { beginEviction, holdsGhost, planInFlight } from './evict/eviction.ts';
 import { keepFences } from './evict/fence.ts';
 import { finish, isFinishing, release } from './evict/finishing.ts';
 import { planReplacement } from './evict/replacement.ts';
-import { planLoss } from './failover/begin.ts';
+import { planLoss, withServing } from './failover/begin.ts';
 import { planMove } from './failover/move.ts';
 import { planRebuild } from './failover/rebuild.ts';
+import { keepRetained } from './failover/retained.ts';
 import { planGeneration, withVaultReport } from './failover/sessions.ts';
 import { decideOrder } from './orders.ts';
+import { blocksDestruction, blocksPlan } from './safety/gate.ts';
 import { blocksAnyAction, blocksEviction } from './safety/rules.ts';
+import { blocksDroppedMember } from './safety/stale-member.ts';
 import { hasRecentFailures } from './side.ts';
 import {
   activeSide,
@@ -35,13 +40,25 @@ import {
   isUnderWay,
 } from './state.ts';
 
+/** No plan leaves here without passing the gate. One that does not pass is dropped whole, together with its records. */
 export const planNext = (situation: Situation): Planned => {
-  const nextCheckAtMs = nextCheck(situation);
-  const seen = { ...situation, nextCheckAtMs, holds: blocksAnyAction(situation) };
+  const tick = tickOf(situation);
+  const planned = planAll(tick);
+  const blocks = blocksPlan(situation, planned);
+  return blocks.length === 0 ? planned : holding(tick, situation.state, blocks);
+};
+
+export const tickOf = (situation: Situation): Tick => ({
+  ...situation,
+  nextCheckAtMs: nextCheck(situation),
+  holds: blocksAnyAction(situation),
+});
+
+const planAll = (seen: Tick): Planned => {
   const { fences, acts: kept } = keepFences(seen);
-  const vault = withVaultReport(situation.state.vault, situation.observation);
-  const tick = { ...seen, state: { ...situation.state, fences, vault } };
-  const planned = withHealthChecks(tick, planGeneration(tick, planFleet(tick)));
+  const vault = withVaultReport(seen.state.vault, seen.observation);
+  const tick = { ...seen, state: { ...seen.state, fences, vault } };
+  const planned = withHealthChecks(tick, planGeneration(tick, withRetained(tick, planFleet(tick))));
   // An eviction that ends in this tick needs its fence no more.
   const evictions = evictionsOf(planned.state);
   const acts = kept.filter(
@@ -49,6 +66,13 @@ export const planNext = (situation: Situation): Planned => {
   );
   const fencing = { acts, reason: "update the peers' firewall rules" };
   return { ...planned, plan: withUpkeep(planned.plan, fencing) };
+};
+
+/** The retained group is never urgent, and a refusal about it must not cancel an action on the active one. */
+const withRetained = (tick: Tick, planned: Planned): Planned => {
+  if (planned.plan.kind === 'act') return planned;
+  const kept = keepRetained(tick, planned.state);
+  return { state: kept.state, plan: withUpkeep(planned.plan, kept) };
 };
 
 const withHealthChecks = (tick: Tick, planned: Planned): Planned => {
@@ -60,26 +84,32 @@ const withHealthChecks = (tick: Tick, planned: Planned): Planned => {
 };
 
 /** Beside whatever else is done: a host that does not answer must not keep the ladder from its next rung. */
-const withUpkeep = (plan: Plan, { acts, reason }: Upkeep): Plan => {
-  if (acts.length === 0) return plan;
-  if (plan.kind === 'act') return { ...plan, acts: [...plan.acts, ...acts] };
-  return { kind: 'act', acts, lastLook: false, reason, nextCheckAtMs: plan.nextCheckAtMs };
+const withUpkeep = (plan: Plan, { acts, reason, holds = [] }: Upkeep): Plan => {
+  if (acts.length === 0) return withBlocks(plan, holds);
+  if (plan.kind === 'act') return withBlocks({ ...plan, acts: [...plan.acts, ...acts] }, holds);
+  const { nextCheckAtMs } = plan;
+  const upkeep: Plan = { kind: 'act', acts, lastLook: false, reason, nextCheckAtMs };
+  return withBlocks(upkeep, [...blocksOf(plan), ...holds]);
 };
 
 /** People first, then the fleet as a whole, then its members. */
-const planFleet = (tick: Tick): Planned => {
-  const { state } = tick;
-  const obeyed = decideOrder(tick);
-  if (obeyed !== null) return goOn(tick, obeyed);
-  if (state.failover !== null) return planFailover(tick, state.failover);
+const planFleet = (given: Tick): Planned => {
+  const obeyed = decideOrder(given);
+  if (obeyed !== null) return goOn(given, obeyed);
+  if (given.state.failover !== null) return planFailover(given, given.state.failover);
+  const tick = withServing(given);
   const lost = planLoss(tick);
   const begun = lost === null ? null : goOn(tick, lost);
   if (begun?.plan.kind !== 'hold') return begun ?? planMembers(tick);
-  // What holds a failover back holds no eviction that is possible all the same.
-  const node = planMembers(tick);
-  if (node.plan.kind === 'act') return node;
-  const more = node.plan.kind === 'hold' ? node.plan.holds : [];
-  return { ...node, plan: { ...begun.plan, holds: [...begun.plan.holds, ...more] } };
+  // A blocked failover blocks no eviction that is possible all the same.
+  const { plan, state } = planMembers(tick);
+  return {
+    state,
+    plan: {
+      ...(plan.kind === 'act' ? plan : begun.plan),
+      holds: [...begun.plan.holds, ...blocksOf(plan)],
+    },
+  };
 };
 
 /** What was begun just now makes its first changes in the same tick: its record is committed before any of them is made. */
@@ -100,7 +130,8 @@ const planFailover = (tick: Tick, failover: Failover): Planned => {
   if (next === null || hasSwapped || !GUARDED.includes(next.phase)) return planned;
   const node = planMembers({ ...tick, state: planned.state });
   if (planned.plan.kind === 'watch') return node;
-  if (node.plan.kind !== 'act') return planned;
+  if (node.plan.kind !== 'act')
+    return { ...planned, plan: withBlocks(planned.plan, blocksOf(node.plan)) };
   // The failover's acts of this tick are not done, so no courier was started that could be waited for.
   const { courier } = failover;
   return { ...node, state: { ...node.state, failover: { ...next, courier } } };
@@ -132,7 +163,9 @@ const planMember = (tick: Tick): Planned => {
     holds: [
       ...blocksEviction(tick, node.instanceId),
       ...holdsGhost(tick, node),
-      ...holdsReturning(tick, node),
+      ...blocksUselessKill(tick, node),
+      ...blocksDroppedMember(tick, node),
+      ...blocksDestruction(tick, node.instanceId),
     ],
   }));
   const free = judged.find(({ holds }) => holds.length === 0);

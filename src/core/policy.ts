@@ -40,6 +40,8 @@ export interface Policy {
   readonly silenceToleranceMs: number;
   /** How long a member may give wrong answers. */
   readonly faultToleranceMs: number;
+  /** How long some partitions of a member may stall while others answer. One long call looks the same, and ends by itself. */
+  readonly partialStallToleranceMs: number;
   /** From launch until a node that never worked counts as failed. */
   readonly startupGraceMs: number;
   /** How long the core must list a joiner before it takes a seat. */
@@ -78,6 +80,8 @@ export interface Policy {
   readonly ghostPatienceMs: number;
   /** How long there must be no majority, beyond doubt, until a failover begins. */
   readonly confirmMs: number;
+  /** How long a stalled cluster may be without quorum until it fails over to the standby. */
+  readonly stallFailoverMs: number;
   /** Failover: from asking for instances until all of them run. */
   readonly launchDeadlineMs: number;
   /** Failover: how long the courier may take for all sessions, once. */
@@ -108,13 +112,24 @@ export interface Policy {
 
 type Profile = 'careful' | 'balanced' | 'eager';
 
-/** Tolerances by profile: silence / wrong answer. */
+/** Tolerances by profile. */
 export const PROFILES: Readonly<
-  Record<Profile, Pick<Policy, 'silenceToleranceMs' | 'faultToleranceMs'>>
+  Record<
+    Profile,
+    Pick<Policy, 'silenceToleranceMs' | 'faultToleranceMs' | 'partialStallToleranceMs'>
+  >
 > = {
-  careful: { silenceToleranceMs: 30_000, faultToleranceMs: 15_000 },
-  balanced: { silenceToleranceMs: 10_000, faultToleranceMs: 5_000 },
-  eager: { silenceToleranceMs: 4_000, faultToleranceMs: 3_000 },
+  careful: {
+    silenceToleranceMs: 30_000,
+    faultToleranceMs: 15_000,
+    partialStallToleranceMs: 60_000,
+  },
+  balanced: {
+    silenceToleranceMs: 10_000,
+    faultToleranceMs: 5_000,
+    partialStallToleranceMs: 30_000,
+  },
+  eager: { silenceToleranceMs: 4_000, faultToleranceMs: 3_000, partialStallToleranceMs: 15_000 },
 };
 
 export const DEFAULT_POLICY: Policy = {
@@ -160,6 +175,8 @@ export const DEFAULT_POLICY: Policy = {
   ghostPatienceMs: 600_000,
   // On top of the tolerances. Instances that come back from a pause of the whole zone do so in seconds.
   confirmMs: 10_000,
+  // A database failover takes one or two minutes, and the stall ends with it. A deadlock never ends.
+  stallFailoverMs: 300_000,
   // An instance runs 10-60 s after it was asked for; capacity that is short does not come back in minutes.
   launchDeadlineMs: 300_000,
   // A million entries take about a minute (goal: 15,000 in a second).

@@ -73,13 +73,14 @@ const acted = (
   const failover = state.failover && outcomes.reduce(withCourierOutcome, state.failover);
   const settled = (eviction: Eviction): Eviction =>
     outcomes.filter(isSame(eviction)).reduce(record, eviction);
-  const finishing = state.finishing.map(settled);
+  const isBack = (eviction: Eviction): boolean =>
+    outcomes.some((each) => isUndone(each) && isSame(eviction)(each));
+  const finishing = state.finishing.filter((each) => !isBack(each)).map(settled);
   const aside = asidesAfter(state.aside, outcomes);
   const still = state.still && outcomes.reduce(withScheduleOutcome, state.still);
   const told = { ...state, fences, retirement, failover, finishing, aside, still };
   if (inFlight === null) return told;
-  const isBack = outcomes.some((each) => isUndone(each) && isSame(inFlight)(each));
-  if (isBack) return { ...told, inFlight: null };
+  if (isBack(inFlight)) return { ...told, inFlight: null };
   const isKill = inFlight.rungs.some(({ rung }) => rung === 'kill');
   const isCounted = state.kills.some(
     ({ instanceId, atMs }) => instanceId === inFlight.instanceId && atMs >= inFlight.startedAtMs,

@@ -61,6 +61,27 @@ const Resync = v.looseObject({
 });
 export type Resync = DataOf<typeof Resync>;
 
+/** What is known about the cluster's backups (judge/backups.ts). */
+const Backups = v.looseObject({
+  /** The members at the last time that backups were in sync, and those that joined since. Empty: backups were never known to be in sync. */
+  members: v.array(
+    v.looseObject({
+      address: Address,
+      /** The `uuidSinceMs` of the member's process; 0 for a member outside the group. */
+      sinceMs: Ms,
+    }),
+  ),
+  /** Members that left alone while backups were in sync, so that the cluster kept all of their data. */
+  covered: v.array(InstanceId),
+  /** The last membership change or negative answer; `null` while backups are known to be in sync. */
+  askingSinceMs: MsOrNull,
+  /** Consecutive rounds in which every member reported its backups in sync. */
+  safeRounds: v.number(),
+  /** Since when the cluster has been observed without a gap. */
+  watchedSinceMs: Ms,
+});
+export type Backups = DataOf<typeof Backups>;
+
 /** A link that is cut for one direction, as peers see it. */
 const Cut = v.looseObject({
   via: InstanceId,
@@ -85,6 +106,8 @@ const Loss = v.looseObject({
   sinceMs: Ms,
   /** Since when that is certain: all members that could still form one are sick, gone, or too late. `null`: they still may. */
   sureSinceMs: MsOrNull,
+  /** When the remaining members last served well enough that no failover was needed. */
+  servedAtMs: v.exactOptional(Ms),
 });
 export type Loss = DataOf<typeof Loss>;
 
@@ -95,6 +118,16 @@ const Streak = v.looseObject({
   faultSinceMs: MsOrNull,
   /** Since when, without a break, it answered well and did no work. */
   stuckSinceMs: v.optional(MsOrNull, null),
+  /** How long the member has been stalled. Rounds without an answer do not count, and any canary reply ends the stall. */
+  stall: v.exactOptional(
+    v.looseObject({
+      anyMs: v.number(),
+      /** How long all sampled partitions have been stalled; `null`: some answer. */
+      allMs: MsOrNull,
+      /** The time of the last round if the member was stalled in it, else `null`. */
+      seenAtMs: MsOrNull,
+    }),
+  ),
   /** The observer reached the host at least once: the failures are the node's, not the network's. */
   reached: v.boolean(),
   /** Since when the observer has seen no failure, after the last bad round. */
@@ -177,6 +210,16 @@ const NodeMemory = v.looseObject({
   strayingSinceMs: v.optional(MsOrNull, null),
   /** Since when its application has failed users while those of all other members have served them. Absent until it was seen to serve. */
   unservedSinceMs: v.exactOptional(MsOrNull),
+  /** A run of late canary replies (judge/latency.ts). */
+  late: v.exactOptional(
+    v.looseObject({
+      sinceMs: Ms,
+      seenAtMs: Ms,
+      tookMs: v.number(),
+      /** Since when this member alone has been very slow on all sampled partitions. */
+      crawlingSinceMs: MsOrNull,
+    }),
+  ),
   /** What it did not answer, by the prober's own number: asked for again. */
   canaryPartition: v.optional(MsOrNull, null),
   /** It carried the fleet's tag when EC2 last told of it (I11). */
@@ -204,6 +247,7 @@ export const SideMemory = v.looseObject({
   cluster: ClusterCondition,
   clusterSinceMs: Ms,
   resync: v.optional(v.nullable(Resync), null),
+  backups: v.exactOptional(Backups),
   /** `null` while the core has a majority, or no observer can see. */
   loss: v.optional(v.nullable(Loss), null),
   /** For how long the majority was seen to be lost; also while there is one only with members that may be answering now and then. */

@@ -201,9 +201,20 @@ const Eviction = v.looseObject({
   /** `order`, `retirement`: no look stands it down. */
   begunBy: v.optional(v.picklist(['tolerance', 'order', 'retirement']), 'tolerance'),
   orderId: v.optional(v.nullable(v.string()), null),
+  /** What is wrong with a responsive victim (safety/remedy.ts). Absent: the victim was not responsive. */
+  symptom: v.exactOptional(v.string()),
   rungs: v.array(Rung),
 });
 export type Eviction = DataOf<typeof Eviction>;
+
+/** The last kill of a responsive member, remembered until its symptom has gone (safety/remedy.ts). */
+const Remedy = v.looseObject({
+  fence: Whole,
+  instanceId: InstanceId,
+  symptom: v.string(),
+  /** The kill, or the last time that another member had the symptom past its tolerance. */
+  seenAtMs: Ms,
+});
 
 /** Auto Scaling's own health checks, held still while users fail on several members (auto-scaling.ts). */
 const Still = v.looseObject({
@@ -212,10 +223,8 @@ const Still = v.looseObject({
   processes: v.array(v.string()),
   /** The last round in which users failed on several members. */
   badAtMs: Ms,
-  /** When a member was last on its way out, or could still be; absent in rows of earlier versions. */
+  /** When Quorate was last evicting or protecting a member; absent in rows of earlier versions. */
   curingAtMs: v.exactOptional(Ms),
-  /** The last round in which our own calls failed on several members. */
-  callsFailedAtMs: v.exactOptional(Ms),
   /** When a schedule of AWS lets them go, if no watcher does before. */
   untilMs: Ms,
   /** How often in a row the call that makes this schedule timed out or was throttled. */
@@ -223,7 +232,35 @@ const Still = v.looseObject({
 });
 export type Still = DataOf<typeof Still>;
 
-/** The host of a member that fails, asked while the member is within its tolerance (evict/ask-hosts.ts). */
+/** What a host said about the member's service, in the words of infra/documents/ask-host.sh. */
+const HostReport = v.looseObject({
+  askedAtMs: Ms,
+  service: v.string(),
+  /** When the running process started; `null`: no process runs, or the host did not say. */
+  startedAtMs: MsOrNull,
+  isStopping: True,
+});
+export type HostReport = DataOf<typeof HostReport>;
+
+/** One failure of a member, from its first failed probe until it is healthy again. */
+const Outage = v.looseObject({
+  sinceMs: Ms,
+  /** What the probes find at the member's port: `open`, `closed` or `unreachable`. */
+  port: v.string(),
+  /** The process that failed is gone or may be, and another one may be starting. */
+  mayRestart: v.boolean(),
+  /** The host could not be reached at some time. */
+  wasUnreachable: v.boolean(),
+  /** Quorate has asked the host to kill the member, so a stopped service is not an operator's doing. */
+  wasKilled: v.boolean(),
+  /** The last start, reboot, pause or gap in observation. An older report is outdated. */
+  changedAtMs: Ms,
+  /** When the startup grace began. */
+  graceFromMs: Ms,
+});
+export type Outage = DataOf<typeof Outage>;
+
+/** The one record of a host: the open question, its last report, and the outage of its member (judge/host-reports.ts). */
 const AskedHost = v.looseObject({
   instanceId: InstanceId,
   address: Address,
@@ -232,30 +269,28 @@ const AskedHost = v.looseObject({
   commandId: v.nullable(v.string()),
   /** The member's JVM has no memory left. */
   isExhausted: v.boolean(),
+  report: v.exactOptional(HostReport),
+  outage: v.exactOptional(Outage),
 });
 export type AskedHost = DataOf<typeof AskedHost>;
 
-/** A member that fails and that no other one lists: out of the load balancer until it works again, or is evicted (evict/aside.ts). */
+/**
+ * A member outside the cluster that is deregistered until it recovers or is evicted (evict/aside.ts). `untilMs`, `askedAtMs`, `service`
+ * and `isStartedAgain` are copies from the host's record, for status and for earlier versions; nothing is decided by them.
+ */
 const Aside = v.looseObject({
   instanceId: InstanceId,
   address: Address,
   failingSinceMs: v.number(),
-  /** Until when it may take to start again. */
+  /** The end of the startup grace. */
   untilMs: v.number(),
-  /** The load balancer was asked to leave it out, and has answered. */
+  /** The load balancer has confirmed the deregistration. */
   isOut: v.boolean(),
-  /** When its host was last asked for the service; 0: never. */
   askedAtMs: v.number(),
-  /** SSM's, while there is no answer yet. */
+  /** Always `null`; earlier versions keep their question to the host here. */
   commandId: v.nullable(v.string()),
-  /** The last answer, a word of infra/documents/ask-host.sh; `null`: there is none. */
   service: v.nullable(v.string()),
-  /** The process that runs there now began after the failure. */
   isStartedAgain: v.optional(v.boolean(), false),
-  /** By an eviction that was interrupted; absent in rows of earlier versions. */
-  mayBeKilled: v.exactOptional(v.boolean()),
-  /** It was set aside long after it failed, as at the end of a pause: until then its host's first answer is waited for. */
-  answerByMs: v.exactOptional(v.number()),
   /** How often the load balancer was to leave it out. */
   deregistrations: v.exactOptional(v.number()),
   /** Others had taken it out of the load balancer before, and it is theirs to put back. */
@@ -341,6 +376,8 @@ const inEveryPhase = {
   /** Asked for of a cluster that works, and only for as long as it does. */
   isPlanned: v.optional(v.boolean(), false),
   orderId: v.nullable(v.string()),
+  /** An operator gave the command `failover`, which overrides the gate. */
+  isForced: v.exactOptional(v.boolean()),
   from: SideName,
   /** The same in a rebuilding. */
   to: SideName,
@@ -418,6 +455,8 @@ const Retained = v.looseObject({
   processes: v.array(v.string()),
   /** When a schedule resumes those processes, unless Quorate postpones it. */
   untilMs: Ms,
+  /** A member that was in standby for a graceful replacement; the group's size does not remove it. */
+  standingBy: v.exactOptional(Target),
   /** The command that retires the group. Absent: none was given. */
   retiring: v.exactOptional(v.looseObject({ orderId: v.string(), sinceMs: Ms })),
 });
@@ -437,6 +476,7 @@ export const FleetMemory = v.looseObject({
   still: v.optional(v.nullable(Still), null),
   asked: v.exactOptional(v.array(AskedHost)),
   kills: v.array(Kill),
+  remedy: v.exactOptional(Remedy),
   retirement: v.optional(v.nullable(Retirement), null),
   /** No retirement before this time: the last one could not get a spare. */
   retireAfterMs: v.optional(Ms, 0),
@@ -526,6 +566,9 @@ export const withEnd = (
   orders.map((order) =>
     order.id === orderId && order.status === 'accepted' ? { ...order, ...end } : order,
   );
+
+export const hostOf = ({ asked = [] }: State, instanceId: InstanceId): AskedHost | undefined =>
+  asked.find((each) => each.instanceId === instanceId);
 
 export const activeSide = ({ active, sides }: Pick<State, 'active' | 'sides'>): SideMemory =>
   sides[active];

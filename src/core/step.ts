@@ -1,21 +1,31 @@
 /**
  * The whole decision of a tick, pure: equal policy, state and observation give an equal plan (I7). `settle.ts` records the result.
  */
-import type { Change, Plan, Planned, Question, Situation } from './acts.ts';
+import {
+  blocksOf,
+  type Change,
+  type Plan,
+  type Planned,
+  type Question,
+  type Situation,
+} from './acts.ts';
 import { askHosts } from './evict/ask-hosts.ts';
 import type { Summary } from './history.ts';
 import { impactSummaryOf } from './impact.ts';
 import { incidentAfter } from './incident.ts';
 import { diagnose } from './judge/diagnose.ts';
+import { withHostReports } from './judge/host-reports.ts';
 import {
   failingApplications,
   type InstanceId,
   type Observation,
   withOwnStandby,
 } from './observation.ts';
-import { planNext } from './plan.ts';
+import { acceptedCommands } from './orders.ts';
+import { planNext, tickOf } from './plan.ts';
 import type { Policy } from './policy.ts';
 import { blocksKept } from './safety/operator-intent.ts';
+import { withRemedy } from './safety/remedy.ts';
 import {
   activeSide,
   type ClusterDiagnosis,
@@ -48,11 +58,16 @@ export const step = (policy: Policy, before: State, observed: Observation): Step
         inventory: { ok: true, value: withOwnStandby(inventory.value, before.retirement) } as const,
       }
     : observed;
-  const situation = diagnose(policy, withoutGap(policy, before, observation), observation);
-  const { plan, state: planned } = planNext(situation);
+  const diagnosed = diagnose(policy, withoutGap(policy, before, observation), observation);
+  const situation = withRemedy(withHostReports(diagnosed));
+  const planned = planNext(situation);
+  const { plan } = planned;
   const { state, questions } = askHosts(situation, planned);
   const { state: learnt, nodes, cluster } = situation;
-  const summary = { ...summaryOf(situation, plan), ...impactSummaryOf(situation, before) };
+  const summary = {
+    ...summaryOf({ ...situation, state }, plan),
+    ...impactSummaryOf(situation, before),
+  };
   const incident = incidentAfter({ ...situation, before, learnt, state }, summary.impacts ?? []);
   const { incident: _, ...others } = state;
   return {
@@ -103,10 +118,13 @@ const changesSince = (
   return [...ofNodes, ofCluster].filter(({ from, to }) => from !== to);
 };
 
-const summaryOf = (
-  { policy, cluster, nodes, state, observation }: Situation,
-  plan: Plan,
-): Summary => {
+const summaryOf = (situation: Situation, plan: Plan): Summary => {
+  const { policy, cluster, nodes, state, observation } = situation;
+  const holds = blocksOf(plan);
+  const mayNeedOperator =
+    holds.length > 0 ||
+    activeSide(state).loss !== null ||
+    nodes.some(({ slow }) => slow !== undefined);
   const { nowMs, inventory } = observation;
   const instances = inventory.ok ? inventory.value.instances : [];
   const kept = instances.flatMap(({ instanceId }) => blocksKept(inventory, instanceId));
@@ -122,7 +140,8 @@ const summaryOf = (
     mode: policy.mode,
     failover: policy.failover,
     because: cluster.because,
-    holds: plan.kind === 'hold' ? plan.holds : [],
+    holds,
+    ...(mayNeedOperator && { accepted: acceptedCommands(tickOf(situation)) }),
     ...(kept.length > 0 && { kept }),
     ...(fills.length > 0 && { fills }),
     suspects: nodes.flatMap((node) => {

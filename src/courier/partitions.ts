@@ -118,7 +118,8 @@ export const createPartitions = (
         const each = known.length === 0 ? 1 : sum / known.length;
         const lacking = own.filter((state, n) => !state.wasCarried && !isReadable(state, n)).length;
         partitions += lacking;
-        entries += Math.ceil(lacking * each);
+        // Never 0 while a partition is unread: the controller takes 0 for a complete copy.
+        entries += Math.max(Math.ceil(lacking * each), Math.min(lacking, 1));
       }
       return { partitions, entries };
     },

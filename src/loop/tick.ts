@@ -7,7 +7,16 @@
  */
 
 import { isDeepStrictEqual } from 'node:util';
-import type { Act, ActOutcome, Hold, Outcome, Performed, Plan, Question } from '../core/acts.ts';
+import {
+  type Act,
+  type ActOutcome,
+  blocksOf,
+  type Hold,
+  type Outcome,
+  type Performed,
+  type Plan,
+  type Question,
+} from '../core/acts.ts';
 import { withCommands } from '../core/evict/ask-hosts.ts';
 import { isScaledToZero } from '../core/impact.ts';
 import { lastLook } from '../core/judge/last-look.ts';
@@ -116,7 +125,7 @@ export const tickWithoutStore = async (
   const observation = await observe(context, before);
   const stepped = step(context.policy, before, observation);
   const hold: Hold = { rail: 'I6', instanceId: null, reason, untilMs: null };
-  const holds = stepped.plan.kind === 'hold' ? [...stepped.plan.holds, hold] : [hold];
+  const holds = [...blocksOf(stepped.plan), hold];
   const { nextCheckAtMs } = stepped.plan;
   const state = stepped.learnt;
   const plan: Plan = { kind: 'hold', holds, nextCheckAtMs };

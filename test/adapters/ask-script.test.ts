@@ -28,7 +28,7 @@ describe('the question to a host', () => {
   it.each([
     ['loaded', 'active', 'running'],
     ['loaded', 'reloading', 'running'],
-    ['loaded', 'deactivating', 'running'],
+    ['loaded', 'deactivating', 'running stopping'],
     ['loaded', 'activating', 'starting'],
     ['loaded', 'failed', 'failed'],
     ['loaded', 'inactive', 'inactive'],

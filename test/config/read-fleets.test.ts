@@ -33,9 +33,9 @@ const withLine = (line: string): string => `fleets:
 describe('a sound fleets file', () => {
   it('may name any profile that the policy has', () => {
     const tolerances = Object.keys(PROFILES).map((profile) => {
-      const { silenceToleranceMs, faultToleranceMs } =
+      const { silenceToleranceMs, faultToleranceMs, partialStallToleranceMs } =
         readFleets(withLine(`profile: ${profile}`), 'fleets.yml')[0]?.policy ?? DEFAULT_POLICY;
-      return [profile, { silenceToleranceMs, faultToleranceMs }];
+      return [profile, { silenceToleranceMs, faultToleranceMs, partialStallToleranceMs }];
     });
 
     expect(Object.fromEntries(tolerances)).toEqual(PROFILES);
@@ -78,7 +78,7 @@ describe('a sound fleets file', () => {
     expect(fleet?.policy).toEqual({
       ...DEFAULT_POLICY,
       mode: 'act',
-      silenceToleranceMs: PROFILES.eager.silenceToleranceMs,
+      ...PROFILES.eager,
       faultToleranceMs: 2_000,
       startupGraceMs: 900_000,
       fleetKillsMax: 5,

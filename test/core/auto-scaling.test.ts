@@ -117,12 +117,10 @@ describe("Auto Scaling's health checks", () => {
     expect(words).toEqual(['2 suspend', '302 suspend', '603 suspend']);
   });
 
-  it('go on when users fail for good and nothing is evicted, and stop again for the next eviction', () => {
-    const isHung = (s: number) => s >= 900 && s < 906;
-    const { words, state } = play({ failing: () => [1, 2], isHung, untilS: 1_000 });
-    expect(words).toEqual(['2 suspend', '301 unsuspend', '900 suspend']);
+  it('stay suspended for as long as the application fails on several responsive members', () => {
+    const { words } = play({ failing: () => [1, 2], untilS: 1_000 });
+    expect(words).toEqual(['2 suspend', '302 suspend', '602 suspend', '902 suspend']);
     expect(play({ failing: from(1, 400), untilS: 420 }).state.still).toBeNull();
-    expect(state.still?.processes).toEqual(HASTY);
   });
 
   it.each<[string, Course]>([
@@ -138,13 +136,13 @@ describe("Auto Scaling's health checks", () => {
     expect(play({ failing: () => [], unhealthy: () => [1, 2] }).words[0]).toBe('2 suspend');
   });
 
-  it('wait five minutes for the load balancer to see that applications serve again', () => {
+  it('wait for the load balancer to see that applications serve again', () => {
     const resumed = (healthyAtS: number) =>
       play({ failing: from(1, 200), unhealthy: from(60, healthyAtS), untilS: 600 }).words.filter(
         (each) => each.includes('unsuspend'),
       );
     expect(resumed(340)).toEqual(['349 unsuspend']);
-    expect(resumed(999)).toEqual(['499 unsuspend']);
+    expect(resumed(999)).toEqual([]);
   });
 
   it('replace no member that works, but whose memory will be full in hours', () => {

@@ -219,8 +219,14 @@ export const play = (
   return steps;
 };
 
+/** Works, and reports its backups in sync. */
+export const inSync = (...lists: number[]): Sight => ({
+  ...works(...lists),
+  safe: { answer: 'ok', value: true, tookMs: 2 },
+});
+
 export const HEALTHY_THREE: Scene = {
-  sights: { 1: works(1, 2, 3), 2: works(1, 2, 3), 3: works(1, 2, 3) },
+  sights: { 1: inSync(1, 2, 3), 2: inSync(1, 2, 3), 3: inSync(1, 2, 3) },
 };
 
 /** A state in which three members have been healthy and established for a while, last seen at `T0`. */

@@ -10,7 +10,7 @@ import { QUIET } from '../adapters/reports.ts';
 import { useWire } from '../adapters/use-wire.ts';
 import { FLEET, SETTINGS } from '../adapters/wire-fleet.ts';
 import { json } from '../adapters/wire-server.ts';
-import { play, T0, works } from '../core/world.ts';
+import { inSync, play, T0 } from '../core/world.ts';
 
 const { clients } = useWire(() => ({ PutMetricData: json({}) }));
 
@@ -24,7 +24,7 @@ const uuid = (n: number): string =>
 /** The state of a fleet that has been well for a while, each of its nodes since a time of its own. */
 const stateOf = (nodes: number): string => {
   const all = Array.from({ length: nodes }, (_, index) => index + 1);
-  const sights = Object.fromEntries(all.map((n) => [n, works(...all)]));
+  const sights = Object.fromEntries(all.map((n) => [n, inSync(...all)]));
   const state = play([{ fromMs: T0 - 20_000, scene: { sights } }], T0).at(-1)?.state;
   let times = 0;
   return textOfState(state as State)

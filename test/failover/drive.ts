@@ -182,7 +182,27 @@ const depsOf = (world: TwoSides, store: MemoryStore, { tell, write }: Means): De
       const finishedAtMs = world.nowMs;
       return { kind: act.kind, startedAtMs, finishedAtMs, outcome, detail: '', commandId: null };
     },
-    commandResults: async () => await Promise.resolve([]),
+    ask: async ({ kind, target }) => {
+      const { nowMs } = world;
+      const commandId = `question ${target.instanceId} ${nowMs}`;
+      return await Promise.resolve({
+        kind,
+        startedAtMs: nowMs,
+        finishedAtMs: nowMs,
+        outcome: 'done',
+        detail: '',
+        commandId,
+      });
+    },
+    commandResults: async ({ commandId, instanceIds }) =>
+      await Promise.resolve(
+        instanceIds.map((instanceId) => ({
+          commandId,
+          instanceId,
+          status: 'succeeded',
+          detail: world.serviceOf(instanceId),
+        })),
+      ),
   },
   reporter: {
     report: async (report) => {

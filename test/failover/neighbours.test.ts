@@ -80,7 +80,8 @@ describe.skipIf(!hasFirstVersion)('this version and the first one', () => {
   });
 
   it.each([0, 1, 2, 3])('end an eviction that the other one left after %i rungs', async (count) => {
-    const isThere = ({ inFlight }: State): boolean => (inFlight?.rungs.length ?? -1) >= count;
+    const isThere = ({ inFlight, finishing = [] }: State): boolean =>
+      ((inFlight ?? finishing[0])?.rungs.length ?? -1) >= count;
     expect(await relayed({ happens: strike(1, 'hung') }, isThere)).toEqual([well, well]);
   });
 });

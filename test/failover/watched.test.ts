@@ -96,7 +96,9 @@ describe('a planned move of a cluster that was whole', () => {
     expect(played.reports.map(({ sentence }) => sentence).join()).toMatch(
       /asked for by ana: a test; since then QuorumLost: /,
     );
-    expect(ended(played)).toEqual({ active: 'green', serving: 3, left: [] });
+    // Five sessions could not be read, and the member that is left may hold their backups.
+    expect(ended(played)).toMatchObject({ active: 'green', serving: 3 });
+    expect(played.state.retained?.side).toBe('blue');
   });
 
   it('waits for no courier when no member can be read', async () => {

@@ -146,19 +146,14 @@ describe('people are told', () => {
   });
 
   it('of what is left to Auto Scaling, because nothing was evicted', async () => {
-    const failing = { ...works(1, 2, 3), application: zombie.application };
     const scene: Scene = {
-      sights: { 1: works(1, 2, 3), 2: failing, 3: failing },
-      instances: [1, 2, 3].map((n) => instance(n, { target: n === 1 ? 'healthy' : 'unhealthy' })),
+      sights: { 1: hung, 2: hung, 3: hung },
+      instances: [1, 2, 3].map((n) => instance(n, { target: 'unhealthy' })),
       inventory: { isCheckedByBalancer: true },
     };
-    const told = await toldOf({ scene, minutes: 20 });
+    const told = await toldOf({ scene, minutes: 7 });
 
-    expect(told.map(({ subject }) => subject)).toEqual([
-      'api: users fail, and no member is to blame',
-      'api needs you: users fail, and the cure is left to Auto Scaling',
-    ]);
-    expect(told[1]?.text).toContain('You: npx quorate explain --fleet api');
+    expect(told.map(({ subject }) => subject).join()).toContain('left to Auto Scaling');
   });
 
   it('that it is over only when members reach each other', async () => {

@@ -58,6 +58,7 @@ describe('explain', () => {
           { probe: 'view', answer: 'lists 3 in 3 ms' },
           { probe: 'canary', answer: 'off' },
           { probe: 'application', answer: 'answers in 1 ms' },
+          { probe: 'safe', answer: 'yes in 2 ms' },
         ],
       })),
       streaks: [],

@@ -1,68 +1,115 @@
 /**
- * Hosts are asked what their member's JVM counts of itself, which needs no answer of the JVM:
+ * When hosts are asked about their member's service and about the JVM's own counters, which need no answer from the JVM:
  *
- *   while it is tolerated   the others wait for it. One without memory is evicted at once. That is all that a host's answer shortens, and
- *                           its silence changes nothing
- *   every few minutes       about members that work, where no metrics tell how their memory fills (judge/memory.ts)
+ *   while the member fails   a JVM without memory is evicted at once, and a service that has failed is not waited for
+ *   every few minutes        about healthy members whose memory no metrics report (judge/memory.ts)
+ *
+ * judge/host-reports.ts records the answers.
  */
-import type { Question, Situation } from '../acts.ts';
-import { toldIn, UNTOLD, withAnswers } from '../judge/memory.ts';
-import { type InstanceId, instanceIn, isSame, type Observation, targetOf } from '../observation.ts';
+import type { Planned, Question, Situation } from '../acts.ts';
+import { HOST_ANSWER_MS, reportCountsFromMs } from '../judge/host-reports.ts';
+import { toldIn, UNTOLD } from '../judge/memory.ts';
+import {
+  type InstanceId,
+  instanceIn,
+  isLeaving,
+  isSame,
+  type Observation,
+  targetOf,
+} from '../observation.ts';
 import { ownershipProblems } from '../safety/ownership.ts';
+import { blocksDuringRestart } from '../safety/restart-grace.ts';
 import { blocksAnyAction } from '../safety/rules.ts';
 import {
   type AskedHost,
   activeSide,
   type Diagnosis,
   evictionsOf,
+  hostOf,
   type State,
   withNode,
 } from '../state.ts';
 
-/** Its memory may have been full only since the last question. */
+/** The shortest time between two questions: the JVM's memory may have filled since the last one. */
 const ASK_AGAIN_MS = 4_000;
+/** The longest time between two questions about a member that fails ... */
+const ASK_AT_LEAST_MS = 60_000;
+/** ... or that an operator has stopped, perhaps for the weekend. */
+const ASK_STOPPED_MS = 600_000;
 
-/** @param state with what this tick has planned */
 export const askHosts = (
-  tick: Situation,
-  { asked: before = [], ...state }: State,
+  situation: Situation,
+  planned: Planned,
 ): { readonly state: State; readonly questions: readonly Question[] } => {
-  const { nodes, observation } = tick;
-  const { nowMs, commands } = observation;
-  const known = withAnswers({ asked: before }, commands);
-  const isHeld = blocksAnyAction(tick).length > 0;
-  const tolerated = nodes.filter((node) => isTolerated(tick, state, node));
-  const due = tolerated.filter((node) => isToBeAsked(known.find(isSame(node)), node, nowMs));
-  const counted = toCount(tick, state);
-  const asking = (isHeld ? [] : [...due, ...counted]).map((node): AskedHost => {
-    return { ...targetOf(node), askedAtMs: nowMs, commandId: null, isExhausted: false };
+  const { nodes, observation } = situation;
+  const { nowMs } = observation;
+  const { asked: known = [], ...state } = planned.state;
+  const tick = { ...situation, state: planned.state };
+  const isHeld = blocksAnyAction(situation).length > 0;
+  const counted = isHeld ? [] : toCount(situation, state);
+  const due = isHeld ? [] : [...nodes.filter((node) => isDue(tick, node)), ...counted];
+  const asking = due.map((node): AskedHost => {
+    const before = known.find(isSame(node));
+    return { ...before, ...targetOf(node), askedAtMs: nowMs, commandId: null, isExhausted: false };
   });
-  // The eviction of one without memory goes on by the same answer. One for a forecast is waited for.
-  const isWanted = (host: AskedHost): boolean =>
-    host.isExhausted
-      ? nodes.some((node) => isSame(host)(node) && isFailing(state, node))
-      : host.commandId !== null || tolerated.some(isSame(host));
-  const left = known.filter((host) => isWanted(host) && !asking.some(isSame(host)));
-  const asked = [...left, ...asking];
+  const left = known.filter((host) => isWanted(tick, host) && !asking.some(isSame(host)));
+  const asked = [...left, ...asking].map((host) => withKill(host, planned));
   return {
-    state:
-      asked.length === 0 ? state : { ...withCounted(state, isHeld ? [] : counted, nowMs), asked },
+    state: asked.length === 0 ? state : { ...withCounted(state, counted, nowMs), asked },
     questions: asking.map((host) => ({ kind: 'ask', target: targetOf(host) })),
   };
 };
 
-/** It was never asked, or its answer may no longer hold: what was asked while it worked says nothing of it now. */
-const isToBeAsked = (
-  host: AskedHost | undefined,
-  { suspicion }: Diagnosis,
-  nowMs: number,
-): boolean => {
+/** A record is kept while an answer is awaited, or while its member is known and fails. */
+const isWanted = ({ state, nodes }: Situation, host: AskedHost): boolean =>
+  activeSide(state).nodes[host.instanceId] !== undefined &&
+  (host.commandId !== null ||
+    host.outage !== undefined ||
+    nodes.some((node) => isSame(host)(node) && isFailing(state, node)));
+
+/** The kill is recorded before it is sent, so that its effect is never taken for an operator's. */
+const withKill = (host: AskedHost, { plan }: Planned): AskedHost =>
+  host.outage !== undefined &&
+  plan.kind === 'act' &&
+  plan.acts.some((act) => act.kind === 'kill' && isSame(host)(act.target))
+    ? { ...host, outage: { ...host.outage, wasKilled: true } }
+    : host;
+
+const isDue = (tick: Situation, node: Diagnosis): boolean => {
+  if (!isOfInterest(tick, node)) return false;
+  const { nowMs } = tick.observation;
+  const host = hostOf(tick.state, node.instanceId);
   if (host === undefined) return true;
-  if (host.commandId !== null || host.isExhausted) return false;
-  const ageMs = nowMs - host.askedAtMs;
-  return suspicion === null
-    ? ageMs >= COUNT_AGAIN_MS
-    : ageMs >= ASK_AGAIN_MS || host.askedAtMs < suspicion.sinceMs;
+  const { outage, askedAtMs, commandId, isExhausted, report } = host;
+  const ageMs = nowMs - askedAtMs;
+  if (outage === undefined) return commandId === null && !isExhausted && ageMs >= COUNT_AGAIN_MS;
+  if (isExhausted && outage.port === 'open') return false;
+  if (commandId !== null && ageMs < HOST_ANSWER_MS) return false;
+  const countsFromMs = outage.mayRestart ? reportCountsFromMs(tick, outage) : outage.changedAtMs;
+  if (outage.port === 'closed' && nowMs < countsFromMs) return false;
+  if (askedAtMs < countsFromMs && nowMs >= countsFromMs) return true;
+  // After the tolerance, each wait is as long as the member had been failing at the last question.
+  const isTolerated = nowMs < (node.suspicion?.ripeAtMs ?? 0);
+  const longestMs = report?.service === 'inactive' ? ASK_STOPPED_MS : ASK_AT_LEAST_MS;
+  const waitMs = isTolerated ? 0 : Math.min(askedAtMs - outage.sinceMs, longestMs);
+  return ageMs >= Math.max(ASK_AGAIN_MS, waitMs);
+};
+
+/** The member fails, and the answer could change what is done. */
+const isOfInterest = (tick: Situation, node: Diagnosis): boolean => {
+  const { state, observation } = tick;
+  if (!isFailing(state, node) || !mayBeAsked(observation, node.instanceId)) return false;
+  if (blocksDuringRestart(tick, node).length > 0) return true;
+  const instance = instanceIn(observation, node.instanceId);
+  const isGone =
+    hostOf(state, node.instanceId)?.outage?.port === 'closed' &&
+    instance !== undefined &&
+    isLeaving(instance);
+  return (
+    activeSide(state).nodes[node.instanceId]?.hasWorked === true &&
+    !isGone &&
+    !evictionsOf(state).some(isSame(node))
+  );
 };
 
 /** A leak of hours is foreseen within half an hour. */
@@ -105,14 +152,6 @@ const withCounted = (state: State, counted: readonly Diagnosis[], nowMs: number)
 /** One that runs out of memory may fail its users for seconds before it is silent: its host can have answered by then. */
 const isFailing = (state: State, { instanceId, suspicion }: Diagnosis): boolean =>
   suspicion !== null || activeSide(state).nodes[instanceId]?.unservedSinceMs != null;
-
-/** It has worked, fails, and is neither evicted nor set aside. */
-const isTolerated = ({ observation }: Situation, state: State, node: Diagnosis): boolean =>
-  isFailing(state, node) &&
-  mayBeAsked(observation, node.instanceId) &&
-  activeSide(state).nodes[node.instanceId]?.hasWorked === true &&
-  !state.aside.some(isSame(node)) &&
-  !evictionsOf(state).some(isSame(node));
 
 /** Also a question runs a script there. */
 const mayBeAsked = (observation: Observation, instanceId: InstanceId): boolean =>

@@ -1,6 +1,7 @@
 /** One eviction from its record to its end: begun, resumed by a later invocation, or over. */
 
 import { acting, type Hold, heldBy, holding, type Planned, type Tick, watching } from '../acts.ts';
+import { NEWER_PROCESS } from '../judge/host-reports.ts';
 import { NO_ANSWERS } from '../judge/process.ts';
 import { STOPPED_TIMERS } from '../judge/timers.ts';
 import {
@@ -15,8 +16,12 @@ import {
   type Target,
   targetOf,
 } from '../observation.ts';
+import { blocksDestruction } from '../safety/gate.ts';
 import { blocksReplacement } from '../safety/operator-intent.ts';
+import { symptomOf } from '../safety/remedy.ts';
 import { blocksEviction, blocksNextEvictionStep } from '../safety/rules.ts';
+import { blocksDroppedMember } from '../safety/stale-member.ts';
+import { isOneOfTwo } from '../safety/two-members.ts';
 import {
   activeSide,
   asUnconfirmed,
@@ -31,7 +36,7 @@ import {
   withEnd,
   withNode,
 } from '../state.ts';
-import { interrupted } from './aside.ts';
+import { asideOf } from './aside.ts';
 import { isHalf, type Peers, peerIds, refusalForFence } from './fence.ts';
 import {
   climb,
@@ -68,20 +73,30 @@ export const takeOver = (tick: Tick, node: Diagnosis, how: Origin): Planned => {
 
 const recordOf = (
   { state, observation: { nowMs } }: Tick,
-  { instanceId, address, condition, suspicion }: Diagnosis,
+  node: Diagnosis,
   how: Origin,
 ): Eviction => ({
   fence: state.fence + 1,
-  instanceId,
-  address,
-  condition,
-  failingSinceMs: suspicion?.sinceMs ?? nowMs,
+  ...targetOf(node),
+  ...diagnosisOf(node, nowMs),
   startedAtMs: nowMs,
   confirmedAtMs: how.begunBy === 'tolerance' ? null : nowMs,
   evictedAtMs: null,
   ...how,
   rungs: [],
 });
+
+const diagnosisOf = (
+  node: Diagnosis,
+  otherwiseSinceMs: number,
+): Pick<Eviction, 'condition' | 'failingSinceMs' | 'symptom'> => {
+  const symptom = symptomOf(node);
+  return {
+    condition: node.condition,
+    failingSinceMs: node.suspicion?.sinceMs ?? otherwiseSinceMs,
+    ...(symptom !== null && { symptom }),
+  };
+};
 
 const evict = (tick: Tick, eviction: Eviction, reason: string): Planned => {
   const context = contextOf(tick, eviction);
@@ -128,7 +143,11 @@ export const planInFlight = (tick: Tick, eviction: Eviction): Planned => {
     return tick.holds.length > 0 ? holding(tick, state, tick.holds) : resume(tick, eviction);
   }
   const node = nodes.find(isSame(eviction));
-  const holds = node === undefined ? tick.holds : blocksNextEvictionStep(tick, node);
+  const step = climb(confirmed(eviction, tick), context);
+  const isDestructive =
+    tick.holds.length === 0 && step.acts.some(({ kind }) => kind !== 'deregister');
+  const gated = isDestructive ? blocksDestruction(tick, eviction.instanceId) : [];
+  const holds = node === undefined ? tick.holds : [...blocksNextEvictionStep(tick, node), ...gated];
   if (holds.length > 0) {
     // It works again, and the others cannot do without it: it is put back, and not left as it is after a kill that failed.
     const isBack = node?.suspicion === null && tick.holds.length === 0;
@@ -136,7 +155,6 @@ export const planInFlight = (tick: Tick, eviction: Eviction): Planned => {
       ? watching(tick, { ...state, inFlight: asUnconfirmed(eviction) })
       : holding(tick, state, holds);
   }
-  const step = climb(confirmed(eviction, tick), context);
   if (isTakenOut(step.eviction, context)) {
     return rungOf(step.eviction, 'kill')?.outcome === 'done'
       ? watching(tick, ended(state, observation, step.eviction, TAKEN_OUT))
@@ -158,9 +176,6 @@ const isTakenOut = (
   { instance }: Pick<EvictionContext, 'instance'>,
 ): boolean =>
   begunBy !== 'order' && evictedAtMs !== null && instance !== null && isDetached(instance);
-
-/** The exit code of a host that finds a process which is newer than the fault (infra/documents/kill-member.sh). */
-const NEWER_PROCESS = 14;
 
 /** The process that failed has ended by itself or was restarted, before its peers were asked for anything. */
 const isRestarted = ({ begunBy, rungs }: Eviction, { command }: EvictionContext): boolean =>
@@ -213,7 +228,11 @@ const ended = (
     ...state,
     inFlight: null,
     retirement: isReplaced ? left : retirement,
-    orders: withEnd(orders, orderId, { status: 'done', detail, atMs: nowMs }),
+    // An operator may have evicted a member whose replacement was ordered before.
+    orders: [orderId, isReplaced ? retirement.orderId : null].reduce(
+      (all, id) => withEnd(all, id, { status: 'done', detail, atMs: nowMs }),
+      orders,
+    ),
   };
 };
 
@@ -231,13 +250,22 @@ const resume = (tick: Tick, eviction: Eviction): Planned => {
   if (isLeaving(instance) && !isEvictable(node, observation.nowMs))
     return watching(tick, ended(state, observation, eviction, 'it leaves the group already'));
   if (isEvictable(node, observation.nowMs) && instance.kept === undefined) {
-    const aside = eviction.begunBy === 'tolerance' ? interrupted(tick, node) : null;
-    if (aside !== null)
-      return watching(tick, { ...state, inFlight: null, aside: [...state.aside, aside] });
-    const holds = blocksEviction(tick, instanceId, { isOrdered: eviction.begunBy === 'order' });
+    const isOrdered = eviction.begunBy === 'order';
+    const gated = isOrdered
+      ? []
+      : [...blocksDestruction(tick, instanceId), ...blocksDroppedMember(tick, node)];
+    // The member is outside the cluster and may come back. It may have been deregistered, so that is remembered.
+    if (gated.length > 0 && (node.condition === 'Dead' || node.condition === 'Island')) {
+      const others = state.aside.filter((each) => !isSame(node)(each));
+      return watching(tick, {
+        ...state,
+        inFlight: null,
+        aside: [...others, { ...asideOf(tick, node), deregistrations: 1 }],
+      });
+    }
+    const holds = [...blocksEviction(tick, instanceId, { isOrdered }), ...gated];
     if (holds.length > 0) return holding(tick, state, holds);
-    const failingSinceMs = node.suspicion?.sinceMs ?? eviction.failingSinceMs;
-    const again = { ...eviction, condition: node.condition, failingSinceMs };
+    const again = { ...eviction, ...diagnosisOf(node, eviction.failingSinceMs) };
     return evict(tick, again, 'evict, taken up again');
   }
   if (node.suspicion !== null && observation.nowMs < node.suspicion.ripeAtMs) {
@@ -302,9 +330,11 @@ const isListed = (tick: Tick, { instanceId, address }: Eviction): boolean | null
   const { inventory } = observation;
   if (inventory.ok && isReused(inventory.value, { instanceId, address })) return false;
   // Of two members the one that is left is no majority, and still the only one to ask.
-  const isOneOfTwo = activeSide(state).seats.length === 2 && cluster.core.length === 1;
+  const isLastOfTwo =
+    (activeSide(state).seats.length === 2 && cluster.core.length === 1) ||
+    isOneOfTwo(tick, instanceId);
   const isSplit = cluster.condition === 'Split';
-  if (!isCurable(cluster) && !isOneOfTwo && !isSplit) return null;
+  if (!isCurable(cluster) && !isLastOfTwo && !isSplit) return null;
   return peersIn(tick, instanceId).some(({ view, lastView }) =>
     [...(view ?? []), ...(lastView ?? [])].includes(address),
   );

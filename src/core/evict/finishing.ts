@@ -3,7 +3,7 @@
  * instance, which may drain for minutes (Auto Scaling waits for the deregistration delay, 300 s by default). Of several members that
  * fall sick together each gets its own eviction, one tick after the other, as far as a witness other than our own probers confirms it.
  */
-import type { Act, Planned, Tick, Upkeep } from '../acts.ts';
+import { type Act, blocksOf, type Hold, type Planned, type Tick, type Upkeep } from '../acts.ts';
 import { isRefusal } from '../judge/process.ts';
 import { findingsOf } from '../judge/round.ts';
 import { isIndependentlyConfirmed } from '../judge/witnesses.ts';
@@ -20,8 +20,10 @@ export const release = (tick: Tick): Tick => {
   if (inFlight === null || inFlight.confirmedAtMs === null) return tick;
   // What replaces a member in good order is one act, from the spare until no member lists it.
   if (retirement !== null && !isOut(tick, inFlight)) return tick;
-  // One that is kept stays where it is, and must not keep the others from being cured.
-  const isKept = blocksKept(tick.observation.inventory, inFlight.instanceId).length > 0;
+  // A victim that is kept, or that the gate spares, stays where it is. It must not hold up other evictions.
+  const isKept =
+    blocksKept(tick.observation.inventory, inFlight.instanceId).length > 0 ||
+    blocksOf(planInFlight(tick, inFlight).plan).some(isOfGate);
   const isNext = isKillAsked(inFlight) && isOtherDue(tick, inFlight);
   if (!isKept && !isOut(tick, inFlight) && !isNext) return tick;
   // A last look is taken for the eviction in flight alone.
@@ -42,6 +44,8 @@ const isOut = ({ state, observation }: Tick, eviction: Eviction): boolean => {
   const isShutOut = fence !== undefined && stateOfFence(fence) === 'holds';
   return eviction.evictedAtMs !== null && (isObeyed || isShutOut);
 };
+
+const isOfGate = ({ rail }: Hold): boolean => rail === 'I13' || rail === 'I14' || rail === 'I15';
 
 const isKillAsked = (eviction: Eviction): boolean =>
   (rungOf(eviction, 'kill')?.commandId ?? null) !== null;
@@ -66,6 +70,7 @@ export const isFinishing = (
 /** Each goes on by the same ladder and rails as the one in flight. One that needs another last look takes that place when it is free. */
 export const finish = (tick: Tick, planned: State): Upkeep & Pick<Planned, 'state'> => {
   const acts: Act[] = [];
+  const holds: Hold[] = [];
   let reason = '';
   let state = planned;
   for (const eviction of planned.finishing) {
@@ -77,6 +82,7 @@ export const finish = (tick: Tick, planned: State): Upkeep & Pick<Planned, 'stat
       if (inFlight === null) state = alone;
       continue;
     }
+    holds.push(...blocksOf(plan).filter(isOfGate));
     const left = next.inFlight;
     state = { ...next, inFlight, finishing: left === null ? others : [...others, left] };
     if (plan.kind === 'act') {
@@ -84,5 +90,5 @@ export const finish = (tick: Tick, planned: State): Upkeep & Pick<Planned, 'stat
       reason = plan.reason;
     }
   }
-  return { state, acts, reason };
+  return { state, acts, holds, reason };
 };

@@ -173,13 +173,21 @@ export const climb = (before: Eviction, context: EvictionContext): Step => {
       ? start(known, 'terminate', context)
       : followTermination(known, replace, context);
   }
-  if (known.evictedAtMs !== null) return start(known, 'replace', context);
+  if (known.evictedAtMs !== null)
+    return isHostAwaited(known, context) ? wait(known, context) : start(known, 'replace', context);
   const { eviction, step } = stepFence(known, context);
   if (step !== null) return step;
   const kill = rungOf(eviction, 'kill');
   const isKillOver =
     kill === undefined || kill.outcome === 'failed' || context.nowMs >= kill.deadlineMs;
   return isKillOver ? start(eviction, 'replace', context) : askAgain(eviction, kill, context);
+};
+
+/** The member may have left the lists because it was restarted. Only the host's answer to the kill tells, and it comes a little later. */
+const isHostAwaited = (eviction: Eviction, { fence, nowMs }: EvictionContext): boolean => {
+  const kill = rungOf(eviction, 'kill');
+  const isOpen = kill?.outcome === 'pending' || kill?.outcome === 'unknown';
+  return isOpen && eviction.begunBy !== 'order' && fence === null && nowMs < kill.deadlineMs;
 };
 
 const withCommand = (eviction: Eviction, { command }: EvictionContext): Eviction => {

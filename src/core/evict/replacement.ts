@@ -31,6 +31,7 @@ import {
   isStandingBy,
   targetOf,
 } from '../observation.ts';
+import { blocksDestruction } from '../safety/gate.ts';
 import { blocksReplacement, blocksSharedInstance } from '../safety/operator-intent.ts';
 import { blocksQuorumLoss } from '../safety/quorum.ts';
 import { blocksEviction } from '../safety/rules.ts';
@@ -223,7 +224,9 @@ const stop = (tick: Tick, retirement: Retirement): Planned => {
   if (node !== undefined && (isOut || isOver)) {
     const { orderId } = retirement;
     const how = { begunBy: 'retirement', orderId } as const;
-    return isOut ? takeOver(tick, node, how) : beginEviction(tick, node, how);
+    if (isOut) return takeOver(tick, node, how);
+    const holds = blocksDestruction(tick, node.instanceId);
+    return holds.length > 0 ? holding(tick, state, holds) : beginEviction(tick, node, how);
   }
   if (retirement.isAsked) return watching(tick, state);
   return act(tick, state, retirement, {
@@ -292,6 +295,9 @@ const restoreSize = (tick: Tick, retirement: Retirement, inventory: Inventory): 
         Number(cluster.core.includes(a.instanceId)) - Number(cluster.core.includes(b.instanceId)),
     );
   if (spare !== undefined && others.length > desired) {
+    const isMember = tick.nodes.find(isSame(spare))?.isResponsive === true;
+    const holds = isMember ? blocksDestruction(tick, spare.instanceId) : [];
+    if (holds.length > 0) return holding(tick, state, holds);
     return act(tick, state, retirement, { kind: 'replace', target: targetOf(spare), shrink: true });
   }
   return act(tick, state, retirement, { kind: 'resize', target: targetOf(retirement), desired });

@@ -9,8 +9,9 @@ import {
   watching,
 } from '../acts.ts';
 import { processesToHold } from '../auto-scaling.ts';
-import { setAside } from '../evict/aside.ts';
-import { isRepairable, lostSinceMs, onlyZoneSeen } from '../judge/quorum-loss.ts';
+import { HOST_ANSWER_MS, isNewProcess, reportCountsFromMs } from '../judge/host-reports.ts';
+import { isRepairable, lostSinceMs, onlyZoneSeen, SEATS_MIN } from '../judge/quorum-loss.ts';
+import { isOtherProcess } from '../judge/timers.ts';
 import {
   type Instance,
   inventoryOf,
@@ -21,16 +22,20 @@ import {
   type TargetState,
 } from '../observation.ts';
 import { untagged } from '../safety/ownership.ts';
+import { failedRemedy } from '../safety/remedy.ts';
+import { blocksDuringRestart, graceEndOf } from '../safety/restart-grace.ts';
 import {
-  type Aside,
   activeSide,
   type Diagnosis,
+  evictionsOf,
   type Failover,
+  hostOf,
   isHeldBy,
   majorityOf,
   type State,
   unfinishedOf,
   withEnd,
+  withSide,
 } from '../state.ts';
 import { EVERY_SESSION, totalLoss } from './sessions.ts';
 import { withChange } from './undo.ts';
@@ -40,19 +45,26 @@ export const planLoss = (tick: Tick): Planned | null => {
   const { policy, state, observation } = tick;
   const sinceMs = lostSinceMs(tick);
   if (sinceMs === null) return null;
-  const confirmedAtMs = sinceMs + policy.confirmMs;
   const way = wayOut(tick, 'loss');
+  const stall = blocksWhileStalled(tick, way);
+  if (stall.length > 0) return holding(tick, state, stall);
+  const { servedAtMs = -Infinity } = activeSide(state).loss ?? {};
+  // When the last serving member fails, it has its tolerance like the ones before it.
+  const fromMs =
+    way.path === 'repair' ? sinceMs : Math.max(sinceMs, servedAtMs + policy.silenceToleranceMs);
+  const confirmedAtMs = fromMs + policy.confirmMs;
   if (observation.nowMs < confirmedAtMs) {
     return holding(tick, state, [mayReturn(way, confirmedAtMs)]);
   }
-  if (!isSeenByAws(tick)) return holding(tick, state, [UNSEEN]);
+  // A deadlocked member may pass the load balancer's check for ever. Minutes of agreement between the probers replace that source.
+  if (tick.cluster.isStalled !== true && !isSeenByAws(tick)) return holding(tick, state, [UNSEEN]);
   const zone = onlyZoneSeen(state, observation);
   if (zone !== null) return holding(tick, state, [cutOff(zone)]);
   if (way.path === 'repair') return null;
   const holds = [
     ...tick.holds,
     ...holdsAgain(state, observation),
-    ...holdsByHosts(setAside(tick)),
+    ...blocksWhileRestarting(tick),
     ...(policy.failover === 'act' ? [] : [toldOnly(way)]),
   ];
   const isUnread = way.against.some(({ rail }) => rail === 'I2');
@@ -61,12 +73,50 @@ export const planLoss = (tick: Tick): Planned | null => {
   return begin(tick, way, { begunBy: 'loss', isPlanned: false, orderId: null });
 };
 
+/** Records that the remaining members serve although they have no quorum. */
+export const withServing = (tick: Tick): Tick => {
+  const { state, cluster, observation } = tick;
+  const { loss, seats } = activeSide(state);
+  const isServing = seats.length < SEATS_MIN ? cluster.core.length > 0 : isRepairable(tick);
+  if (loss === null || !isServing) return tick;
+  const served = { loss: { ...loss, servedAtMs: observation.nowMs } };
+  return { ...tick, state: withSide(state, state.active, served) };
+};
+
+/**
+ * A stalled cluster still has all its data, and usually waits for something that comes back. It is never rebuilt automatically. A
+ * deadlock does not end by itself, so after `stallFailoverMs` the cluster fails over to a standby, which destroys nothing.
+ */
+const blocksWhileStalled = (tick: Tick, way: Way): readonly Hold[] => {
+  const { policy, state, cluster, nodes, observation } = tick;
+  if (cluster.isStalled !== true) return [];
+  const stalled = nodes.filter(({ condition }) => condition === 'Stuck');
+  const [futile] = stalled.flatMap((node) => failedRemedy(tick, node) ?? []);
+  const who =
+    cluster.core.length === 0
+      ? 'all members respond and all are waiting'
+      : 'members respond but are waiting';
+  const why =
+    futile ?? `${who}: look at a shared dependency, such as a database, or for a deadlock`;
+  const rail = futile === undefined ? 'I13' : 'I14';
+  if (policy.failover !== 'act' || way.path !== 'move') return [heldBy(rail, why), ...way.against];
+  const sinceMs = Math.max(
+    activeSide(state).loss?.sinceMs ?? 0,
+    Math.min(...stalled.map(({ suspicion }) => suspicion?.sinceMs ?? observation.nowMs)),
+  );
+  const untilMs = sinceMs + policy.stallFailoverMs;
+  return observation.nowMs < untilMs
+    ? [heldBy(rail, `${why}. Quorate fails over unless the stall ends`, null, untilMs)]
+    : [];
+};
+
 /** A standby that cannot be read is waited for this long: it may be one call that failed. */
 const READ_AGAIN_MS = 30_000;
 
 /**
  * The second kind of witness: AWS or the load balancer finds one of the missing members gone or sick, too. An empty seat is
  * such a one only while no newcomer shows a sign of life: a deploy empties all seats, and what it brings may serve users unread.
+ * The effects of Quorate's own actions are no evidence: neither a target that it deregistered, nor a seat that it emptied.
  */
 const isSeenByAws = ({ nodes, state, cluster: { core }, observation }: Tick): boolean => {
   const { inventory } = observation;
@@ -77,12 +127,26 @@ const isSeenByAws = ({ nodes, state, cluster: { core }, observation }: Tick): bo
     target === 'healthy' ||
     nodes.some((node) => node.instanceId === instanceId && !LIFELESS.includes(node.condition));
   const isReplaced = instances.some((each) => !seats.some(isSame(each)) && isAlive(each));
-  return seats.some(({ instanceId: id }) => {
-    if (id === null) return !isReplaced;
+  const deregistered = [
+    ...state.aside.filter(({ deregistrations }) => deregistrations),
+    ...evictionsOf(state),
+    ...(state.retirement === null ? [] : [state.retirement]),
+  ];
+  return seats.some(({ seat, instanceId: id }) => {
+    if (id === null) return !isReplaced && !isEmptiedByQuorate(state, seat);
     if ([...core, ...unread].includes(id)) return false;
     const instance = instances.find(({ instanceId }) => instanceId === id);
-    return instance?.ec2State !== 'running' || SICK.includes(instance.target);
+    if (instance?.ec2State !== 'running') return true;
+    return SICK.includes(instance.target) && !deregistered.some(isSame(instance));
   });
+};
+
+/** Quorate has recently killed the seat's holder. */
+const isEmptiedByQuorate = (state: State, seat: number): boolean => {
+  const { seats } = activeSide(state);
+  const kill = state.kills.findLast((each) => each.seat === seat);
+  // With every seat empty, others have removed members too.
+  return kill !== undefined && seats.some(({ instanceId }) => instanceId !== null);
 };
 
 const LIFELESS: readonly Diagnosis['condition'][] = [
@@ -119,44 +183,40 @@ const toldOnly = ({ path, expected }: Way): Hold =>
     `the fleets file says failover: tell, so a ${path} (lost: ${expected}) waits for your order: npx quorate failover --reason "..."`,
   );
 
-/** By what hosts say. Stopped members and starting ones may make the majority together: people start one after the other. */
-const holdsByHosts = (tick: Tick): readonly Hold[] => {
-  const { nowMs } = tick.observation;
-  const isStopped = ({ service }: Aside): boolean => service === 'inactive';
-  const isStarting = ({ service, isStartedAgain, untilMs }: Aside): boolean =>
-    nowMs < untilMs && (service === 'starting' || (service === 'running' && isStartedAgain));
-  const isAsked = ({ service, answerByMs = 0 }: Aside): boolean =>
-    service === null && nowMs < answerByMs;
-  const missing = missingForMajority(
-    tick,
-    (each) => isStopped(each) || isStarting(each) || isAsked(each),
-  );
-  const stopped = missing.filter(isStopped);
+/** No failover begins while stopped and restarting members can restore quorum between them: operators start one after another. */
+const blocksWhileRestarting = (tick: Tick): readonly Hold[] => {
+  const { state, cluster, nodes } = tick;
+  const { seats } = activeSide(state);
+  const expected = nodes
+    .filter((node) => seats.some(isSame(node)))
+    .flatMap((node) => expectedBack(tick, node) ?? []);
+  if (expected.length + seats.filter(isHeldBy(cluster.core)).length < majorityOf(seats.length))
+    return [];
+  const stopped = expected.filter(({ untilMs }) => untilMs === null);
   if (stopped.length > 0) {
     const reason = `the services of ${stopped.length} members were stopped on their hosts: start them, or order npx quorate failover`;
     return [heldBy('I5', reason)];
   }
-  const starting = missing.filter(isStarting);
-  if (starting.length > 0) {
-    const reason = `${starting.length} members are starting again, as their hosts say`;
-    return [heldBy('I2', reason, null, Math.min(...starting.map(({ untilMs }) => untilMs)))];
-  }
-  return missing
-    .slice(0, 1)
-    .map(({ answerByMs = nowMs }) =>
-      heldBy('I2', 'hosts are asked whether people have stopped their members', null, answerByMs),
-    );
+  const untilMs = Math.min(...expected.map((each) => each.untilMs ?? Infinity));
+  return expected.length === 0
+    ? []
+    : [heldBy('I15', `${expected.length} members may be restarting`, null, untilMs)];
 };
 
-/** Members that are set aside and of a kind; none, where those that work and these are no majority. */
-const missingForMajority = (
-  { state, cluster: { core } }: Tick,
-  isMeant: (aside: Aside) => boolean,
-): readonly Aside[] => {
-  const { seats } = activeSide(state);
-  const meant = state.aside.filter((each) => seats.some(isSame(each)) && isMeant(each));
-  const working = seats.filter(isHeldBy(core)).length;
-  return meant.length + working < majorityOf(seats.length) ? [] : meant;
+/** Until when a member is expected back; `untilMs: null` if an operator has stopped it. @returns `null` when it is not expected back */
+const expectedBack = (tick: Tick, node: Diagnosis): Pick<Hold, 'untilMs'> | null => {
+  const [block] = blocksDuringRestart(tick, node);
+  const { outage, report } = hostOf(tick.state, node.instanceId) ?? {};
+  const memory = activeSide(tick.state).nodes[node.instanceId];
+  if (block === undefined || outage === undefined || memory === undefined) return null;
+  if (block.untilMs === null) return block;
+  // A host that loses power closes no port first.
+  const isRebooting = outage.wasUnreachable && isOtherProcess(memory);
+  if (isRebooting || isNewProcess(outage, report)) return { untilMs: graceEndOf(tick, node) };
+  const countsFromMs = reportCountsFromMs(tick, outage);
+  const untilMs = countsFromMs + HOST_ANSWER_MS;
+  const isAwaited = (report?.askedAtMs ?? 0) < countsFromMs && tick.observation.nowMs < untilMs;
+  return isAwaited ? { untilMs } : null;
 };
 
 const holdsAgain = ({ failoverAfterMs }: State, { nowMs }: Observation): readonly Hold[] =>
@@ -174,7 +234,8 @@ export interface Way {
 export const wayOut = (situation: Situation, kind: 'loss' | 'order'): Way => {
   const { policy, cluster, observation } = situation;
   const isSeen = observation.inventory.ok;
-  const expected = kind === 'loss' ? expectedLoss(situation) : NOTHING;
+  const isLost = activeSide(situation.state).loss !== null;
+  const expected = kind === 'loss' || isLost ? expectedLoss(situation, kind) : NOTHING;
   if (kind === 'loss' && isRepairable(situation)) {
     return { path: 'repair', because: REPAIRABLE, expected: NOTHING, against: [] };
   }
@@ -184,11 +245,13 @@ export const wayOut = (situation: Situation, kind: 'loss' | 'order'): Way => {
     return { path: 'move', because, expected: isSeen ? expected : UNTOLD, against };
   }
   // The vault is for a move: a rebuilding restores nothing.
-  const lostInPlace = cluster.core.length > 0 ? expected : EVERY_SESSION;
+  const everything = cluster.isStalled === true ? EVERY_STALLED_SESSION : EVERY_SESSION;
+  const lostInPlace = cluster.core.length > 0 ? expected : everything;
   return { path: 'rebuild', because, expected: isSeen ? lostInPlace : UNTOLD, against };
 };
 
 const NOTHING = 'no session that can be read';
+const EVERY_STALLED_SESSION = 'every session: the stalled members that hold them are killed';
 const UNTOLD = 'unknown: the nodes could not be read';
 const REPAIRABLE =
   'the members that are left work, and no sick one disturbs them: the missing ones are replaced';
@@ -203,6 +266,12 @@ const againstStandby = (
     holds.push({ rail, instanceId: null, reason, untilMs });
   };
   const { move, nowMs } = observation;
+  if (state.retained !== undefined) {
+    hold(
+      'I13',
+      'the standby still runs the members of the last failover: npx quorate retire --reason "..."',
+    );
+  }
   if (kind === 'loss' && nowMs < state.standbyAfterMs) {
     hold('I9', 'the last move to the standby failed', state.standbyAfterMs);
   }
@@ -231,13 +300,16 @@ const againstStandby = (
 };
 
 /** With one backup a partition is lost when both of its members are: the share of pairs among the members that are gone. */
-const expectedLoss = (situation: Situation): string => {
+const expectedLoss = (situation: Situation, kind: 'loss' | 'order'): string => {
   const { policy, state, cluster } = situation;
   const { seats } = activeSide(state);
   const all = seats.length;
   const left = seats.filter(isHeldBy(cluster.core)).length;
-  if (left === 0) return totalLoss(situation);
   const gone = all - left;
+  if (cluster.isStalled === true && policy.sessions && (kind === 'loss' || left === 0)) {
+    return `up to ${Math.round((100 * gone) / all)} % of the sessions, which cannot be read from stalled members; the old group keeps running`;
+  }
+  if (left === 0) return cluster.isStalled === true ? EVERY_STALLED_SESSION : totalLoss(situation);
   const share = Math.round((100 * gone * (gone - 1)) / (all * (all - 1)));
   const unread = `about ${share} % of the sessions, whose copies were all on the ${gone} that are gone`;
   return policy.standby && !policy.sessions
@@ -249,7 +321,7 @@ const expectedLoss = (situation: Situation): string => {
 export const begin = (
   tick: Tick,
   way: Way,
-  asked: Pick<Failover, 'begunBy' | 'isPlanned' | 'orderId'>,
+  asked: Pick<Failover, 'begunBy' | 'isPlanned' | 'isForced' | 'orderId'>,
 ): Planned => {
   const { policy, state, observation } = tick;
   const { nowMs } = observation;

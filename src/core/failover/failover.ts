@@ -1,6 +1,7 @@
 /** A failover from one phase to the next: on, back, and to its end. */
-import { type Act, acting, type Planned, type Tick, watching } from '../acts.ts';
+import { type Act, acting, type Hold, heldBy, type Planned, type Tick, watching } from '../acts.ts';
 import { otherSide, targetOf } from '../observation.ts';
+import { blocksDestruction } from '../safety/gate.ts';
 import {
   type Diagnosis,
   type Failover,
@@ -57,6 +58,18 @@ export const carryOut = (
   const state = { ...tick.state, failover };
   if (acts.length === 0) return watching(tick, state);
   return acting(tick, state, acts, `failover: ${reason}`);
+};
+
+/** The gate's blocks for a member that a failover would remove. Without quorum, killing one stalled member cannot restore the cluster. */
+export const blocksInFailover = (
+  tick: Tick,
+  { instanceId, isResponsive }: Diagnosis,
+): readonly Hold[] => {
+  const blocks = blocksDestruction(tick, instanceId);
+  const isSpared = isResponsive === true && tick.state.failover?.isForced !== true;
+  return blocks.length === 0 && isSpared
+    ? [heldBy('I13', 'an automatic failover kills no responsive member', instanceId)]
+    : blocks;
 };
 
 /** A sick member's host is asked to kill it. */
@@ -150,6 +163,7 @@ export const moveBack = (
     because: why,
     begunBy: 'order',
     isPlanned: false,
+    isForced: false,
     orderId: null,
     from: failover.to,
     to: failover.from,

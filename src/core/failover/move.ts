@@ -32,7 +32,16 @@ import {
   type State,
   withSide,
 } from '../state.ts';
-import { beginUndo, carryOut, isLate, killing, moveBack, nextPhase, planUndo } from './failover.ts';
+import {
+  beginUndo,
+  blocksInFailover,
+  carryOut,
+  isLate,
+  killing,
+  moveBack,
+  nextPhase,
+  planUndo,
+} from './failover.ts';
 import { dismissAll, drain, retire } from './old-side.ts';
 import { isCarried, isLevel, reportOf, withCourier, withReport } from './sessions.ts';
 import { dropUnreachableUndo, suspendAgain, withChange } from './undo.ts';
@@ -67,7 +76,7 @@ export const planMove = (given: Tick, known: Failover): Planned => {
   return kept === routed ? walk(tick, kept, seen) : carryOut(tick, kept, [], '');
 };
 
-const RESTORING: readonly FailoverPhase[] = ['retire', 'undo'];
+const RESTORING: readonly FailoverPhase[] = ['retire', 'settle', 'undo'];
 
 /** Events announce these phases before any of their acts is done. */
 const TOLD_FIRST: readonly FailoverPhase[] = ['switch', 'undo'];
@@ -155,7 +164,8 @@ const swapped = (state: State): State => {
   const seats = state.sides[active].core.map((instanceId, at) => ({ seat: at + 1, instanceId }));
   // All of them were about members of the old side.
   const ended = { inFlight: null, finishing: [], aside: [], retirement: null };
-  return { ...withSide(state, active, { seats }), active, ...ended };
+  const { remedy: _, ...rest } = withSide(state, active, { seats });
+  return { ...rest, active, ...ended };
 };
 
 /** The other side gets its instances. */
@@ -269,7 +279,7 @@ const isolate = (tick: Tick, failover: Failover): Planned => {
   if (isolated.acts.length > 0) {
     return carryOut(tick, isolated.failover, isolated.acts, 'isolates the sick members');
   }
-  return isIsolated(tick) || isLate(tick, failover, 2 * policy.killDeadlineMs)
+  return toIsolate(tick).length === 0 || isLate(tick, failover, 2 * policy.killDeadlineMs)
     ? nextPhase(tick, failover, 'level')
     : carryOut(...carryingOn(tick, failover), 'carries the sessions');
 };
@@ -287,8 +297,8 @@ const isolateSickEarly = (
 };
 
 /**
- * Kills the sick members of the old side: the readable ones then promote their copies, and calls stop waiting for the dead ones. The
- * majority is lost already, so nothing is lost by that.
+ * Kills the unhealthy members of the old group, as far as the gate allows. The healthy ones then promote their backups, and requests
+ * stop waiting.
  *
  * @returns the acts that are due, and the record that they were asked for
  */
@@ -299,8 +309,8 @@ const isolateSick = (
   const { inventory, nowMs } = tick.observation;
   if (!inventory.ok || nowMs - failover.isolatedAtMs < AGAIN_MS) return { failover, acts: [] };
   // They stay registered: the load balancer checks them itself, and a member that recovers gets calls again.
-  const acts = tick.nodes
-    .filter((each) => isSick(each) && harmProblems(inventory.value, each.instanceId).length === 0)
+  const acts = toIsolate(tick)
+    .filter((each) => harmProblems(inventory.value, each.instanceId).length === 0)
     .map((each) => killing(tick, each, failover));
   return { failover: acts.length === 0 ? failover : { ...failover, isolatedAtMs: nowMs }, acts };
 };
@@ -308,11 +318,14 @@ const isolateSick = (
 /** Asked again after this long: SSM dispatches and reports in 3 s, and two rounds show whether members still list the victim. */
 const AGAIN_MS = 8_000;
 
-/** Sick, and listed by working members. */
-const isSick = ({ condition }: Diagnosis): boolean =>
-  condition === 'Zombie' || condition === 'Stuck';
-
-const isIsolated = ({ nodes }: Tick): boolean => !nodes.some(isSick);
+/** Unhealthy members that healthy ones wait for. */
+const toIsolate = (tick: Tick): readonly Diagnosis[] =>
+  tick.nodes.filter(
+    (node) =>
+      (node.condition === 'Zombie' || node.condition === 'Stuck') &&
+      tick.cluster.core.length > 0 &&
+      blocksInFailover(tick, node).length === 0,
+  );
 
 const level = (tick: Tick, failover: Failover): Planned => {
   const { policy } = tick;
@@ -402,7 +415,7 @@ const STEPS: Readonly<Record<FailoverPhase, Take>> = {
   drain,
   retire,
   undo: planUndo,
+  settle: planUndo,
   // A rebuilding's alone.
   replace: planUndo,
-  settle: planUndo,
 };

@@ -12,6 +12,7 @@ import {
   type SideName,
   targetOf,
 } from '../observation.ts';
+import { mayRetireGroup } from '../safety/gate.ts';
 import { blocksKept } from '../safety/operator-intent.ts';
 import { harmProblems } from '../safety/ownership.ts';
 import { type Failover, isCurable, type SideDiagnosis } from '../state.ts';
@@ -43,17 +44,43 @@ export const drain = (tick: Tick, failover: Failover, seen: SideDiagnosis | null
       : carryOut(tick, failover, [], '');
   }
   if (!isCarried(failover) || isCourierOver(observation, failover)) {
-    return nextPhase(tick, failover, 'retire');
+    const old = inventoryOf(tick, failover.from);
+    const isDeleted = !old.ok && old.isGone === true;
+    return isDeleted || mayRetireGroup(tick, failover, seen)
+      ? nextPhase(tick, failover, 'retire')
+      : retain(tick, failover);
   }
   const act = { kind: 'endCarry', side: failover.to, job: failover.fence } as const;
   return carryOut(tick, failover, [act], 'the courier finishes what it has in hand');
+};
+
+/** The failover ends, and the old group keeps running. Its suspended processes become the matter of retained.ts. */
+const retain = (tick: Tick, failover: Failover): Planned => {
+  const { state, observation } = tick;
+  const side = failover.from;
+  const there = failover.changed.filter(
+    (entry) => (entry.what === 'processes' || entry.what === 'standby') && entry.side === side,
+  );
+  const still = state.still?.side === side ? state.still : null;
+  const processes = there.flatMap((entry) => (entry.what === 'processes' ? entry.processes : []));
+  const standingBy = there.find((entry) => entry.what === 'standby')?.node;
+  const retained = {
+    side,
+    sinceMs: observation.nowMs,
+    processes: [...new Set([...processes, ...(still?.processes ?? [])])],
+    untilMs: 0,
+    ...(standingBy && { standingBy }),
+  };
+  const changed = failover.changed.filter((entry) => !there.includes(entry));
+  const next = { ...state, retained, still: still === null ? state.still : null };
+  return nextPhase(tick, { ...failover, changed }, 'settle', next);
 };
 
 const isEnding = (observation: Observation, failover: Failover): boolean =>
   reportOf(observation, failover)?.phase === 'ended';
 
 /** Its group may list it for an hour: no process is left on it to end a lifecycle hook. */
-const isEnded = ({ ec2State }: Instance): boolean => ec2State === 'terminated';
+export const isEnded = ({ ec2State }: Instance): boolean => ec2State === 'terminated';
 
 /** The old side is removed, and suspended Auto Scaling processes are resumed. It stays for as long as one of its instances is kept. */
 export const retire = (tick: Tick, failover: Failover): Planned => {
@@ -92,7 +119,7 @@ export const retire = (tick: Tick, failover: Failover): Planned => {
 };
 
 /** Auto Scaling takes 12 to 15 s until it acts on a size. */
-const LINGERING_MS = 60_000;
+export const LINGERING_MS = 60_000;
 
 /**
  * Instances that a group keeps although its size says otherwise: scale-in protection holds against the size, and not against their

@@ -10,7 +10,15 @@ import { graceOf } from '../judge/grace.ts';
 import { instanceIn, isLeaving, targetOf } from '../observation.ts';
 import { harmProblems } from '../safety/ownership.ts';
 import { activeSide, type Diagnosis, type Failover, isCurable } from '../state.ts';
-import { beginUndo, carryOut, isLate, killing, nextPhase, planUndo } from './failover.ts';
+import {
+  beginUndo,
+  blocksInFailover,
+  carryOut,
+  isLate,
+  killing,
+  nextPhase,
+  planUndo,
+} from './failover.ts';
 import { dropUnreachableUndo, suspendAgain } from './undo.ts';
 
 export const planRebuild = (tick: Tick, failover: Failover): Planned => {
@@ -29,8 +37,14 @@ export const planRebuild = (tick: Tick, failover: Failover): Planned => {
       const reason = `the group is being changed from outside Quorate (${actor.detail})`;
       return holding(tick, state, [heldBy('I5', reason)]);
     }
-    const broken = brokenOf(tick);
-    if (broken.length === 0) return nextPhase(tick, failover, 'form');
+    const judged = brokenOf(tick).map((node) => ({ node, blocks: blocksInFailover(tick, node) }));
+    const broken = judged.filter(({ blocks }) => blocks.length === 0).map(({ node }) => node);
+    // A restarting member comes back or is replaced after its grace. What else the gate spares stays as it is.
+    const restarting = judged.flatMap(({ blocks }) => blocks.filter(({ rail }) => rail === 'I15'));
+    if (broken.length === 0)
+      return restarting.length > 0
+        ? holding(tick, state, restarting)
+        : nextPhase(tick, failover, 'form');
     const acts = broken.flatMap((node) => removing(tick, node, failover));
     const names = broken.map(({ instanceId }) => instanceId).join(', ');
     return carryOut(tick, failover, acts, `replaces ${names}`);

@@ -64,6 +64,22 @@ export const isLevel = (
   );
 };
 
+/** The courier read every partition of the old group, had caught up, and ended when it was told to. */
+export const isCopyVerified = (
+  { policy, observation }: Pick<Situation, 'policy' | 'observation'>,
+  failover: Failover,
+): boolean => {
+  const report = reportOf(observation, failover);
+  return (
+    report?.phase === 'ended' &&
+    !isRestoring(failover) &&
+    report.passes >= 1 &&
+    report.unreachable === 0 &&
+    report.lagMs !== null &&
+    report.lagMs < policy.lagMaxMs
+  );
+};
+
 /** No courier is at work: none was started, or it stopped reporting, or it failed a while ago. A courier whose job has ended is done. */
 const isSilent = ({ policy, observation }: Tick, failover: Failover): boolean => {
   const silentMs =
@@ -132,12 +148,15 @@ export const withCourierOutcome = (failover: Failover, { kind, outcome }: ActOut
   return { ...failover, changed: told };
 };
 
-/** The members of a side's core, as they are asked. */
-const membersOf = ({ sides }: State, side: SideName): readonly Target[] =>
-  sides[side].core.flatMap((instanceId) => {
-    const address = sides[side].nodes[instanceId]?.address;
+/** The healthy members of a side, and its stalled ones: some of their partitions may still answer. */
+const membersOf = ({ sides }: State, side: SideName): readonly Target[] => {
+  const { core, nodes } = sides[side];
+  const stalled = Object.keys(nodes).filter((id) => nodes[id]?.condition === 'Stuck');
+  return [...new Set([...core, ...stalled])].flatMap((instanceId) => {
+    const address = nodes[instanceId]?.address;
     return address === undefined ? [] : [{ instanceId, address }];
   });
+};
 
 /** Takes over the vault's report; an unreadable one changes nothing. `null`: the fleet has no vault. */
 export const withVaultReport = (

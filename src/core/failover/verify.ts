@@ -236,5 +236,10 @@ const answersWell = (rounds: readonly Round[], instanceId: string): boolean => {
 };
 
 /** It is certain that no member of the old side can be read any more. One bad round is not enough for that. */
-export const isAllGone = ({ cluster, state }: Situation): boolean =>
-  cluster.condition === 'Down' && (activeSide(state).loss?.sureSinceMs ?? null) !== null;
+export const isAllGone = ({ cluster, state }: Situation): boolean => {
+  const { loss, nodes } = activeSide(state);
+  const isPartlyStalled = Object.values(nodes).some(({ streaks }) =>
+    Object.values(streaks).some(({ stall }) => stall?.allMs === null && stall.seenAtMs !== null),
+  );
+  return cluster.condition === 'Down' && (loss?.sureSinceMs ?? null) !== null && !isPartlyStalled;
+};

@@ -1,6 +1,5 @@
 /**
- * The cluster as a whole: which seats it has, whether the core holds a majority of them, for how long it has not, and whether all copies
- * are made.
+ * The cluster as a whole: which seats it has, whether the core holds a majority of them, and for how long it has not.
  *
  * When it does not, each seat's holder is classified: certainly sick or gone, possibly coming back, or working apart from the others.
  * Members that are starting may still form a majority, but not for ever: Auto Scaling may keep cutting their boots short.
@@ -25,7 +24,6 @@ import {
   type Loss,
   type NodeCondition,
   type NodeMemory,
-  type Resync,
   type Seat,
   type SideMemory,
 } from '../side.ts';
@@ -36,12 +34,13 @@ import {
   isHeldBy,
   majorityOf,
   type State,
+  toleratedSuspicion,
 } from '../state.ts';
-import { findingsOf } from './round.ts';
 
 interface Parts {
   readonly observation: Observation;
   readonly nodes: readonly Diagnosis[];
+  readonly known: SideMemory['nodes'];
   readonly core: readonly InstanceId[];
   readonly seats: readonly Seat[];
   readonly loss: Loss | null;
@@ -73,11 +72,8 @@ export const clusterOf = (parts: Parts): ClusterDiagnosis => {
   return { condition: sick.length === 0 && complete ? 'Quorate' : 'Degraded', because, core };
 };
 
-const withoutMajority = (
-  { observation, nodes, core, seats, loss, patienceMs }: Parts,
-  seated: number,
-  count: string,
-): ClusterDiagnosis => {
+const withoutMajority = (parts: Parts, seated: number, count: string): ClusterDiagnosis => {
+  const { observation, nodes, core, seats, loss, patienceMs } = parts;
   const { nowMs } = observation;
   const needed = majorityOf(seats.length);
   const holders = seats.map(({ instanceId }) =>
@@ -101,12 +97,40 @@ const withoutMajority = (
   if (seated + apart + unclear >= needed) {
     return { condition: 'Unknown', because: `${count}, which is no majority`, core };
   }
+  // A member that is within its tolerance may answer again, so the cluster is not down yet.
+  const isDown =
+    core.length === 0 && holders.every((node) => !node || toleratedSuspicion(node, nowMs) === null);
+  const condition = isDown ? 'Down' : 'QuorumLost';
+  const stalled = stalledMembers(parts);
+  if (stalled > 0) {
+    const because = `${seated} of ${seats.length} members healthy (quorum: ${needed}); ${stalled} ${stalled === 1 ? 'responds but is' : 'respond but are'} stalled`;
+    return { condition, because, core, isStalled: true };
+  }
   if (seated + apart + unclear + starting >= needed) {
     return { condition: 'Forming', because: `${count}, and ${starting} are starting`, core };
   }
-  return core.length === 0
-    ? { condition: 'Down', because: `no member responds; quorum needs ${needed}`, core }
-    : { condition: 'QuorumLost', because: `${count}, ${needed} are needed`, core };
+  const isSilent = isDown && holders.every((node) => node?.isResponsive !== true);
+  const because = isSilent
+    ? `no member responds; quorum needs ${needed}`
+    : `${count}, ${needed} are needed`;
+  return { condition, because, core };
+};
+
+/**
+ * How many members are stalled, if the responsive members that list each other would have quorum; else 0. Such a cluster waits for
+ * something, and still has all its data. In a fleet of two, one stalled member is a matter for eviction.
+ */
+const stalledMembers = ({ nodes, known, core, seats }: Parts): number => {
+  const responsive = nodes.filter((node) => node.isResponsive === true && seats.some(isSame(node)));
+  const lists = (one: Diagnosis, other: Diagnosis): boolean =>
+    known[one.instanceId]?.view?.includes(other.address) === true;
+  const together = responsive.filter(
+    (node) =>
+      responsive.filter((other) => lists(node, other) && lists(other, node)).length >=
+      majorityOf(seats.length),
+  );
+  const isEvictionCase = seats.length <= 2 && core.length > 0;
+  return isEvictionCase ? 0 : together.filter(({ condition }) => condition === 'Stuck').length;
 };
 
 /** Others decide about a member outside the group, and may have forgotten that the core waits for it. */
@@ -243,7 +267,7 @@ export const lossAfter = (before: Before, { cluster, seats, nodes, nowMs }: Seen
     case 'Down': {
       const wasLost = before.cluster === 'QuorumLost' || before.cluster === 'Down';
       const sureSinceMs = loss?.sureSinceMs ?? nowMs - lostMs;
-      return { loss: { sinceMs, sureSinceMs }, lostMs: lostMs + (wasLost ? passedMs : 0) };
+      return { loss: { ...loss, sinceMs, sureSinceMs }, lostMs: lostMs + (wasLost ? passedMs : 0) };
     }
     case 'Unknown':
     case 'Forming':
@@ -251,7 +275,7 @@ export const lossAfter = (before: Before, { cluster, seats, nodes, nowMs }: Seen
       // Uncertain time reduces it as well, and uncertainty during a loss ends it.
       const isDoubted = (loss?.sureSinceMs ?? null) !== null;
       const leftMs = isDoubted ? 0 : Math.max(0, lostMs - passedMs);
-      return { loss: { sinceMs, sureSinceMs: null }, lostMs: leftMs };
+      return { loss: { ...loss, sinceMs, sureSinceMs: null }, lostMs: leftMs };
     }
   }
 };
@@ -287,46 +311,4 @@ export const chosenState = (rounds: readonly Round[]): string | null => {
     states.find((each) => 2 * states.filter((state) => state === each).length > states.length) ??
     null
   );
-};
-
-/** Rounds in a row: one may fall between two migrations. */
-const SAFE_ROUNDS = 2;
-
-/**
- * After a member was lost, what it held has one copy less until the others have made new ones; losing another one meanwhile
- * loses data. So the next kill waits until every member of the core has been safe twice (I4), for as long as the policy
- * says: a second sick member keeps the others from ever being safe.
- *
- * @param isLost a member left the core in this tick
- */
-export const resyncAfter = (
-  { resync }: Pick<SideMemory, 'resync'>,
-  core: readonly InstanceId[],
-  { rounds, nowMs }: Observation,
-  isLost: boolean,
-): Resync | null => {
-  if (isLost) return { sinceMs: nowMs, safeRounds: 0 };
-  if (resync === null) return null;
-  const safe = areSafe(core, rounds, nowMs - resync.sinceMs);
-  if (safe === null) return resync;
-  const safeRounds = safe ? resync.safeRounds + 1 : 0;
-  return safeRounds >= SAFE_ROUNDS ? null : { ...resync, safeRounds };
-};
-
-/**
- * Whether every member of the core reports that all its data has its copies; `null`: no member was asked.
- * @param sinceLossMs what is older than this was measured before the loss
- */
-const areSafe = (
-  core: readonly InstanceId[],
-  rounds: readonly Round[],
-  sinceLossMs: number,
-): boolean | null => {
-  const answers = core.map((id) => {
-    const told = findingsOf(id, rounds).flatMap(({ copies }) => copies ?? []);
-    if (told.length === 0) return null;
-    return told.every(({ areMade, ageMs }) => areMade && ageMs <= sinceLossMs);
-  });
-  if (answers.every((answer) => answer === null)) return null;
-  return answers.every((answer) => answer === true);
 };

@@ -17,9 +17,11 @@ import {
 import type { Policy } from '../policy.ts';
 import type { NodeCondition, NodeMemory, SideMemory } from '../side.ts';
 import { activeSide, type SideDiagnosis, type State, withSide } from '../state.ts';
-import { clusterOf, lossAfter, reseat, resyncAfter, withOutsiders } from './cluster.ts';
+import { backupsAfter } from './backups.ts';
+import { clusterOf, lossAfter, reseat, withOutsiders } from './cluster.ts';
 import { diagnoseGhost, ghostsOf, missingNodes } from './gone.ts';
 import { bootsAfter, graceOf } from './grace.ts';
+import { lateAfter } from './latency.ts';
 import { coreAmong, isSettled, listsAfter, translated } from './membership.ts';
 import { answerOf, areMostFilling, fillingAfter, toldByHost, toldIn, UNTOLD } from './memory.ts';
 import { neighbourAfter } from './neighbour.ts';
@@ -74,9 +76,16 @@ const judge = (
   const seats = reseat(state.seats, inventory, memory, nowMs - policy.stableAfterMs);
   const [loss, patienceMs] = [state.loss, policy.startupGraceMs];
   const inside = nodes.filter(({ instanceId }) => !isAtWorkOutside(judged, instanceId));
-  const found = clusterOf({ observation, nodes: inside, core, seats, loss, patienceMs });
+  const found = clusterOf({
+    observation,
+    nodes: inside,
+    known: memory,
+    core,
+    seats,
+    loss,
+    patienceMs,
+  });
   const cluster = withOutsiders(found, memory, inventory, listed);
-  const lost = core.length > 0 && Object.values(state.nodes).some((node) => isLost(node, listed));
   return {
     nodes,
     cluster,
@@ -86,7 +95,7 @@ const judge = (
       seats,
       core: core.length > 0 ? core : state.core,
       cuts,
-      resync: resyncAfter(state, core, observation, lost),
+      ...backupsAfter(policy, state, { nodes: memory, core, listed }, observation),
       ...usersAfter(state, observation, { nodes, cluster, listed }),
       muteSinceMs: barredSince(state.muteSinceMs, rounds, nowMs),
       ...lossAfter({ ...begun, ...state }, { cluster, seats, nodes: memory, nowMs }),
@@ -140,12 +149,6 @@ const hosts = (
   return { ...nodes, ...Object.fromEntries(present) };
 };
 
-/** A member that the core no longer lists: its data has one copy less. */
-const isLost = (
-  { coreUuid, listedSinceMs, address }: NodeMemory,
-  listed: ReadonlySet<Address>,
-): boolean => coreUuid !== null && listedSinceMs !== null && !listed.has(address);
-
 /** Without an inventory no node gets a condition. The known ones are still observed. */
 const withoutInventory = (
   policy: Policy,
@@ -154,7 +157,15 @@ const withoutInventory = (
 ): SideDiagnosis => {
   const { seats, loss } = state;
   const patienceMs = policy.startupGraceMs;
-  const cluster = clusterOf({ observation, nodes: [], core: [], seats, loss, patienceMs });
+  const cluster = clusterOf({
+    observation,
+    nodes: [],
+    known: {},
+    core: [],
+    seats,
+    loss,
+    patienceMs,
+  });
   const nodes = Object.entries(state.nodes).map(([instanceId, node]) => {
     const seen = see(policy, state, observation, { ...node, instanceId });
     const lists = listsAfter({ ...node, instanceId }, seen.verdict, observation.rounds);
@@ -211,8 +222,16 @@ const judgeInstance = (
   instance: Instance,
 ): Judged => {
   const known = state.nodes[instance.instanceId];
-  const before = known?.address === instance.address ? known : newcomer(instance, observation);
+  const { late: wasLate, ...before } =
+    known?.address === instance.address ? known : newcomer(instance, observation);
   const { instanceId, tagged } = instance;
+  const peers = Object.keys(state.nodes).filter((id) => id !== instanceId);
+  const late = lateAfter(
+    policy,
+    { instanceId, ...(wasLate && { late: wasLate }) },
+    peers,
+    observation,
+  );
   const { verdict, process, timers } = see(policy, state, observation, { ...before, instanceId });
   const [listedAs] = findingsOf(instanceId, observation.rounds).flatMap(
     (finding) => finding.listedAs ?? [],
@@ -224,6 +243,7 @@ const judgeInstance = (
       ...listsAfter({ ...before, instanceId }, verdict, observation.rounds),
       hasWorked: before.hasWorked || verdict.verdict === 'works',
       ...process,
+      ...(late && { late }),
       ...(listedAs !== undefined && { listedAs }),
       canaryPartition: unansweredIn(instanceId, observation.rounds),
       tagged,

@@ -57,7 +57,12 @@ const coreMembers = (judged: readonly Judged[], state: SideMemory): readonly Ins
   );
   const [oldestId] = state.core;
   const previousOldest = oldestId === undefined ? null : (state.nodes[oldestId]?.address ?? null);
-  const core = coreOf(listings, previousOldest);
+  const ofGroup = new Set(
+    [...judged.map(({ instance }) => instance), ...Object.values(state.nodes)].map(
+      ({ address }) => address,
+    ),
+  );
+  const core = coreOf(listings, previousOldest, (address) => !ofGroup.has(address));
   const order = listings.find(({ address }) => address === core[0])?.lists ?? [];
   return [...core]
     .sort((a, b) => order.indexOf(a) - order.indexOf(b))
@@ -97,17 +102,22 @@ export interface Listing {
 
 /**
  * @param previousOldest the oldest member of the previous core: of two equal sets, the one that holds it wins.
+ * @param isOutsider whether an address belongs to a member outside the group. Outsiders count towards the size of a side that lists them.
  * @returns addresses of the core, in the given order; empty when no member works.
  */
 export const coreOf = (
   listings: readonly Listing[],
   previousOldest: Address | null,
+  isOutsider: (address: Address) => boolean = () => false,
 ): readonly Address[] => {
   if (isWhole(listings)) return listings.map(({ address }) => address);
   const mutual = mutualListing(listings);
   const candidates = components(listings, mutual).map((part) => shrinkToClique(part, mutual));
+  const sizeOf = (side: readonly Listing[]): number =>
+    side.length + new Set(side.flatMap(({ lists }) => lists.filter(isOutsider))).size;
   const [best] = candidates.sort(
     (a, b) =>
+      sizeOf(b) - sizeOf(a) ||
       b.length - a.length ||
       Number(holds(b, previousOldest)) - Number(holds(a, previousOldest)) ||
       compareText(lowestUuid(a), lowestUuid(b)),

@@ -297,7 +297,7 @@ export const answerOf = (
 };
 
 /** With the answers that have come. */
-export const withAnswers = (
+const withAnswers = (
   { asked = [] }: Asked,
   results: readonly CommandResult[],
 ): readonly AskedHost[] =>

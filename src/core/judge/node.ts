@@ -24,6 +24,7 @@ import type { Policy } from '../policy.ts';
 import { seconds } from '../seconds.ts';
 import type { Cut, NodeMemory } from '../side.ts';
 import type { Diagnosis, State, Suspicion } from '../state.ts';
+import { crawlingSuspicion, slownessOf } from './latency.ts';
 import { isExhausted, shortageOf } from './memory.ts';
 import { neighbourRemark, sparingNeighbour } from './neighbour.ts';
 import { cutOff, peerVerdict, unreachedSince } from './peers.ts';
@@ -72,10 +73,15 @@ export const diagnoseNode = (judged: Judged, context: ClusterContext): Diagnosis
   const { policy, observation } = context;
   const { instance, memory, verdict, timers } = judged;
   const cause = verdict.verdict === 'fails' ? verdict.cause : '';
-  const suspicion =
-    withHostAnswer(suspicionOf(policy, timers, cause), judged, context) ??
-    suspicionOfWorking(judged, context);
-  const found = sparingNeighbour(conditionOf(judged, context), memory);
+  const failing = withoutNeedlessWait(suspicionOf(policy, timers, cause), judged, context);
+  const isOverdue = failing !== null && observation.nowMs >= failing.ripeAtMs;
+  const crawling = isOverdue ? null : crawlingWhileListed(judged, context);
+  const suspicion = crawling ?? failing ?? suspicionOfWorking(judged, context);
+  const found = sparingNeighbour(
+    crawling === null ? conditionOf(judged, context) : named('Stuck', crawling.cause),
+    memory,
+  );
+  const isUnresponsive = isOverdue && failing.evidence !== 'stuck';
   const ripe = suspicion === null || observation.nowMs >= suspicion.ripeAtMs;
   const patient = !ripe && memory.condition !== 'Unknown';
   return {
@@ -87,29 +93,62 @@ export const diagnoseNode = (judged: Judged, context: ClusterContext): Diagnosis
     hostSilent: isHostSilent(judged, context),
     ...(found.shortage !== undefined && { shortage: found.shortage }),
     ...(found.isLeftToPeople === true && !patient && { isLeftToPeople: true }),
+    ...(!isUnresponsive && mayHoldData(judged, context) && { isResponsive: true }),
+    ...slownessOf(memory),
   };
 };
 
-/** A pause may pass; a JVM without memory does not get well. Where no process listens, another one may be about to start. */
-const withHostAnswer = (
+const crawlingWhileListed = (
+  { instance, memory, verdict }: Judged,
+  { listed }: ClusterContext,
+): Suspicion | null =>
+  isAnswering(verdict) && listed.has(instance.address) && !isLeaving(instance)
+    ? crawlingSuspicion(memory)
+    : null;
+
+/** The member gives Hazelcast-level answers in this round; an open port is not enough. */
+const isAnswering = (verdict: Verdict): boolean =>
+  verdict.verdict === 'works' || (verdict.verdict === 'fails' && verdict.evidence === 'stuck');
+
+const isRefused = ({ byObserver }: Verdict): boolean =>
+  byObserver.some((each) => each.says === 'fails' && each.isRefused === true);
+
+/** A process has answered, is still there as far as is known, and has memory left. */
+const mayHoldData = (judged: Judged, context: ClusterContext): boolean => {
+  const { instance, memory, verdict } = judged;
+  if (hasNoMemory(judged, context) || isDown(instance)) return false;
+  const isGone = isRefused(verdict) && observersOf(verdict.byObserver, 'works').length === 0;
+  return isAnswering(verdict) || (memory.hasWorked && !isGone);
+};
+
+/**
+ * A tolerance waits for a pause to pass, which is of no use in two cases. A JVM without memory does not recover. A silent member that
+ * its peers have dropped would wake as an island, and merge stale data later. Where no process listens, a new one may be starting.
+ */
+const withoutNeedlessWait = (
   suspicion: Suspicion | null,
   judged: Judged,
   context: ClusterContext,
 ): Suspicion | null => {
-  const { nowMs } = context.observation;
-  const { verdict } = judged;
-  const isRefused =
-    verdict.verdict === 'fails' &&
-    verdict.byObserver.some((each) => each.says === 'fails' && each.isRefused === true);
-  const isHurried = !isRefused && hasNoMemory(judged, context);
-  return suspicion === null || !isHurried
-    ? suspicion
-    : {
-        ...suspicion,
-        ripeAtMs: Math.min(nowMs, suspicion.ripeAtMs),
-        cause: `${suspicion.cause}, and its JVM has no memory left`,
-      };
+  if (suspicion === null || isRefused(judged.verdict)) return suspicion;
+  const { ripeAtMs, sinceMs, cause } = suspicion;
+  if (hasNoMemory(judged, context)) {
+    const exhausted = `${cause}, and its JVM has no memory left`;
+    const atMs = Math.min(context.observation.nowMs, ripeAtMs);
+    return { ...suspicion, ripeAtMs: atMs, cause: exhausted };
+  }
+  const isDropped = context.core.length > 0 && !context.listed.has(judged.instance.address);
+  return isDropped && isHanging(judged)
+    ? { ...suspicion, ripeAtMs: Math.min(ripeAtMs, sinceMs + context.policy.faultToleranceMs) }
+    : suspicion;
 };
+
+/** The process that was in the cluster accepts connections from every prober, and answers none. */
+const isHanging = ({ memory, verdict, timers }: Judged): boolean =>
+  verdict.verdict === 'fails' &&
+  memory.coreUuid === memory.uuid &&
+  !isOtherProcess({ ...memory, failingSinceMs: timers.failingSinceMs }) &&
+  verdict.byObserver.every((each) => each.says === 'fails' && each.evidence === 'silence');
 
 const hasNoMemory = ({ instance, memory }: Judged, context: ClusterContext): boolean =>
   isExhausted(context, context.observation.commands, instance.instanceId, memory.uuidSinceMs);
@@ -150,7 +189,7 @@ const named = (condition: Diagnosis['condition'], because: string): Named => ({
 const conditionOf = (judged: Judged, context: ClusterContext): Named => {
   const { policy, observation } = context;
   const { instance, verdict, timers } = judged;
-  if (isLeaving(instance) && !hangsWhileDraining(judged, context)) {
+  if (isLeaving(instance) && !hurtsWhileDraining(judged, context)) {
     const leaving = isDetached(instance)
       ? 'is outside the group'
       : `is leaving the group (${instance.lifecycle}, ${instance.ec2State})`;
@@ -183,16 +222,19 @@ const conditionOf = (judged: Judged, context: ClusterContext): Named => {
   }
 };
 
-/** One that leaves in good order answers until the end. One that hangs is waited for by the others until it is gone. */
-const hangsWhileDraining = (
-  { instance, memory, verdict }: Judged,
-  { listed }: ClusterContext,
-): boolean =>
-  isDraining(instance) &&
-  memory.hasWorked &&
-  listed.has(instance.address) &&
-  verdict.verdict === 'fails' &&
-  verdict.byObserver.every((each) => each.says !== 'fails' || each.evidence === 'silence');
+/**
+ * Auto Scaling lets a member drain for minutes. One that leaves gracefully answers until the end. One that hangs or stalls meanwhile
+ * holds up the others, and one that they have dropped can still merge stale data.
+ */
+const hurtsWhileDraining = (judged: Judged, { listed }: ClusterContext): boolean => {
+  const { instance, memory, verdict } = judged;
+  if (!isDraining(instance) || !memory.hasWorked) return false;
+  if (!listed.has(instance.address)) return isHanging(judged) || memory.strayingSinceMs !== null;
+  return (
+    verdict.verdict === 'fails' &&
+    verdict.byObserver.every((each) => each.says !== 'fails' || each.evidence !== 'fault')
+  );
+};
 
 const unseenBecause = ({ rounds }: Observation): string => {
   const missed = rounds.flatMap((round) => ('missed' in round ? [round.missed] : []));
@@ -338,7 +380,8 @@ const conditionOfFailing = (judged: Judged, context: ClusterContext): Named => {
   const { cause, evidence } = verdict;
   const isListed = listed.has(instance.address);
   const isYoung = observation.nowMs - instance.launchedAtMs < policy.startupGraceMs;
-  if (!memory.hasWorked && !isListed && isYoung) {
+  const isStalledAlone = evidence === 'stuck' && core.length === 0;
+  if (!memory.hasWorked && !isListed && isYoung && !isStalledAlone) {
     return named('Starting', `${cause}, within its start-up grace`);
   }
   if (!memory.hasWorked && isListed && evidence === 'fault') {
@@ -354,6 +397,7 @@ const conditionOfFailing = (judged: Judged, context: ClusterContext): Named => {
   }
   const doubt = disagreementOf(judged, context);
   if (doubt !== null) return named('Unreachable', `${cause}, ${doubt}`);
+  if (isStalledAlone) return named('Stuck', `${cause}, and no other member is healthy`);
   if (core.length === 0) return named('Dead', `${cause}, and no other member works`);
   if (!isListed) return named('Dead', `${cause}, and no other member lists it`);
   return named(evidence === 'stuck' ? 'Stuck' : 'Zombie', `${cause}, yet the core lists it`);

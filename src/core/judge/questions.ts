@@ -10,6 +10,7 @@ import {
   PREPARING_PHASES,
   type State,
 } from '../state.ts';
+import { isAskingForBackups } from './backups.ts';
 
 /** What a tick must read beyond the side that carries the traffic; nothing of it while all is well. */
 export interface MoveNeeds {
@@ -26,7 +27,11 @@ export const moveNeeds = (state: State, orders: readonly Order[]): MoveNeeds => 
   const isRoutingDue = lastTickMs >= (state.summary?.routingDueAtMs ?? Infinity);
   return {
     move:
-      failover !== null || isLost || isRoutingDue || orders.some((each) => isOpen(each, decided)),
+      failover !== null ||
+      state.retained !== undefined ||
+      isLost ||
+      isRoutingDue ||
+      orders.some((each) => isOpen(each, decided)),
     preview: failover !== null && failover.path === 'move' && PREVIEWED.includes(failover.phase),
   };
 };
@@ -65,7 +70,7 @@ export const questionsFor = (
     ),
     isLast: false,
     crossings: [...aboutDoubtful(state, core), ...linksInTurn(state, core, turn)],
-    safety: state.resync !== null,
+    safety: isAskingForBackups(state),
   };
 };
 
@@ -144,12 +149,11 @@ interface OpenCommand {
 export const openCommands = ({
   retirement,
   fences,
-  aside,
   asked = [],
   ...state
 }: Pick<
   State,
-  'inFlight' | 'finishing' | 'aside' | 'asked' | 'retirement' | 'fences'
+  'inFlight' | 'finishing' | 'asked' | 'retirement' | 'fences'
 >): readonly OpenCommand[] => {
   const stopId = retirement?.commandId ?? null;
   return [
@@ -160,7 +164,7 @@ export const openCommands = ({
     ...(retirement === null || stopId === null
       ? []
       : [{ commandId: stopId, instanceIds: [retirement.instanceId] }]),
-    ...[...aside, ...asked].flatMap(({ commandId, instanceId }) =>
+    ...asked.flatMap(({ commandId, instanceId }) =>
       commandId === null ? [] : [{ commandId, instanceIds: [instanceId] }],
     ),
     ...ofFences(fences),

@@ -1,12 +1,28 @@
 /** Whether a loss of quorum is certain, and whether evictions alone can repair it. */
 import type { Situation } from '../acts.ts';
-import { failingApplications, type Instance, isSighted, type Observation } from '../observation.ts';
-import { activeSide, HURTING, type State } from '../state.ts';
+import {
+  failingApplications,
+  type Instance,
+  instanceIn,
+  isLeaving,
+  isSighted,
+  type Observation,
+} from '../observation.ts';
+import { activeSide, HURTING, isCurable, type State } from '../state.ts';
 import { graceOf } from './grace.ts';
 import { findingsOf } from './round.ts';
 
 /** With one or two members, every loss is a loss of quorum. */
 export const SEATS_MIN = 3;
+
+/** The remaining members have quorum, or the fleet is too small (under 3) to have one. */
+export const canServeWithoutMember = ({ state, cluster, observation }: Situation): boolean => {
+  const serving = cluster.core.filter((id) => {
+    const instance = instanceIn(observation, id);
+    return instance !== undefined && !isLeaving(instance);
+  });
+  return serving.length > 0 && (isCurable(cluster) || activeSide(state).seats.length < SEATS_MIN);
+};
 
 /** Since when there is certainly no majority; `null`: there may be one, or there are too few seats to tell. */
 export const lostSinceMs = ({ state, cluster }: Situation): number | null =>

@@ -46,6 +46,9 @@ export type Verdict =
  */
 const HARDEST_FIRST: readonly Evidence[] = ['fault', 'silence', 'stuck'];
 
+/** Healthy members reply within 10 ms; full collections and migrations take up to 100 ms (measured). */
+export const LATE_MS = 200;
+
 /** What the observers that see found of a node. */
 export const findingsOf = (instanceId: InstanceId, rounds: readonly Round[]): readonly Finding[] =>
   rounds.filter(isSighted).flatMap(({ findings }) => findings[instanceId] ?? []);
@@ -56,12 +59,20 @@ export const verdictOf = (
   rounds: readonly Round[],
   as?: 'ifNew' | 'ifStuck',
 ): Verdict => {
-  const byObserver = rounds.filter(isSighted).flatMap((round): ObserverVerdict[] => {
-    const finding = round.findings[instanceId];
-    if (finding === undefined) return [];
-    const other = as === undefined ? undefined : finding[as];
-    return [{ observer: round.observer, ...(other ?? finding.judgement) }];
-  });
+  const judgementIn = (finding: Finding): Judgement => (as && finding[as]) ?? finding.judgement;
+  // One prober may still wait for the kind of reply that another one has just received. The member is then late, not stalled.
+  const isLate = findingsOf(instanceId, rounds).some(
+    (each) => judgementIn(each).says === 'works' && (each.latency?.slowestMs ?? 0) >= LATE_MS,
+  );
+  const byObserver = rounds
+    .filter(isSighted)
+    .flatMap(({ observer, findings }): ObserverVerdict[] => {
+      const finding = findings[instanceId];
+      if (finding === undefined) return [];
+      const judgement = judgementIn(finding);
+      const isStalled = judgement.says === 'fails' && judgement.evidence === 'stuck';
+      return [isStalled && isLate ? { observer, says: 'works' } : { observer, ...judgement }];
+    });
   if (byObserver.length === 0) return { verdict: 'unseen', byObserver: [] };
   const failing = byObserver.filter((observed) => observed.says === 'fails');
   const [worst] = HARDEST_FIRST.flatMap((evidence) =>

@@ -186,23 +186,65 @@ const runStreak = (
     const evidence = observed.says === 'fails' ? observed.evidence : 'silence';
     // The member answers again, though wrongly. The earlier silence may have been our own network, and does not count.
     const isBack = before?.reached === false && evidence !== 'silence';
-    const known = before === undefined || isBack ? { ...NO_ANSWER_YET, sinceMs: atMs } : before;
-    const { sinceMs, faultSinceMs, stuckSinceMs, reached } = known;
+    const known =
+      before === undefined || isBack ? { ...NO_ANSWER_YET, sinceMs: atMs } : repaid(before, atMs);
+    const failed = failedBy(policy, known, observed, atMs);
     return {
-      sinceMs,
-      faultSinceMs: faultSinceMs ?? (evidence === 'fault' ? atMs : null),
-      // A pause that began between two probes of one round looks stuck for that round: silence explains it.
-      stuckSinceMs: evidence === 'stuck' ? (stuckSinceMs ?? atMs) : null,
-      reached: reached || observed.says === 'fails',
+      ...(evidence === 'stuck'
+        ? withoutStalledTime(known, failed.failedMs, atMs)
+        : {
+            sinceMs: known.sinceMs,
+            faultSinceMs: known.faultSinceMs ?? (evidence === 'fault' ? atMs : null),
+          }),
+      ...stallAfter(before?.stall, observed, atMs),
+      reached: known.reached || observed.says === 'fails',
       quietSinceMs: null,
-      ...failedBy(policy, known, observed, atMs),
+      ...failed,
     };
   }
   if (before === undefined) return null;
+  const { stall: _, ...streak } = before;
   const quietSinceMs = before.quietSinceMs ?? atMs;
   return atMs - quietSinceMs >= policy.faultToleranceMs
     ? null
-    : { ...before, quietSinceMs, ...failedBy(policy, before, observed, atMs) };
+    : { ...streak, stuckSinceMs: null, quietSinceMs, ...failedBy(policy, before, observed, atMs) };
+};
+
+/** A stalled member still answers, and answers pay back its missed probes second for second, as good rounds do. */
+const repaid = (streak: Streak, atMs: number): Streak => {
+  const seenAtMs = streak.stall?.seenAtMs ?? null;
+  if (seenAtMs === null) return streak;
+  const owedMs = streak.owedMs - (atMs - seenAtMs);
+  return owedMs > 0
+    ? { ...streak, owedMs }
+    : { ...streak, sinceMs: seenAtMs, faultSinceMs: null, failedMs: 0, owedMs: 0 };
+};
+
+/** The time of a stall does not count as silence or as wrong answers: a stalled member stays responsive, however long it lasts. */
+const withoutStalledTime = (
+  { faultSinceMs }: Streak,
+  failedMs: number,
+  atMs: number,
+): Pick<Streak, 'sinceMs' | 'faultSinceMs'> => ({
+  sinceMs: atMs - failedMs,
+  faultSinceMs: faultSinceMs === null ? null : Math.max(faultSinceMs, atMs - failedMs),
+});
+
+/** The stall's timers stand still in rounds without an answer: a pause that begins between two probes looks like a stall for one round. */
+const stallAfter = (
+  before: Streak['stall'],
+  observed: ObserverVerdict,
+  atMs: number,
+): Pick<Streak, 'stall' | 'stuckSinceMs'> => {
+  const isStalled = observed.says === 'fails' && observed.evidence === 'stuck';
+  const isGone = observed.says === 'fails' && observed.isRefused === true;
+  if (isGone || (before === undefined && !isStalled)) return { stuckSinceMs: null };
+  const passedMs = atMs - (before?.seenAtMs ?? atMs);
+  const anyMs = (before?.anyMs ?? 0) + passedMs;
+  const allMs = before?.allMs == null ? null : before.allMs + passedMs;
+  if (!isStalled) return { stuckSinceMs: null, stall: { anyMs, allMs, seenAtMs: null } };
+  const stall = { anyMs, allMs: observed.isPartial === true ? null : (allMs ?? 0), seenAtMs: atMs };
+  return { stuckSinceMs: atMs - anyMs, stall };
 };
 
 /**
@@ -245,7 +287,10 @@ export const lastedWholeTolerance = (policy: Policy, streak: Streak): boolean =>
 type Expiry = Pick<Suspicion, 'evidence' | 'ripeAtMs'>;
 
 /** Whichever tolerance of one observer runs out first. */
-const expiryOf = (policy: Policy, { sinceMs, faultSinceMs, stuckSinceMs }: Streak): Expiry => {
+const expiryOf = (
+  policy: Policy,
+  { sinceMs, faultSinceMs, stuckSinceMs, stall }: Streak,
+): Expiry => {
   const until = (
     evidence: Expiry['evidence'],
     fromMs: number | null,
@@ -255,8 +300,15 @@ const expiryOf = (policy: Policy, { sinceMs, faultSinceMs, stuckSinceMs }: Strea
     ripeAtMs: (fromMs ?? Infinity) + toleranceMs,
   });
   const silence = until('silence', sinceMs, policy.silenceToleranceMs);
-  return [
-    until('fault', faultSinceMs, policy.faultToleranceMs),
-    until('stuck', stuckSinceMs, policy.faultToleranceMs),
-  ].reduce((first, next) => (next.ripeAtMs < first.ripeAtMs ? next : first), silence);
+  const { faultToleranceMs, partialStallToleranceMs } = policy;
+  const fault = until('fault', faultSinceMs, faultToleranceMs);
+  if (stall?.seenAtMs == null) return firstOf(silence, fault);
+  // The member answered in this round, so only the stall can run out.
+  return firstOf(
+    until('stuck', stuckSinceMs, Math.max(partialStallToleranceMs, faultToleranceMs)),
+    until('stuck', stall.allMs === null ? null : stall.seenAtMs - stall.allMs, faultToleranceMs),
+  );
 };
+
+const firstOf = (one: Expiry, other: Expiry): Expiry =>
+  other.ripeAtMs < one.ripeAtMs ? other : one;

@@ -3,6 +3,7 @@ import { type Hold, heldBy, type Situation } from '../acts.ts';
 import type { InstanceId } from '../observation.ts';
 import { seconds } from '../seconds.ts';
 import { activeSide, type ClusterDiagnosis, majorityOf } from '../state.ts';
+import { isOneOfTwo } from './two-members.ts';
 
 export const blocksBlindAction = (situation: Situation): readonly Hold[] => {
   const { policy, observation, cluster } = situation;
@@ -36,6 +37,8 @@ export const blocksUnjudgedCluster = (
 ): readonly Hold[] => {
   const { cluster } = situation;
   if (!UNJUDGED.includes(cluster.condition) || isSplitWaitingFor(situation, instanceId)) return [];
+  // A booting third instance makes a cluster of two look as if it were forming.
+  if (cluster.condition === 'Forming' && isOneOfTwo(situation, instanceId)) return [];
   return [heldBy('I2', `the cluster is ${cluster.condition}: ${cluster.because}`, instanceId)];
 };
 

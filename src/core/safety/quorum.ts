@@ -11,7 +11,7 @@ import { isRepairable, onlyZoneSeen, SEATS_MIN } from '../judge/quorum-loss.ts';
 import type { InstanceId } from '../observation.ts';
 import { activeSide, type Diagnosis, majorityOf } from '../state.ts';
 import { isSplitWaitingFor } from './certainty.ts';
-import { twoMemberBlockReason } from './two-members.ts';
+import { isOneOfTwo, twoMemberBlockReason } from './two-members.ts';
 
 /** How the removal of a member comes about. */
 export interface Removal {
@@ -58,7 +58,7 @@ export const blocksQuorumLoss = (
   const left = soundAtMs.filter((atMs) => observation.nowMs >= atMs).length;
   // Of two members none can be spared, but one that stands by, or has no seat yet, is a third one.
   if (left >= needed && (seats.length >= SEATS_MIN || !isSeated)) return [];
-  if (seats.length < SEATS_MIN) {
+  if (seats.length < SEATS_MIN || (left === 1 && isOneOfTwo(situation, instanceId))) {
     if (left === 1 && hasSpare) return [];
     const reason =
       left === 1 ? twoMemberBlockReason(situation, instanceId, isOrdered) : tooFew(seats.length);

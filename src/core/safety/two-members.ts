@@ -6,8 +6,27 @@
 import type { Situation } from '../acts.ts';
 import { findingsOf } from '../judge/round.ts';
 import { isCutOff } from '../judge/witnesses.ts';
-import type { InstanceId } from '../observation.ts';
+import { type InstanceId, isSame } from '../observation.ts';
 import { activeSide } from '../state.ts';
+
+/**
+ * Whether the cluster consists of this member and one healthy other: in a fleet of two, or in a fleet of three whose third member has
+ * left and whose backups were in sync without it.
+ */
+export const isOneOfTwo = ({ state, cluster }: Situation, instanceId: InstanceId): boolean => {
+  const { seats, nodes, backups } = activeSide(state);
+  const [survivor, ...more] = cluster.core;
+  if (survivor === undefined || survivor === instanceId || more.length > 0) return false;
+  if (cluster.condition === 'Split' || !seats.some(isSame({ instanceId }))) return false;
+  const pair = [nodes[survivor]?.address, nodes[instanceId]?.address];
+  const members = backups?.members ?? [];
+  return (
+    seats.length === 2 ||
+    (seats.length === 3 &&
+      members.length === 2 &&
+      members.every(({ address }) => pair.includes(address)))
+  );
+};
 
 /** @returns `null` when no doubt is left */
 export const twoMemberBlockReason = (
@@ -15,9 +34,8 @@ export const twoMemberBlockReason = (
   instanceId: InstanceId,
   isOrdered: boolean,
 ): string | null => {
-  const { state, observation } = situation;
-  const other =
-    activeSide(state).seats.find((seat) => seat.instanceId !== instanceId)?.instanceId ?? '';
+  const { state, cluster, observation } = situation;
+  const other = cluster.core.find((id) => id !== instanceId) ?? '';
   const isAtWork = findingsOf(other, observation.rounds).some(({ work }) => work === 'done');
   if (!isAtWork) return `one of two: it cannot be told whether ${other} does its own work (canary)`;
   const { streaks = {} } = activeSide(state).nodes[instanceId] ?? {};

@@ -6,12 +6,11 @@ import type { CommandResult } from '../../../src/core/observation.ts';
 import { settle } from '../../../src/core/settle.ts';
 import { activeSide, type State } from '../../../src/core/state.ts';
 import { step } from '../../judged.ts';
+import { ANSWER_S, hostsThat } from '../hosts.ts';
 import * as w from '../world.ts';
 
 const { T0, POLICY } = w;
 
-/** SSM dispatches and reports in 3 s. */
-const ANSWER_S = 3;
 /** From joining the others until it answers probes. */
 const JOINING_S = 3;
 
@@ -60,6 +59,7 @@ const play = ({
   const goneAtS = new Map<number, number>();
   const results: (CommandResult & { readonly atS: number })[] = [];
   const acts: string[] = [];
+  const hosts = hostsThat((s, n) => (typeof service === 'function' ? service(s, n) : service));
   const isAway = (n: number, s: number): boolean => {
     const [fromS, toS] = away[n] ?? [Infinity, Infinity];
     return s >= fromS && s < toS;
@@ -88,7 +88,7 @@ const play = ({
       ...scene,
       more: {
         ...(s >= 0 && s < (more.pausedUntilS ?? 0) && { pause: PAUSE }),
-        commands: results.filter(({ atS }) => s >= atS + ANSWER_S),
+        commands: [...results.filter(({ atS }) => s >= atS + ANSWER_S), ...hosts.answersAt(s)],
         ...(s >= unread[0] && s < unread[1] && { inventory: THROTTLED }),
       },
     };
@@ -99,27 +99,25 @@ const play = ({
     const nowMs = T0 + s * 1_000;
     const stepped = step(policy, state, w.observationAt(nowMs, sceneAt(s)));
     const { plan } = stepped;
-    state = stepped.state;
+    state = hosts.asked(stepped, s);
     sentence = JSON.stringify(plan.kind === 'hold' ? plan.holds : plan.kind);
     if (plan.kind !== 'act') continue;
     const outcomes = plan.acts.map((act): ActOutcome => {
       const instanceId = w.instanceOf(act);
       const n = Number(instanceId?.slice(2));
-      const isAsk = act.kind === 'ask';
-      if (!isAsk) acts.push(`${s} ${act.kind} ${n || 'checks'}`);
-      const commandId =
-        (isAsk && service !== undefined) || act.kind === 'kill' ? `c-${s}-${n}` : null;
-      const said = typeof service === 'function' ? service(s, n) : service;
-      const detail = isAsk ? (said ?? '') : 'killed';
+      acts.push(`${s} ${act.kind} ${n || 'checks'}`);
+      const commandId = act.kind === 'kill' ? `c-${s}-${n}` : null;
       if (commandId !== null)
-        results.push({ ...w.result(n, commandId, { status: 'succeeded', detail }), atS: s });
+        results.push({
+          ...w.result(n, commandId, { status: 'succeeded', detail: 'killed' }),
+          atS: s,
+        });
       if (act.kind === 'kill') goneAtS.set(n, s);
       const times = { startedAtMs: nowMs, finishedAtMs: nowMs, detail: '' };
-      const outcome = isAsk && service === undefined ? 'failed' : 'done';
       return {
         ...times,
         kind: act.kind,
-        outcome,
+        outcome: 'done',
         commandId,
         instanceId,
         fence: null,
@@ -202,13 +200,13 @@ describe('a member whose process is started again', () => {
 describe('a member that does not come back', () => {
   it('is replaced as soon as its host says that its service has failed', () => {
     const { acts } = play({ away: { 3: [1, 999] }, service: 'failed', untilS: 20 });
-    expect(acts).toEqual(['6 deregister 3', '9 deregister 3', '9 kill 3', '10 replace 3']);
+    expect(acts).toEqual(['6 deregister 3', '9 deregister 3', '9 kill 3', '12 replace 3']);
   });
 
   it('is replaced when the time is over that a start takes here', () => {
     const policy = { ...POLICY, startupGraceMs: 60_000 };
     const { acts } = play({ away: { 3: [1, 999] }, service: 'starting', untilS: 70, policy });
-    expect(acts).toEqual(['6 deregister 3', '61 deregister 3', '61 kill 3', '62 replace 3']);
+    expect(acts).toEqual(['6 deregister 3', '61 deregister 3', '61 kill 3', '64 replace 3']);
   });
 
   it('is left alone when a person has stopped its service, and that is said', () => {
@@ -255,7 +253,7 @@ describe('a member that a person has stopped', () => {
     ['is still stopped', 'inactive', []],
     ['is starting', startedAt(390), []],
     ['has failed', 'failed', ['403 kill 3']],
-    ['cannot be asked', undefined, ['410 kill 3']],
+    ['cannot be asked', undefined, []],
   ])('is judged by its host after a long pause: it %s', (_, service, expected) => {
     const story = { away: { 3: [1, 999] }, pausedUntilS: 400, untilS: 480 } as const;
     expect(kills({ ...story, ...(service && { service }) })).toEqual(expected);
@@ -275,13 +273,14 @@ describe('a member that a person has stopped', () => {
     );
   });
 
-  it.each([
-    ['it is back', 31, '44 unsuspend checks'],
-    ['its grace is over', 999, '310 unsuspend checks'],
-  ])('is kept from health checks of type ELB until %s', (_, backAtS, last) => {
+  it('is kept from health checks of type ELB until it is back, also beyond its grace', () => {
     const scene = { inventory: { isCheckedByBalancer: true } } as const;
-    const { acts } = play({ away: { 3: [1, backAtS] }, service: 'inactive', scene, untilS: 320 });
-    expect([acts[0], acts.at(-1)]).toEqual(['2 suspend checks', last]);
+    const checks = (backAtS: number) =>
+      play({ away: { 3: [1, backAtS] }, service: 'inactive', scene, untilS: 400 }).acts.filter(
+        (each) => each.endsWith('checks'),
+      );
+    expect([checks(31)[0], checks(31).at(-1)]).toEqual(['2 suspend checks', '44 unsuspend checks']);
+    expect(checks(999).filter((each) => each.includes('unsuspend'))).toEqual([]);
   });
 });
 
@@ -294,9 +293,9 @@ describe('two of three members that are away at once', () => {
     expect(activeSide(state).cluster).toBe('Quorate');
   });
 
-  it('are replaced when their hosts say nothing', () => {
-    const { acts } = play({ away, untilS: 20 });
-    expect(acts.find((each) => each.includes('kill'))).toBe('16 kill 2');
+  it('have their startup grace when their hosts say nothing', () => {
+    const { acts } = play({ away: { 2: [1, 999], 3: [1, 999] }, untilS: 310 });
+    expect(acts.find((each) => each.includes('kill'))).toBe('301 kill 2');
   });
 });
 
@@ -319,7 +318,7 @@ describe('a cluster that people have stopped as a whole', () => {
     (service) => {
       const { acts, state, sentence } = told(service);
       expect([acts, state.failover]).toEqual([[], null]);
-      expect(sentence).toContain('3 members are starting again');
+      expect(sentence).toContain('3 members may be restarting');
     },
   );
 

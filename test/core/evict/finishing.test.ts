@@ -6,6 +6,7 @@ import type { CommandResult } from '../../../src/core/observation.ts';
 import { settle } from '../../../src/core/settle.ts';
 import type { State } from '../../../src/core/state.ts';
 import { step } from '../../judged.ts';
+import { hostsThat } from '../hosts.ts';
 import * as w from '../world.ts';
 
 const { T0, POLICY } = w;
@@ -44,6 +45,9 @@ const play = ({ size, sickAtS, sick = w.hung, untilS, ...more }: Story): Told =>
   const leavingSinceS = new Map<number, number>();
   const results: CommandResult[] = [];
   const acts: string[] = [];
+  const hosts = hostsThat((_, n) =>
+    killedAtS.has(n) && more.isMute !== true ? 'inactive' : undefined,
+  );
   const nodesAt = (s: number): readonly number[] => [
     ...Array.from({ length: size }, (_, n) => n + 1),
     ...[...leavingSinceS.values()].flatMap((atS, n) => (s >= atS + BOOT_S ? [size + 1 + n] : [])),
@@ -77,14 +81,15 @@ const play = ({ size, sickAtS, sick = w.hung, untilS, ...more }: Story): Told =>
         }),
       ),
       inventory: { desired: size, ...(isMissing && { outside: ['i-3'] }) },
-      more: { commands: results, rounds },
+      more: { commands: [...results, ...hosts.answersAt(s)], rounds },
     };
   };
   let state = w.play([{ fromMs: T0 - 20_000, scene: sceneAt(-20) }], T0, { policy }).at(-1)!.state;
   for (let s = 1; s <= untilS; s += 1) {
     const nowMs = T0 + s * 1_000;
-    const { plan, state: next } = step(policy, state, w.observationAt(nowMs, sceneAt(s)));
-    state = next;
+    const stepped = step(policy, state, w.observationAt(nowMs, sceneAt(s)));
+    const { plan } = stepped;
+    state = hosts.asked(stepped, s);
     if (plan.kind !== 'act') continue;
     const outcomes = plan.acts.map((act): ActOutcome => {
       const instanceId = w.instanceOf(act);
@@ -168,7 +173,7 @@ it('asks again for a replacement that AWS had no time for', () => {
 
 it('goes on when the inventory has left the victim out for a while', () => {
   const { acts } = play({ size: 3, sickAtS: { 3: 1 }, missing: [12, 70], untilS: 80 });
-  expect(acts).toEqual(['11 deregister 3', '11 kill 3', '71 replace 3']);
+  expect(acts).toEqual(['11 deregister 3', '11 kill 3', '79 replace 3']);
 });
 
 describe('members that hang at the same time', () => {

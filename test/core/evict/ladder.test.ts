@@ -56,8 +56,19 @@ describe('the ladder', () => {
     });
   });
 
+  const killed = {
+    commands: [w.result(3, 'command-1', { status: 'succeeded', detail: 'killed' })],
+  };
+
+  it("waits for the host's answer before it replaces, until the kill's deadline", () => {
+    const scene = withVictim(w.killed, [1, 2]);
+    const steps = w.play([{ fromMs: T0 + 13_000, scene }], T0 + 20_000, { state: confirmed() });
+    const replaced = steps.find(({ plan }) => acts(plan).includes('replace'));
+    expect(replaced?.nowMs).toBe(T0 + 11_000 + POLICY.killDeadlineMs);
+  });
+
   it('replaces once every core member has dropped the victim in two rounds', () => {
-    const gone = withVictim(w.killed, [1, 2]);
+    const gone = { ...withVictim(w.killed, [1, 2]), more: killed };
     const first = next(confirmed(), T0 + 13_000, gone);
     expect(acts(first.plan)).toEqual([]);
     const second = next(first.state, T0 + 14_000, gone);
@@ -137,7 +148,7 @@ describe('the ladder', () => {
   );
 
   const replacing = (outcome: ActOutcome['outcome'] = 'done'): State => {
-    const gone = withVictim(w.killed, [1, 2]);
+    const gone = { ...withVictim(w.killed, [1, 2]), more: killed };
     const planned = next(next(confirmed(), T0 + 13_000, gone).state, T0 + 14_000, gone).state;
     return settle(
       POLICY,

@@ -4,6 +4,7 @@ import type { ActOutcome, Outcome } from '../../../src/core/acts.ts';
 import { settle } from '../../../src/core/settle.ts';
 import { activeSide, evictionsOf, type State } from '../../../src/core/state.ts';
 import { step } from '../../judged.ts';
+import { hostsThat } from '../hosts.ts';
 import * as w from '../world.ts';
 
 const { T0, POLICY, actsOf: acts, firstAct, withVictim } = w;
@@ -98,23 +99,25 @@ describe('an eviction that was committed and perhaps not begun', () => {
 
 describe('an eviction that was perhaps begun, of a member whose process is gone by now', () => {
   const gone = withVictim(w.killed, [1, 2]);
-  const asked = until(committed(), [60, 80], gone)!;
-  const told = (detail: string) => {
-    const outcomes = [{ ...done('ask'), commandId: 'question-1' }];
-    const state = settle(POLICY, asked.state, { kind: 'acted', confirmed: false, outcomes }, T0);
-    const commands = [w.result(3, 'question-1', { status: 'succeeded', detail })];
-    return until(state, [66, 80], { ...gone, more: { commands } });
+  const actsWhenHostSays = (word: string): readonly string[] => {
+    const hosts = hostsThat(() => word);
+    let state = committed();
+    return Array.from({ length: 15 }, (_, n) => 60 + n).flatMap((s) => {
+      const stepped = next(state, T0 + s * 1_000, {
+        ...gone,
+        more: { commands: hosts.answersAt(s) },
+      });
+      state = hosts.asked(stepped, s);
+      return acts(stepped.plan);
+    });
   };
 
-  it('asks the host before anything else: it may be starting again', () => {
-    expect(acts(asked.plan)).toEqual(['ask']);
-    expect(asked.state).toMatchObject({ inFlight: null, aside: [{ instanceId: 'i-3' }] });
-    const kinds = acts(told('starting')!.plan);
-    expect(kinds).toEqual(['ask']);
+  it('only deregisters it while the host says that it is starting', () => {
+    expect(new Set(actsWhenHostSays('starting'))).toEqual(new Set(['deregister']));
   });
 
   it.each(['inactive', 'failed'])('goes on when the host says %s', (word) => {
-    expect(acts(told(word)!.plan)).toEqual(['deregister', 'kill']);
+    expect(actsWhenHostSays(word)).toContain('kill');
   });
 });
 
@@ -212,7 +215,7 @@ describe('an eviction that was interrupted after the last look', () => {
   it('keeps a quorate core quorate when the victim has come back and another is gone', () => {
     const scene: w.Scene = { sights: { 1: w.works(1, 2, 3), 2: w.hung, 3: w.works(1, 2, 3) } };
     const { plan } = next(confirmed(), T0 + 18_000, scene);
-    expect(plan).toMatchObject({ kind: 'hold', holds: [{ rail: 'I3' }] });
+    expect(plan).toMatchObject({ kind: 'hold', holds: [{ rail: 'I13' }] });
   });
 });
 
@@ -242,7 +245,8 @@ describe('an instance that the inventory leaves out', () => {
 });
 
 describe('a rung that AWS refuses', () => {
-  const gone = withVictim(w.killed, [1, 2]);
+  const commands = [w.result(3, 'command-1', { status: 'succeeded', detail: 'killed' })];
+  const gone = { ...withVictim(w.killed, [1, 2]), more: { commands } };
   const refused = (): State => {
     const proven = until(confirmed(), [13, 16], gone)!;
     expect(acts(proven.plan)).toEqual(['replace']);

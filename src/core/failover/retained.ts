@@ -1,0 +1,109 @@
+/**
+ * The old group after a failover without a verified copy of its sessions. Its responsive members may hold the only copy, so it keeps
+ * running, with Auto Scaling's health checks suspended, until an operator retires it or scales it to zero.
+ */
+import {
+  type Hold,
+  heldBy,
+  type MoveAct,
+  type Planned,
+  type Tick,
+  type Upkeep,
+  watching,
+} from '../acts.ts';
+import { SUSPENDED_MS } from '../auto-scaling.ts';
+import { type Inventory, inventoryOf, isDetached, isSame, isSetAside } from '../observation.ts';
+import { blocksKept } from '../safety/operator-intent.ts';
+import { untagged } from '../safety/ownership.ts';
+import { type Retained, type State, withEnd } from '../state.ts';
+import { dismissAll, isEnded, LINGERING_MS } from './old-side.ts';
+
+type Kept = Upkeep & Pick<Planned, 'state'>;
+
+/** What speaks against the command `retire`. */
+export const blocksRetiringGroup = (tick: Tick): readonly Hold[] => {
+  const { retained } = tick.state;
+  if (retained === undefined) return [heldBy('I1', 'no group was kept running after a failover')];
+  if (retained.retiring !== undefined) return [heldBy('I1', 'the group is being retired already')];
+  return [...tick.holds, ...blocksChange(tick, retained)];
+};
+
+const blocksChange = (tick: Tick, { side }: Retained): readonly Hold[] => {
+  const group = inventoryOf(tick, side);
+  if (!group.ok) return [heldBy('I2', `the ${side} group cannot be read: ${group.error}`)];
+  if (!group.value.groupTagged) return [heldBy('I11', untagged(`the ${side} group`))];
+  return group.value.instances.flatMap(({ instanceId }) => blocksKept(group, instanceId));
+};
+
+export const beginRetiringGroup = (tick: Tick, orderId: string): Planned => {
+  const { state, observation } = tick;
+  const retiring = { orderId, sinceMs: observation.nowMs };
+  return watching(tick, {
+    ...state,
+    ...(state.retained && { retained: { ...state.retained, retiring } }),
+  });
+};
+
+/** @param state with what this tick has planned so far */
+export const keepRetained = (tick: Tick, state: State): Kept => {
+  const { retained } = state;
+  const idle = { state, acts: [], reason: '' };
+  if (retained === undefined || tick.policy.mode === 'shadow') return idle;
+  const group = inventoryOf(tick, retained.side);
+  if (!group.ok) return group.isGone === true ? { ...idle, state: ended(tick, state) } : idle;
+  if (!group.value.groupTagged) return idle;
+  const { side, processes, untilMs } = retained;
+  const { nowMs } = tick.observation;
+  // A pause keeps things as they are, so the suspension is renewed during one too.
+  const mayChange = tick.holds.length === 0;
+  if (mayChange && isEmpty(group.value, retained)) {
+    const acts =
+      processes.length === 0
+        ? []
+        : [{ kind: 'unsuspend', side, processes, isScheduled: true } as const];
+    return { state: ended(tick, state), acts, reason: 'the retained group is empty' };
+  }
+  if (processes.length > 0 && untilMs - nowMs <= SUSPENDED_MS / 2) {
+    const renewed = { ...retained, untilMs: nowMs + SUSPENDED_MS };
+    return {
+      state: { ...state, retained: renewed },
+      acts: [{ kind: 'suspend', side, processes, untilMs: renewed.untilMs }],
+      reason: 'Auto Scaling must not replace the members of the retained group',
+    };
+  }
+  if (!mayChange || retained.retiring === undefined) return idle;
+  const holds = blocksChange(tick, retained);
+  const isLingering = nowMs - retained.retiring.sinceMs >= LINGERING_MS;
+  const acts = holds.length > 0 ? [] : retiring(group.value, retained, isLingering);
+  return { state, acts, holds, reason: 'retires the retained group' };
+};
+
+const isEmpty = ({ desired, instances }: Inventory, { standingBy }: Retained): boolean =>
+  desired === 0 &&
+  instances.every(
+    (each) =>
+      isEnded(each) ||
+      isDetached(each) ||
+      (isSetAside(each) && each.instanceId !== standingBy?.instanceId),
+  );
+
+/** @param isLingering instances that are still there have scale-in protection */
+const retiring = (
+  group: Inventory,
+  { side, standingBy }: Retained,
+  isLingering: boolean,
+): readonly MoveAct[] => {
+  if (group.desired > 0 || group.min > 0) return [{ kind: 'scale', side, min: 0, desired: 0 }];
+  const isLeft =
+    standingBy !== undefined &&
+    group.instances.some((each) => isSame(standingBy)(each) && isSetAside(each));
+  return [
+    ...(isLeft ? [{ kind: 'dismiss', side, node: standingBy } as const] : []),
+    ...(isLingering ? dismissAll(side, group) : []),
+  ];
+};
+
+const ended = ({ observation: { nowMs } }: Tick, { retained, ...state }: State): State => {
+  const end = { status: 'done', detail: 'the group is retired', atMs: nowMs } as const;
+  return { ...state, orders: withEnd(state.orders, retained?.retiring?.orderId ?? null, end) };
+};

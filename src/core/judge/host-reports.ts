@@ -1,0 +1,202 @@
+/**
+ * One dated record per host: what it last reported about the member's service, and what happened to the member since. A report that
+ * is older than the last start, reboot or pause says nothing about now. evict/ask-hosts.ts asks; safety/restart-grace.ts decides by it.
+ */
+import type { Situation } from '../acts.ts';
+import { type CommandResult, isSame, targetOf } from '../observation.ts';
+import { isPaused } from '../safety/operator-intent.ts';
+import {
+  type AskedHost,
+  activeSide,
+  commandInFlight,
+  type Diagnosis,
+  evictionsOf,
+  type HostReport,
+  type Outage,
+} from '../state.ts';
+import { chosenState } from './cluster.ts';
+import { graceOf } from './grace.ts';
+import { isRefusal } from './process.ts';
+import { findingsOf } from './round.ts';
+import { isOtherProcess } from './timers.ts';
+
+/** SSM dispatches and reports in 3 s; a busy host takes longer. */
+export const HOST_ANSWER_MS = 10_000;
+/** The exit code of a host that refuses a kill because the process is newer than the fault (infra/documents/kill-member.sh). */
+export const NEWER_PROCESS = 14;
+/** A failure is seen up to two calm rounds after it began. */
+const SEEN_LATE_MS = 5_000;
+
+/** Brings the records up to date, before anything is planned. */
+export const withHostReports = (situation: Situation): Situation => {
+  const { state, nodes, observation } = situation;
+  const { asked: known = [] } = state;
+  const added = nodes
+    .filter((node) => isInOutage(situation, node) && !known.some(isSame(node)))
+    .map((node) => unasked(situation, node));
+  if (known.length + added.length === 0) return situation;
+  const asked = [...known, ...added].map((before) => {
+    const host = withAnswer(before, observation.commands, observation.nowMs);
+    const node = nodes.find(isSame(host));
+    return node === undefined ? host : withKillRefusal(situation, tracked(situation, host, node));
+  });
+  return { ...situation, state: { ...state, asked } };
+};
+
+/** A newcomer that is still booting has no outage. */
+const isInOutage = (
+  { state }: Situation,
+  { instanceId, suspicion, condition }: Diagnosis,
+): boolean =>
+  suspicion !== null &&
+  (condition === 'Dead' || activeSide(state).nodes[instanceId]?.hasWorked === true);
+
+/** An earlier version may have learnt that an operator stopped the service. */
+const unasked = ({ state }: Situation, node: Diagnosis): AskedHost => ({
+  ...targetOf(node),
+  askedAtMs: 0,
+  commandId: null,
+  isExhausted: false,
+  ...(state.aside.find(isSame(node))?.service === 'inactive' && {
+    report: { askedAtMs: 0, service: 'inactive', startedAtMs: null },
+  }),
+});
+
+const SERVICE_STATES: readonly string[] = ['running', 'starting', 'failed', 'inactive'];
+
+const withAnswer = (
+  host: AskedHost,
+  results: readonly CommandResult[],
+  nowMs: number,
+): AskedHost => {
+  const result = results.find(({ commandId }) => commandId === host.commandId);
+  if (result === undefined || result.status === 'pending') return host;
+  const detail = result.status === 'succeeded' ? result.detail : '';
+  const answered = { ...host, commandId: null, isExhausted: detail === 'exhausted' };
+  const [service = '', ...more] = detail.split(' ');
+  // A host that cannot tell takes nothing back.
+  if (host.outage === undefined || !SERVICE_STATES.includes(service)) return answered;
+  const age = / age=(\d{1,9})\b/.exec(detail)?.[1];
+  const startedAtMs = age === undefined ? null : nowMs - 1_000 * Number(age);
+  const report = { askedAtMs: host.askedAtMs, service, startedAtMs };
+  return withReport(
+    answered,
+    more.includes('stopping') ? { ...report, isStopping: true } : report,
+    nowMs,
+  );
+};
+
+/** A service that was down and runs again gets its grace from that start. A service that crashes again and again gets it once. */
+const withReport = (host: AskedHost, report: HostReport, nowMs: number): AskedHost => {
+  const { outage } = host;
+  if (outage === undefined) return host;
+  const isStarted = isEnded(host.report) && !isEnded(report);
+  const graceFromMs = Math.max(outage.graceFromMs, isStarted ? (report.startedAtMs ?? nowMs) : 0);
+  const mayRestart = outage.mayRestart || isEnded(report) || isNewProcess(outage, report);
+  const wasKilled = outage.wasKilled && !isStarted;
+  return { ...host, report, outage: { ...outage, graceFromMs, mayRestart, wasKilled } };
+};
+
+const isEnded = (report: HostReport | undefined): boolean =>
+  report?.service === 'failed' || report?.service === 'inactive';
+
+/** The host reports a process that is starting, or that started after the failure. */
+export const isNewProcess = ({ sinceMs }: Outage, report: HostReport | undefined): boolean =>
+  report?.service === 'starting' || (report?.startedAtMs ?? 0) > sinceMs - SEEN_LATE_MS;
+
+/** A refusal to kill a newer process is a report too: a process runs, and has just started unless the host said so before. */
+const withKillRefusal = ({ state, observation }: Situation, host: AskedHost): AskedHost => {
+  const { commands, nowMs } = observation;
+  const { outage } = host;
+  const eviction = evictionsOf(state).find(isSame(host));
+  const result = eviction && commands.find((each) => each.commandId === commandInFlight(eviction));
+  if (outage === undefined || result?.status !== 'failed' || result.exitCode !== NEWER_PROCESS)
+    return host;
+  const graceFromMs = isNewProcess(outage, host.report) ? outage.graceFromMs : nowMs;
+  return {
+    ...host,
+    report: { askedAtMs: nowMs, service: 'running', startedAtMs: nowMs },
+    outage: { ...outage, graceFromMs, mayRestart: true, wasKilled: false },
+  };
+};
+
+const tracked = (situation: Situation, host: AskedHost, node: Diagnosis): AskedHost => {
+  const { worksSinceMs = null } = activeSide(situation.state).nodes[node.instanceId] ?? {};
+  // A process that answers before it has joined has not recovered yet.
+  if (worksSinceMs !== null && node.condition !== 'Starting') {
+    const { outage: _outage, report: _report, ...healthy } = host;
+    return healthy;
+  }
+  const outage = host.outage ?? (isInOutage(situation, node) ? begun(situation, node) : undefined);
+  return outage === undefined ? host : { ...host, outage: outageAfter(situation, outage, node) };
+};
+
+const begun = (situation: Situation, node: Diagnosis): Outage => {
+  const { state, observation } = situation;
+  const { nowMs } = observation;
+  const memory = activeSide(state).nodes[node.instanceId];
+  const sinceMs = node.suspicion?.sinceMs ?? nowMs;
+  const isNewcomer = memory?.hasWorked === false;
+  return {
+    sinceMs,
+    port: 'open',
+    // A member that was never seen healthy may have been restarting when it was first probed.
+    mayRestart: isNewcomer,
+    wasUnreachable: false,
+    wasKilled: evictionsOf(state).some((each) => isSame(node)(each) && each.rungs.length > 0),
+    changedAtMs: sinceMs,
+    // However old the failure is, the host has time for one answer.
+    graceFromMs: isNewcomer
+      ? memory.firstSeenMs
+      : Math.max(sinceMs, nowMs + HOST_ANSWER_MS - restartGraceOf(situation, node)),
+  };
+};
+
+const outageAfter = (situation: Situation, outage: Outage, node: Diagnosis): Outage => {
+  const { state, observation } = situation;
+  const { nowMs, rounds } = observation;
+  const port = portOf(situation, node) ?? outage.port;
+  // An exit outdates no report that could allow a termination. A start and a reboot do.
+  const isChanged = port !== outage.port && !(outage.port === 'open' && port === 'closed');
+  // During a pause, operators may stop and start the service unseen: no host is asked.
+  const isHandsOff = isPaused(observation) || chosenState(rounds) !== null;
+  // The timers restart after a gap in observation.
+  const seenSinceMs = activeSide(state).nodes[node.instanceId]?.failingSinceMs ?? 0;
+  return {
+    ...outage,
+    port,
+    mayRestart: outage.mayRestart || looksGone(situation, node, port),
+    wasUnreachable: outage.wasUnreachable || port === 'unreachable',
+    changedAtMs: isChanged || isHandsOff ? nowMs : Math.max(outage.changedAtMs, seenSinceMs),
+    graceFromMs: isHandsOff ? nowMs : outage.graceFromMs,
+  };
+};
+
+/** @returns `null` when no prober saw the node */
+const portOf = ({ observation }: Situation, { instanceId }: Diagnosis): string | null => {
+  const findings = findingsOf(instanceId, observation.rounds);
+  if (findings.length === 0) return null;
+  if (findings.some(isRefusal)) return 'closed';
+  return findings.every(({ judgement }) => judgement.says === 'unreached') ? 'unreachable' : 'open';
+};
+
+/** The port is closed, another process is there, or the peers have dropped a member that does not merely hang. */
+const looksGone = ({ state, cluster }: Situation, node: Diagnosis, port: string): boolean => {
+  const memory = activeSide(state).nodes[node.instanceId];
+  if (port === 'closed' || memory === undefined || isOtherProcess(memory)) return true;
+  const isDropped = cluster.core.length > 0 && memory.listedSinceMs === null;
+  return isDropped && (port === 'unreachable' || node.suspicion?.evidence === 'fault');
+};
+
+/** Boot times of new instances say little about a service that an operator or a deployment restarts, so they never shorten its grace. */
+export const restartGraceOf = ({ policy, state }: Situation, { instanceId }: Diagnosis): number => {
+  const { boots, nodes } = activeSide(state);
+  const learntMs = graceOf(policy, boots);
+  return nodes[instanceId]?.hasWorked === false
+    ? learntMs
+    : Math.max(policy.startupGraceMs, learntMs);
+};
+
+/** From when on a question to the host counts. Within the tolerance, a script may be between stopping the service and starting it. */
+export const reportCountsFromMs = ({ policy }: Situation, outage: Outage): number =>
+  Math.max(outage.changedAtMs, outage.sinceMs + policy.faultToleranceMs);

@@ -1,0 +1,72 @@
+/**
+ * Slow is not dead. Late canary replies lead to a notification, because the cause is usually load or a hot key, and both would follow
+ * the data to the next member. The one exception is a member that alone is very slow on everything.
+ */
+import type { InstanceId, Observation } from '../observation.ts';
+import type { Policy } from '../policy.ts';
+import { seconds } from '../seconds.ts';
+import type { NodeMemory } from '../side.ts';
+import type { Diagnosis, Suspicion } from '../state.ts';
+import { findingsOf, LATE_MS } from './round.ts';
+
+/** Late replies are reported once they have recurred for this long. */
+const SLOW_AFTER_MS = 30_000;
+/** A run of late replies ends after this long without one. */
+const FORGOTTEN_MS = 10_000;
+/** At this latency on all partitions, requests that need the member time out. */
+const CRAWLING_MS = 2_000;
+/** A burst of load or a long collection is over sooner. */
+const CRAWLING_TOLERANCE_MS = 60_000;
+
+/** @param peers the other members that should answer */
+export const lateAfter = (
+  policy: Policy,
+  { late: before, instanceId }: Pick<NodeMemory, 'late'> & { readonly instanceId: InstanceId },
+  peers: readonly InstanceId[],
+  observation: Observation,
+): NodeMemory['late'] => {
+  const { rounds, nowMs } = observation;
+  const keptMs = Math.max(FORGOTTEN_MS, policy.blindGapMs);
+  const known = before !== undefined && nowMs - before.seenAtMs <= keptMs ? before : undefined;
+  const replies = findingsOf(instanceId, rounds).flatMap(({ latency }) => latency ?? []);
+  if (replies.length === 0) return known;
+  // The better of the probers' results counts: a prober may be slow itself.
+  const tookMs = Math.round(Math.min(...replies.map(({ slowestMs }) => slowestMs)));
+  if (tookMs < LATE_MS) return known && { ...known, crawlingSinceMs: null };
+  const isCrawling =
+    replies.every(({ fastestMs }) => fastestMs > CRAWLING_MS) &&
+    answerInTime(policy, peers, observation);
+  const crawlingSinceMs = isCrawling ? (known?.crawlingSinceMs ?? nowMs) : null;
+  return { sinceMs: known?.sinceMs ?? nowMs, seenAtMs: nowMs, tookMs, crawlingSinceMs };
+};
+
+const answerInTime = (
+  { probeDeadlineMs }: Policy,
+  peers: readonly InstanceId[],
+  { rounds }: Observation,
+): boolean => {
+  const findings = peers.flatMap((id) => findingsOf(id, rounds));
+  return (
+    findings.some(({ latency }) => latency !== undefined) &&
+    findings.every(
+      ({ judgement, latency }) =>
+        !(judgement.says === 'fails' && judgement.evidence === 'stuck') &&
+        (latency?.slowestMs ?? 0) <= probeDeadlineMs,
+    )
+  );
+};
+
+export const slownessOf = ({ late }: NodeMemory): Pick<Diagnosis, 'slow'> =>
+  late !== undefined && late.seenAtMs - late.sinceMs >= SLOW_AFTER_MS
+    ? { slow: { sinceMs: late.sinceMs, tookMs: late.tookMs } }
+    : {};
+
+/** @returns `null` until the member has crawled for its whole tolerance */
+export const crawlingSuspicion = ({ late }: NodeMemory): Suspicion | null => {
+  if (late?.crawlingSinceMs == null) return null;
+  const ripeAtMs = late.crawlingSinceMs + CRAWLING_TOLERANCE_MS;
+  const cause = `takes ${seconds(late.tookMs)} for every read while its peers answer in time`;
+  return late.seenAtMs < ripeAtMs
+    ? null
+    : { evidence: 'stuck', sinceMs: late.crawlingSinceMs, ripeAtMs, cause };
+};

@@ -1,0 +1,95 @@
+/**
+ * The gate for destructive actions. It assumes that the diagnosis is wrong, and asks what the action would then destroy.
+ *
+ *   the member is            it may be killed, fenced or terminated when
+ *   responsive               another member has a copy of its data (last-copy.ts), and the last kill helped (remedy.ts)
+ *   without a process        its host reports that the service has failed, or its startup grace is over (restart-grace.ts)
+ *   silent, out of memory    always: it cannot hand its data over. The other safety rules still apply (rules.ts)
+ *
+ * So a wrong diagnosis costs at most one responsive member, and no data that has a synchronous backup. An operator's command overrides
+ * the gate. Planners ask `blocksDestruction` to choose what to do; `blocksPlan` then checks every plan, whoever made it.
+ */
+import { type Act, type Hold, heldBy, overrideFor, type Planned, type Situation } from '../acts.ts';
+import { isCopyVerified } from '../failover/sessions.ts';
+import { type InstanceId, isSame } from '../observation.ts';
+import { evictionsOf, type Failover, type SideDiagnosis, type State } from '../state.ts';
+import { lastCopyRisk } from './last-copy.ts';
+import { failedRemedy } from './remedy.ts';
+import { blocksDuringRestart } from './restart-grace.ts';
+
+/** Why the member may not be killed, fenced or terminated now. */
+export const blocksDestruction = (
+  situation: Situation,
+  instanceId: InstanceId,
+): readonly Hold[] => {
+  const node = situation.nodes.find(isSame({ instanceId }));
+  if (node === undefined || isOverridden(situation.state, instanceId)) return [];
+  if (node.isResponsive !== true) return blocksDuringRestart(situation, node);
+  const override = overrideFor(instanceId);
+  const futile = failedRemedy(situation, node);
+  const risk = lastCopyRisk(situation, node);
+  const lastCopy = `${instanceId} responds and may hold the only copy of some data (${risk})`;
+  return [
+    ...(futile === null ? [] : [heldBy('I14', `${futile}: ${override}`, instanceId)]),
+    ...(risk === null ? [] : [heldBy('I13', `${lastCopy}: ${override}`, instanceId)]),
+  ];
+};
+
+const isOverridden = (state: State, instanceId: InstanceId): boolean =>
+  (state.failover?.isForced === true && state.failover.from === state.active) ||
+  evictionsOf(state).some((each) => each.instanceId === instanceId && each.begunBy === 'order');
+
+/** What the gate has against the destructive actions of a plan. */
+export const blocksPlan = (situation: Situation, { plan, state }: Planned): readonly Hold[] => {
+  const acts = plan.kind === 'act' ? plan.acts : [];
+  const victims = new Set(acts.flatMap((act) => victimOf(situation, act) ?? []));
+  // An operator's command may have been accepted by this very plan.
+  const unordered = [...victims].filter((id) => !isOverridden(state, id));
+  const responsive = situation.nodes.filter(
+    ({ instanceId, isResponsive }) => isResponsive === true && unordered.includes(instanceId),
+  );
+  return [
+    ...unordered.flatMap((id) => blocksDestruction(situation, id)),
+    ...(responsive.length > 1 ? [heldBy('I13', 'at most one responsive member at a time')] : []),
+  ];
+};
+
+/** The member that an action destroys; `null`: the action loses nothing. */
+const victimOf = ({ state, nodes }: Situation, act: Act): InstanceId | null => {
+  switch (act.kind) {
+    case 'kill':
+    case 'terminate':
+      return act.target.instanceId;
+    case 'replace': {
+      // A spare that is not needed is taken back, and only one that has started can hold data.
+      const isEmptySpare = act.shrink && nodes.find(isSame(act.target))?.isResponsive !== true;
+      return isEmptySpare ? null : act.target.instanceId;
+    }
+    case 'fence':
+      // A fence that has begun is completed and renewed: half of one would split the cluster (docs/adr/0006).
+      return state.fences.some(({ fence }) => fence === act.fence) ? null : act.target.instanceId;
+    // A graceful stop hands the data over. `scale` and `dismiss` roll back a standby, or retire a group that `mayRetireGroup` released.
+    default:
+      return null;
+  }
+};
+
+/**
+ * Whether the old group may be retired after a failover: its sessions were copied and verified, or none of the members that held them
+ * responds. Maps that the fleets file does not name are not protected.
+ *
+ * @param old the old group; `null` while it cannot be read
+ */
+export const mayRetireGroup = (
+  situation: Situation,
+  failover: Failover,
+  old: SideDiagnosis | null,
+): boolean => {
+  if (!situation.policy.sessions || isCopyVerified(situation, failover)) return true;
+  if (old === null) return false;
+  return old.nodes.every(
+    ({ instanceId, isResponsive }) =>
+      isResponsive !== true ||
+      (old.memory.nodes[instanceId]?.uuidSinceMs ?? 0) > failover.startedAtMs,
+  );
+};

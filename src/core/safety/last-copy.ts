@@ -1,0 +1,75 @@
+/**
+ * I13, last copy: a responsive member is not destroyed while it may hold the only copy of some data. It may be destroyed only if backups
+ * were in sync before its fault, and every other member of that time is still there and healthy. No deadline overrides this.
+ */
+import type { Situation } from '../acts.ts';
+import { nodeAt } from '../judge/backups.ts';
+import { type Address, instanceIn, isSame } from '../observation.ts';
+import type { Backups } from '../side.ts';
+import { activeSide, type Diagnosis, evictionsOf } from '../state.ts';
+
+/** Why the member may hold the only copy of some data; `null`: it does not. */
+export const lastCopyRisk = (situation: Situation, node: Diagnosis): string | null => {
+  const { backups, nodes } = activeSide(situation.state);
+  const memory = nodes[node.instanceId];
+  if (backups !== undefined && hasNeverJoined(situation, node, backups)) return null;
+  if (backups === undefined || memory === undefined || backups.members.length === 0)
+    return 'backups have not been confirmed in sync';
+  const isMember = backups.members.some(
+    ({ address, sinceMs }) => address === node.address && sinceMs === memory.uuidSinceMs,
+  );
+  if (!isMember && !backups.covered.includes(node.instanceId))
+    return 'backups were not confirmed in sync while it was a member';
+  return otherLoss(situation, node, backups);
+};
+
+/** Names another member that was lost or has failed since backups were in sync; `null`: there is none. */
+export const otherLoss = (
+  situation: Situation,
+  node: Diagnosis,
+  { members }: Backups,
+): string | null => {
+  const { nodes } = activeSide(situation.state);
+  const lost = members.find((each) => each.address !== node.address && !isIntact(situation, each));
+  if (lost === undefined) return null;
+  const [name = lost.address] = nodeAt(nodes, lost.address) ?? [];
+  return `${name} has failed or left since backups were last in sync`;
+};
+
+/** The same process is a healthy member. Of a member outside the group, only the others' lists are known. */
+const isIntact = (
+  situation: Situation,
+  { address, sinceMs }: Backups['members'][number],
+): boolean => {
+  const { state, cluster, nodes } = situation;
+  const [instanceId, memory] = nodeAt(activeSide(state).nodes, address) ?? [];
+  if (instanceId === undefined || memory === undefined)
+    return sinceMs === 0 && isListed(situation, address);
+  const isHealthy =
+    cluster.core.includes(instanceId) &&
+    nodes.some((node) => node.instanceId === instanceId && node.suspicion === null);
+  const isEvicted = evictionsOf(state).some(
+    (each) => isSame({ instanceId })(each) && each.confirmedAtMs !== null,
+  );
+  return memory.uuidSinceMs === sinceMs && isHealthy && !isEvicted;
+};
+
+const isListed = ({ state, cluster: { core } }: Situation, address: Address): boolean =>
+  core.length > 0 &&
+  core.every((id) => activeSide(state).nodes[id]?.lastView?.includes(address) === true);
+
+/** The process started under observation, and the cluster has never listed it. It holds only its own writes. */
+const hasNeverJoined = (
+  { state, observation, cluster }: Situation,
+  { instanceId }: Diagnosis,
+  { watchedSinceMs }: Backups,
+): boolean => {
+  const memory = activeSide(state).nodes[instanceId];
+  if (memory === undefined || cluster.core.length === 0) return false;
+  if (memory.listedSinceMs !== null || memory.coreUuid === memory.uuid) return false;
+  const startedAtMs =
+    memory.coreUuid === null
+      ? (instanceIn(observation, instanceId)?.launchedAtMs ?? 0)
+      : memory.uuidSinceMs;
+  return startedAtMs > watchedSinceMs;
+};

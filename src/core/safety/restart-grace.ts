@@ -1,0 +1,64 @@
+/**
+ * I15, restart grace: a member whose process is gone may be restarting, after a crash, a deployment or a reboot. It costs the cluster
+ * nothing meanwhile. Its instance is terminated only on a current report from its host, or after its startup grace.
+ */
+import { type Hold, heldBy, overrideFor, type Situation } from '../acts.ts';
+import { isNewProcess, reportCountsFromMs, restartGraceOf } from '../judge/host-reports.ts';
+import { instanceIn, isLeaving, isSame } from '../observation.ts';
+import { activeSide, type Diagnosis, evictionsOf, hostOf, type Outage, rungOf } from '../state.ts';
+
+export const blocksDuringRestart = (situation: Situation, node: Diagnosis): readonly Hold[] => {
+  const { instanceId } = node;
+  const { outage, report, isExhausted } = hostOf(situation.state, instanceId) ?? {};
+  if (outage?.mayRestart !== true || isExhausted === true || !canComeBack(situation, node))
+    return [];
+  // The cluster waits for a member that it still lists, unless the host has already started another process.
+  const isListed = activeSide(situation.state).nodes[instanceId]?.listedSinceMs != null;
+  if (isListed && !(outage.port === 'closed' && isNewProcess(outage, report))) return [];
+  if (isRemovedByQuorate(situation, node, outage)) return [];
+  const override = overrideFor(instanceId);
+  const isStoppedByOperator = report?.service === 'inactive' && !outage.wasKilled;
+  if (isStoppedByOperator) return [heldBy('I5', `${STOPPED}: ${override}`, instanceId)];
+  const isCurrent =
+    report !== undefined && report.askedAtMs >= reportCountsFromMs(situation, outage);
+  if (isCurrent && (report.service === 'failed' || report.service === 'inactive')) return [];
+  const untilMs = graceEndOf(situation, node);
+  return situation.observation.nowMs < untilMs
+    ? [
+        heldBy(
+          'I15',
+          `${instanceId} may be restarting, and has its startup grace: ${override}`,
+          instanceId,
+          untilMs,
+        ),
+      ]
+    : [];
+};
+
+const STOPPED = 'its service was stopped on its host: start it, or replace the instance';
+
+export const graceEndOf = (situation: Situation, node: Diagnosis): number => {
+  const { state, observation } = situation;
+  const fromMs = hostOf(state, node.instanceId)?.outage?.graceFromMs;
+  return (fromMs ?? node.suspicion?.sinceMs ?? observation.nowMs) + restartGraceOf(situation, node);
+};
+
+const canComeBack = ({ observation }: Situation, { instanceId }: Diagnosis): boolean => {
+  const instance = instanceIn(observation, instanceId);
+  return instance?.ec2State === 'running' && !isLeaving(instance);
+};
+
+/** Quorate is replacing the member gracefully, has fenced it, or has killed it since the last change and the host did not refuse in time. */
+const isRemovedByQuorate = (
+  { state, observation: { nowMs } }: Situation,
+  node: Diagnosis,
+  { changedAtMs }: Outage,
+): boolean => {
+  const { retirement, fences } = state;
+  if (retirement?.instanceId === node.instanceId && retirement.phase !== 'undo') return true;
+  if (fences.some(isSame(node))) return true;
+  const eviction = evictionsOf(state).find(isSame(node));
+  const kill = eviction && rungOf(eviction, 'kill');
+  if (kill === undefined || kill.startedAtMs < changedAtMs) return false;
+  return kill.outcome === 'done' || (kill.outcome !== 'failed' && nowMs >= kill.deadlineMs);
+};
