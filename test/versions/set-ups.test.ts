@@ -127,15 +127,38 @@ describe.skipIf(isMissing || !isThorough)('a cluster', () => {
     });
   });
 
-  it('one of whose members does its work, and much later than the others, is cured', async () => {
+  it('one of whose members is much slower than the others reports it as slow, and does not kill it', async () => {
     await within(twoThreads, { net: NET + 4 }, async (watcher, { members }) => {
       const [first, , third] = members as [Member, Member, Member];
       await first.tell('use', 'used');
       expect(actsIn(await watcher.watch(90))).toEqual([]);
       await third.tell('crawl', 'crawls');
-      const steps = await watcher.watch(12);
-      expect(actsIn(steps)).toContain('kill');
-      expect(nodesAfter(steps).map(({ condition }) => condition)).toEqual([
+      const steps = await watcher.watch(70);
+      expect(actsIn(steps)).toEqual([]);
+      expect(
+        nodesAfter(steps).map(({ condition, slow }) => [condition, slow !== undefined]),
+      ).toEqual([
+        ['Healthy', false],
+        ['Healthy', false],
+        ['Healthy', true],
+      ]);
+    });
+  });
+
+  it('one of whose members stalls spares it while one thread runs, and kills it once both are stuck', async () => {
+    await within(twoThreads, { net: NET + 6 }, async (watcher, { members }) => {
+      const [first, , third] = members as [Member, Member, Member];
+      await first.tell('use', 'used');
+      expect(actsIn(await watcher.watch(40))).toEqual([]);
+      await third.tell('stick one', 'one thread blocked');
+      const partial = await watcher.watch(12);
+      expect(actsIn(partial)).toEqual([]);
+      expect(nodesAfter(partial)[2]?.suspicion?.evidence).toBe('stuck');
+
+      await third.tell('stick', 'stuck');
+      const full = await watcher.watch(8);
+      expect(actsIn(full)).toContain('kill');
+      expect(nodesAfter(full).map(({ condition }) => condition)).toEqual([
         'Healthy',
         'Healthy',
         'Stuck',

@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { createServer, type Server } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { knownOf } from '../../src/core/judge/process.ts';
+import { questionsFor } from '../../src/core/judge/questions.ts';
 import type { Instance, Target } from '../../src/core/observation.ts';
 import type { Policy } from '../../src/core/policy.ts';
 import { activeSide, type Diagnosis, INITIAL_STATE } from '../../src/core/state.ts';
@@ -53,20 +54,29 @@ export const startWatcher = async (
   const lookOnce = async (): Promise<Stepped> => {
     const begunMs = performance.now();
     nowMs += LOOK_MS;
-    const turn = nowMs / LOOK_MS;
+    const { inventory } = w.observationAt(nowMs, { sights: {}, instances });
+    const { turn, confirm, safety } = questionsFor(activeSide(state), inventory, nowMs);
     const known = knownOf(activeSide(state), nowMs);
-    const { sighted, sights, crossings } = await observer.see(targets, { turn }, known);
+    const { sighted, sights, crossings } = await observer.see(
+      targets,
+      { turn, confirm, safety },
+      known,
+    );
     const rounds = ['probe-a', 'probe-b'].map(
       (name): Round => ({ observer: name, sighted, sights, crossings }),
     );
     const observation = w.observationAt(nowMs, { sights: {}, instances, more: { rounds } });
     const stepped = step(POLICY, state, observation);
     state = stepped.state;
-    // Members need real time to tell each other of a change: while a tolerance runs, a second here is one of theirs.
+    // Members need real time to tell each other of a change: while a tolerance runs or backups are made, a second here is one of theirs.
     const isSuspecting = stepped.nodes.some(
       ({ suspicion }) => suspicion !== null && nowMs < suspicion.ripeAtMs,
     );
-    if (isSuspecting) await sleep(Math.max(0, begunMs + LOOK_MS - performance.now()));
+    const isReplicating = Object.values(sights).some(
+      ({ safe }) => safe?.answer === 'ok' && !safe.value,
+    );
+    if (isSuspecting || isReplicating)
+      await sleep(Math.max(0, begunMs + LOOK_MS - performance.now()));
     return stepped;
   };
   return {
