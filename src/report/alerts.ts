@@ -1,8 +1,8 @@
 /** Turns impact (core/impact.ts) into notifications and pages. Nothing here looks at the mode or the plan. */
 import type { Impact, Summary, Told } from '../core/history.ts';
 import { confirmedImpacts, impactOf } from '../core/impact.ts';
-import { failureOf } from '../core/incident.ts';
-import type { State } from '../core/state.ts';
+import { failureOf, LOST } from '../core/incident.ts';
+import { activeSide, type State } from '../core/state.ts';
 import type { Message } from '../loop/ports.ts';
 
 /** A reason for a message. */
@@ -36,14 +36,34 @@ export const alertsOf = (state: State, told: Told, nowMs: number): Alerts => {
   const isLost =
     confirmed.some(({ kind }) => kind === 'quorum') ||
     (failover?.begunBy === 'loss' && impactOf(summary, 'quorum') !== undefined);
-  const covers = [...memberKeys(summary), ...(failover === null ? [] : ['failover'])];
-  const lost: Concern = { topic: 'lost', key: 'lost', covers, needsPerson: true };
   // The page for a lost quorum stands for every symptom of it.
   const rest = isLost ? confirmed.filter(({ kind }) => kind === 'unrouted') : confirmed;
   return {
-    urgent: [...(isLost ? [lost] : []), ...rollback(state), ...lostSessions(state, told, nowMs)],
+    urgent: [
+      ...(isLost ? [lostQuorum(state)] : []),
+      ...rollback(state),
+      ...lostSessions(state, told, nowMs),
+    ],
     others: rest.flatMap((impact) => concernOf(impact, told, nowMs) ?? []),
   };
+};
+
+/** A loss of quorum pages again when it becomes certain, needs a decision or turns out to be a stall, because the operator's options change. */
+export const lostQuorum = (state: State): Concern => {
+  const { summary, failover } = state;
+  const isCertain = LOST.includes(activeSide(state).cluster);
+  const isStalled = summary?.isStalled === true;
+  const needsDecision =
+    summary?.failover === 'tell' ||
+    summary?.holds.some(({ instanceId, untilMs }) => instanceId === null && untilMs === null);
+  const keys = [
+    ...(isStalled ? ['stalled'] : []),
+    ...(isStalled || (isCertain && needsDecision === true) ? ['decision'] : []),
+    ...(isCertain ? ['lost'] : []),
+    'no quorum',
+  ];
+  const covers = [...keys, ...memberKeys(summary), ...(failover === null ? [] : ['failover'])];
+  return { topic: 'lost', key: keys[0] ?? '', covers, needsPerson: true };
 };
 
 /** The keys of the pages for members that have an impact now. */

@@ -18,7 +18,7 @@ import type { NodeCondition } from '../core/side.ts';
 import { activeSide, evictionsOf, type State } from '../core/state.ts';
 import type { Stepped } from '../core/step.ts';
 import type { Message } from '../loop/ports.ts';
-import { alertsOf, type Concern, memberKeys, PAGED } from './alerts.ts';
+import { alertsOf, type Concern, lostQuorum, memberKeys, PAGED } from './alerts.ts';
 import { remind } from './reminders.ts';
 
 /** A rail may hold for a tick or two, because a call to AWS was throttled or a member missed a probe. */
@@ -189,14 +189,15 @@ const fillingOf = (nodes: Tick['stepped']['nodes']): Concern | null => {
 
 const heldBy = (
   { policy, stepped: { cluster, nodes }, observation: { nowMs } }: Tick,
-  { summary }: State,
+  state: State,
   blocks: readonly Hold[],
   heldForMs: number,
 ): Concern | null => {
-  // Failed launches have a message of their own.
+  const { summary } = state;
+  // Failed launches have a message of their own, and a restart within its grace (I15) is routine.
   const failedLaunches = impactOf(summary, 'launch')?.instanceIds ?? [];
   const lasting = blocks
-    .filter(({ instanceId }) => !failedLaunches.includes(instanceId ?? ''))
+    .filter(({ rail, instanceId }) => rail !== 'I15' && !failedLaunches.includes(instanceId ?? ''))
     .filter(({ untilMs }) => untilMs === null || untilMs - nowMs > SOON_MS)
     .toSorted((a, b) => Number(protectsData(b)) - Number(protectsData(a)));
   const isLost = LOST.includes(cluster.condition);
@@ -215,13 +216,14 @@ const heldBy = (
   // A failover that begins by itself may have to wait until the standby can be read.
   const isSure = isLost ? policy.failover === 'tell' && ofFleet.length > 0 : needsPerson;
   if (heldForMs < (isSure ? HELD_MS : SOON_MS)) return null;
-  const key = isLost ? 'lost' : `${first.rail} ${first.instanceId ?? ''}`;
+  if (isLost) return { ...lostQuorum(state), holds };
+  const key = `${first.rail} ${first.instanceId ?? ''}`;
   const covers = needsPerson ? memberKeys(summary) : [];
-  return { topic: isLost ? 'lost' : 'held', key, covers, needsPerson, holds };
+  return { topic: 'held', key, covers, needsPerson, holds };
 };
 
 /** The last-copy rule (I13) and the failed-remedy rule (I14) leave the decision to a person. */
-const protectsData = ({ rail }: { readonly rail: string }): boolean =>
+export const protectsData = ({ rail }: { readonly rail: string }): boolean =>
   rail === 'I13' || rail === 'I14';
 
 const HURTS: readonly NodeCondition[] = ['Zombie', 'Stuck', 'Island', 'Ghost'];

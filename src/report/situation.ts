@@ -8,7 +8,7 @@ import { seconds } from '../core/seconds.ts';
 import type { ClusterCondition, SideMemory } from '../core/side.ts';
 import { activeSide, EVICTABLE, evictionsOf, type Failover, type State } from '../core/state.ts';
 import { describeImpact, IMPACT_WORDS } from './impact-words.ts';
-import { SHORT_MS } from './notifications.ts';
+import { protectsData, SHORT_MS } from './notifications.ts';
 import { isStale, type Status } from './status.ts';
 import { outsiderWords } from './tick-words.ts';
 
@@ -137,7 +137,8 @@ const movingOf = (state: State): Situation | null => {
   const { seats, nodes } = activeSide(state);
   // An instance that only drains is no news while something else is held back.
   const eviction = inFlight ?? ((summary?.holds ?? []).length === 0 ? finishing.at(-1) : null);
-  const { kept = [] } = summary ?? {};
+  const { kept = [], holds = [] } = summary ?? {};
+  if (holds.some(protectsData)) return null;
   // One that is kept stands still.
   if (eviction != null && kept.every(({ instanceId }) => instanceId !== eviction.instanceId)) {
     const { instanceId, evictedAtMs } = eviction;
@@ -209,7 +210,7 @@ const inShadow = ({ nodes }: SideMemory): Situation => {
 
 const heldOf = ({ state, nowMs }: Known): Situation | null => {
   const { summary } = state;
-  const [first] = summary?.holds ?? [];
+  const first = summary?.holds.find(protectsData) ?? summary?.holds[0];
   if (summary === undefined || first === undefined) return null;
   if (summary.mode === 'shadow') return inShadow(activeSide(state));
   const { kept = [] } = summary;
@@ -221,7 +222,10 @@ const heldOf = ({ state, nowMs }: Known): Situation | null => {
   }
   const leftMs = leftOf(summary.holds, nowMs);
   const [, command] = /: (?:npx )?quorate (.+)$/.exec(first.reason) ?? [];
-  const order = command === undefined ? null : { command, why: 'asks you first' };
+  const caution = protectsData(first)
+    ? 'only to override the rule: it may lose data'
+    : 'asks you first';
+  const order = command === undefined ? null : { command, why: caution };
   if (leftMs !== null)
     return { now: `held back for ${seconds(leftMs)} (${first.rail})`, you: order };
   const why = `and ${first.rail} in docs/runbook.md`;
