@@ -24,6 +24,7 @@ const Impact = v.looseObject({
   kind: v.string(),
   instanceIds: v.array(InstanceId),
   sinceMs: Ms,
+  seenAtMs: v.exactOptional(Ms),
   notifyAtMs: Ms,
   /** `null`: this impact pages nobody. */
   pageAtMs: MsOrNull,
@@ -59,6 +60,8 @@ export const Summary = v.looseObject({
   ),
   /** Absent: there is no impact. */
   impacts: v.exactOptional(v.array(Impact)),
+  /** Impacts that ended a moment ago. One that returns keeps its start, so that an intermittent fault is reported too. */
+  lapsed: v.exactOptional(v.array(Impact)),
   /** Present from the first tick without quorum, because the incident that needs them opens later. */
   holders: v.exactOptional(Holders),
   /** `ClusterDiagnosis.isStalled`. */

@@ -66,15 +66,28 @@ interface Found extends Partial<Delays>, Pick<Impact, 'routedTo'> {
 /** Bounds the size of the row. */
 const MEMBERS_MAX = 8;
 
+/** An impact that returns within this time has not ended. A failing member may answer several probes in a row. */
+const LAPSE_MS = 10_000;
+
+const isSameImpact =
+  ({ kind, instanceIds }: Pick<Impact, 'kind' | 'instanceIds'>) =>
+  (other: Impact): boolean =>
+    other.kind === kind && (kind !== 'member' || other.instanceIds[0] === instanceIds[0]);
+
 /** The part of a tick's summary that alerts and `status` read. */
 export const impactSummaryOf = (situation: Situation, before: State): Partial<Summary> => {
   const { summary } = before;
-  const impacts = impactsOf(situation, summary?.impacts ?? []);
+  const { nowMs } = situation.observation;
+  const isRecent = ({ seenAtMs = 0 }: Impact): boolean => nowMs - seenAtMs < LAPSE_MS;
+  const [known, recent] = [summary?.impacts ?? [], (summary?.lapsed ?? []).filter(isRecent)];
+  const impacts = impactsOf(situation, known, recent);
+  const lapsed = [...known, ...recent].filter((each) => !impacts.some(isSameImpact(each)));
   const dueAtMs = routingDueAtMs(situation, summary?.routingDueAtMs);
   const needsHolders =
     before.incident === undefined && impacts.some(({ kind }) => kind === 'quorum');
   return {
     ...(impacts.length > 0 && { impacts }),
+    ...(lapsed.length > 0 && { lapsed }),
     ...(needsHolders && { holders: summary?.holders ?? holdersOf(activeSide(before)) }),
     ...(situation.cluster.isStalled === true && { isStalled: true }),
     ...(isScaledToZero(situation.observation) && { isScaledToZero: true }),
@@ -91,18 +104,21 @@ const hasElbHealthChecks = ({ state, observation: { inventory } }: Situation): b
     state.still?.processes.includes('ReplaceUnhealthy') === true);
 
 /** @param known the impacts of the previous tick, which date the ones that continue */
-const impactsOf = (situation: Situation, known: readonly Impact[]): readonly Impact[] => {
+const impactsOf = (
+  situation: Situation,
+  known: readonly Impact[],
+  lapsed: readonly Impact[],
+): readonly Impact[] => {
   const { inventory, nowMs } = situation.observation;
   const dated = ({ kind, notifyMs, pageMs, ...found }: Found): Impact => {
-    const isSame = (each: Impact): boolean =>
-      each.kind === kind && (kind !== 'member' || each.instanceIds[0] === found.instanceIds[0]);
-    const sinceMs = known.find(isSame)?.sinceMs ?? nowMs;
+    const sinceMs = [...known, ...lapsed].find(isSameImpact({ ...found, kind }))?.sinceMs ?? nowMs;
     const toPageMs = pageMs === undefined ? DELAYS[kind].pageMs : pageMs;
     return {
       ...found,
       kind,
       instanceIds: found.instanceIds.slice(0, MEMBERS_MAX),
       sinceMs,
+      seenAtMs: nowMs,
       notifyAtMs: sinceMs + (notifyMs ?? DELAYS[kind].notifyMs),
       pageAtMs: toPageMs === null ? null : sinceMs + toPageMs,
     };
@@ -193,10 +209,13 @@ const failingRequests = (
 ): readonly Found[] => {
   const memory = activeSide(state).nodes;
   // One hung member fails requests on all of them. It becomes an impact of its own when its tolerance ends.
-  const isTolerated = nodes.some(
-    (node) =>
-      toleratedSuspicion(node, nowMs) !== null && memory[node.instanceId]?.listedSinceMs != null,
-  );
+  const isTolerated = nodes.some((node) => {
+    const { listedSinceMs = null, late } = memory[node.instanceId] ?? {};
+    const suspicion = toleratedSuspicion(node, nowMs);
+    // A slow member looks stalled until each late reply arrives, so its tolerance never ends.
+    const isOnlySlow = late !== undefined && suspicion?.evidence === 'stuck';
+    return suspicion !== null && listedSinceMs !== null && !isOnlySlow;
+  });
   const serving = idsOf(inService(inventory)).filter(
     (id) => memory[id]?.unservedSinceMs !== undefined && memory[id].listedSinceMs !== null,
   );

@@ -62,9 +62,19 @@ export const lostQuorum = (state: State): Concern => {
     ...(isCertain ? ['lost'] : []),
     'no quorum',
   ];
-  const covers = [...keys, ...memberKeys(summary), ...(failover === null ? [] : ['failover'])];
+  const rules = (summary?.holds ?? []).filter(protectsData).map(({ rail }) => rail);
+  const covers = [
+    ...keys,
+    ...rules,
+    ...memberKeys(summary),
+    ...(failover === null ? [] : ['failover']),
+  ];
   return { topic: 'lost', key: keys[0] ?? '', covers, needsPerson: true };
 };
+
+/** The last-copy rule (I13) and the remedy check (I14) leave the decision to a person. */
+export const protectsData = ({ rail }: { readonly rail: string }): boolean =>
+  rail === 'I13' || rail === 'I14';
 
 /** The keys of the pages for members that have an impact now. */
 export const memberKeys = (summary: Summary | undefined): readonly string[] =>

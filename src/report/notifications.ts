@@ -18,7 +18,7 @@ import type { NodeCondition } from '../core/side.ts';
 import { activeSide, evictionsOf, type State } from '../core/state.ts';
 import type { Stepped } from '../core/step.ts';
 import type { Message } from '../loop/ports.ts';
-import { alertsOf, type Concern, lostQuorum, memberKeys, PAGED } from './alerts.ts';
+import { alertsOf, type Concern, lostQuorum, memberKeys, PAGED, protectsData } from './alerts.ts';
 import { remind } from './reminders.ts';
 
 /** A rail may hold for a tick or two, because a call to AWS was throttled or a member missed a probe. */
@@ -57,7 +57,9 @@ const tellOfIncident = (tick: Tick, { told: before, ...state }: State): Telling 
   const { urgent, others } = alertsOf(state, known, nowMs);
   const left = leftToAutoScaling(state);
   const own = concernOf(tick, state, lasted) ?? (left === null ? partlyServed(state) : null);
-  const concerns = [...urgent, left, own, ...others].filter((each) => each !== null);
+  const lacksQuorum = urgent.some(({ topic }) => topic === 'lost');
+  const spared = lacksQuorum ? sparedWithoutQuorum(state) : null;
+  const concerns = [...urgent, spared, left, own, ...others].filter((each) => each !== null);
   const isWell = concerns.length === 0 && heldSinceMs === null && isRecovered(tick, state, known);
   const wellSinceMs = isWell ? (known.wellSinceMs ?? nowMs) : null;
   const isOver = isWell && nowMs - (wellSinceMs ?? nowMs) >= WELL_MS;
@@ -203,7 +205,10 @@ const heldBy = (
   const isLost = LOST.includes(cluster.condition);
   // Without a majority it is the failover that counts, and what holds single members is no news.
   const ofFleet = isLost ? lasting.filter(({ instanceId }) => instanceId === null) : [];
-  const holds = ofFleet.length > 0 ? ofFleet : lasting;
+  const holds =
+    ofFleet.length > 0
+      ? lasting.filter((each) => ofFleet.includes(each) || protectsData(each))
+      : lasting;
   const [first] = holds;
   if (first === undefined) return null;
   // A member that no other one lists costs users nothing, and may have been stopped for the weekend.
@@ -222,9 +227,21 @@ const heldBy = (
   return { topic: 'held', key, covers, needsPerson, holds };
 };
 
-/** The last-copy rule (I13) and the failed-remedy rule (I14) leave the decision to a person. */
-export const protectsData = ({ rail }: { readonly rail: string }): boolean =>
-  rail === 'I13' || rail === 'I14';
+/** The page for a lost quorum may have gone out before such a rule blocked. The rule's reason then needs a page of its own. */
+const sparedWithoutQuorum = ({ summary }: State): Concern | null => {
+  const holds = (summary?.holds ?? [])
+    .filter(protectsData)
+    .toSorted((a, b) => b.rail.localeCompare(a.rail));
+  const [first] = holds;
+  if (first === undefined) return null;
+  return {
+    topic: 'held',
+    key: first.rail,
+    covers: holds.map(({ rail }) => rail),
+    needsPerson: true,
+    holds,
+  };
+};
 
 const HURTS: readonly NodeCondition[] = ['Zombie', 'Stuck', 'Island', 'Ghost'];
 

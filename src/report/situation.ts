@@ -7,8 +7,9 @@ import { isPartlyServed, usersFailSince } from '../core/judge/users.ts';
 import { seconds } from '../core/seconds.ts';
 import type { ClusterCondition, SideMemory } from '../core/side.ts';
 import { activeSide, EVICTABLE, evictionsOf, type Failover, type State } from '../core/state.ts';
+import { protectsData } from './alerts.ts';
 import { describeImpact, IMPACT_WORDS } from './impact-words.ts';
-import { protectsData, SHORT_MS } from './notifications.ts';
+import { SHORT_MS } from './notifications.ts';
 import { isStale, type Status } from './status.ts';
 import { outsiderWords } from './tick-words.ts';
 

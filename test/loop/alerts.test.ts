@@ -188,6 +188,19 @@ describe('impact without a loss of quorum', () => {
     expect(told[0]?.afterMs).toBeLessThan(30_000);
   });
 
+  it('pages for requests that fail with short breaks', async () => {
+    const scene = three({ ...works(1, 2, 3), application: NO_ANSWER });
+    const later = Object.fromEntries(
+      [30, 42, 54].flatMap((s) => [
+        [s / 60, heals],
+        [(s + 4) / 60, becomes(scene)],
+      ]),
+    );
+    const told = await toldOf({ scene, later, minutes: 1 });
+
+    expect(told.map(({ moment }) => moment)).toEqual(['person']);
+  });
+
   it('pages when an eviction has not helped 30 s after the tolerance', async () => {
     const onAct: Script['onAct'] = (fleet) => {
       fleet.outcomes = { kill: 'failed', fence: 'failed', replace: 'failed', terminate: 'failed' };

@@ -104,6 +104,22 @@ describe('a page', () => {
     expect(page?.text).toMatch(/partition 7.*follows the data/);
   });
 
+  it('names it too when the next owner stalls at once, which costs the quorum', async () => {
+    const blocked = {
+      ...stalled(1, 2),
+      canary: { answer: 'silent', partition: 7, forMs: 6_000, fastestMs: 2 },
+    } as const;
+    const onAct: Script['onAct'] = (fleet) => (act) => {
+      if (act.kind === 'kill')
+        fleet.scene = { sights: { 1: answering(2, 1, 2), 2: blocked, 3: killed } };
+    };
+    const told = await toldOf({ scene: POISON.scene, onAct, minutes: 2 });
+    const pages = told.filter(({ moment }) => moment === 'person');
+
+    expect(pages.at(-1)?.text).toMatch(/partition 7.*follows the data/);
+    expect(pages.length).toBeLessThan(3);
+  });
+
   it.each([
     ['a stalled member', LAST_COPY],
     ['an island', ISLAND],
