@@ -106,9 +106,11 @@ export const createScalingParts = (
     life,
     pace,
     refresh: createRefresher({ life, emit }),
-    healthOf: (arn, instanceId) => {
+    failsElbCheck: (arn, instanceId) => {
+      // The ALB guide says that Auto Scaling can replace a deregistered target. The lab assumes that it does so at once.
+      if (targets.isWithdrawn(arn, instanceId)) return true;
       const target = targets.of(arn).find((each) => each.instanceId === instanceId);
-      return target ? healthOf(arn, target) : null;
+      return target !== undefined && healthOf(arn, target).state === 'unhealthy';
     },
   });
   serve(groupHandlers(scaling, activities, moto));

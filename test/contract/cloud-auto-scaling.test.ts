@@ -14,7 +14,11 @@ import {
   UpdateAutoScalingGroupCommand,
 } from '@aws-sdk/client-auto-scaling';
 import { DescribeInstancesCommand, TerminateInstancesCommand } from '@aws-sdk/client-ec2';
-import { DescribeTargetHealthCommand } from '@aws-sdk/client-elastic-load-balancing-v2';
+import {
+  DeregisterTargetsCommand,
+  DescribeTargetHealthCommand,
+  RegisterTargetsCommand,
+} from '@aws-sdk/client-elastic-load-balancing-v2';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { createWorld, type World } from '../../lab/cloud/world/world.ts';
 import { type Bench, clientsOf, skipWithoutMoto, startBench, until } from './cloud-bench.ts';
@@ -253,6 +257,34 @@ describe.skipIf(skipWithoutMoto)('an Auto Scaling group in the lab', () => {
       new UpdateAutoScalingGroupCommand({ AutoScalingGroupName, HealthCheckType: 'EC2' }),
     );
     await steady(3);
+  });
+
+  it('replaces a deregistered target only with HealthCheckType ELB, and not while health checks are suspended', async () => {
+    const [victim, restored] = (await steady(3)).map((each) => each.InstanceId!);
+    const target = (Id: string) => ({ TargetGroupArn: world.targetGroupArn, Targets: [{ Id }] });
+    const checkBy = async (HealthCheckType: string) =>
+      await aws.autoScaling.send(
+        new UpdateAutoScalingGroupCommand({ AutoScalingGroupName, HealthCheckType }),
+      );
+    // Each of these calls makes the group check its instances before it answers.
+    const ids = async () => (await steady(3)).map((each) => each.InstanceId);
+    await aws.elb.send(new DeregisterTargetsCommand(target(victim!)));
+    await aws.elb.send(new DeregisterTargetsCommand(target(restored!)));
+    await checkBy('EC2');
+    expect(await ids()).toEqual(expect.arrayContaining([victim, restored]));
+
+    await suspend(['HealthCheck', 'ReplaceUnhealthy']);
+    await checkBy('ELB');
+    expect(await ids()).toEqual(expect.arrayContaining([victim, restored]));
+
+    await aws.elb.send(new RegisterTargetsCommand(target(restored!)));
+    await resume(['HealthCheck', 'ReplaceUnhealthy']);
+    await replacementOf(victim!);
+    expect(await ids()).toContain(restored);
+    expect((await history()).find((each) => each.Description!.endsWith(victim!))!.Cause).toContain(
+      'ELB system health check failure',
+    );
+    await checkBy('EC2');
   });
 
   it('tries again, after a while, when an instance does not start', async () => {

@@ -2,7 +2,6 @@
 
 import type { Ec2Status } from '../ec2/ec2-status.ts';
 import type { Instances } from '../ec2/instances.ts';
-import type { Health } from '../elb/target-health.ts';
 import { AwsError } from '../gateway/aws-error.ts';
 import type { Pace } from '../pace.ts';
 import {
@@ -37,11 +36,12 @@ export interface AutoScalingParts {
   /** Takes the next step of a group's instance refresh. */
   readonly refresh: (group: Group) => void;
   readonly pace: Pick<Pace, 'launchMs' | 'resizeMs' | 'noticeMs'>;
-  readonly healthOf: (targetGroupArn: string, instanceId: string) => Health | null;
+  /** Whether the target group reports the instance as unhealthy or deregistered. */
+  readonly failsElbCheck: (targetGroupArn: string, instanceId: string) => boolean;
 }
 
 export const createAutoScaling = (parts: AutoScalingParts): AutoScaling => {
-  const { instances, ec2Status, life, refresh, healthOf, pace } = parts;
+  const { instances, ec2Status, life, refresh, failsElbCheck, pace } = parts;
   const groups = new Map<string, Group>();
 
   const checkOf = (group: Group, member: GroupMember): UnhealthyCause | null => {
@@ -55,9 +55,7 @@ export const createAutoScaling = (parts: AutoScalingParts): AutoScaling => {
     if (isInGrace(group, member)) return null;
     const sick = ec2Status.unhealthyBy(instance);
     if (sick !== null || !group.healthCheckType.includes('ELB')) return sick;
-    const isBad = [...group.targetGroupArns].some(
-      (arn) => healthOf(arn, member.instanceId)?.state === 'unhealthy',
-    );
+    const isBad = [...group.targetGroupArns].some((arn) => failsElbCheck(arn, member.instanceId));
     return isBad ? 'elb' : null;
   };
   const check = (group: Group): void => {

@@ -84,7 +84,7 @@ export const targetHandlers = (parts: TargetHealthParts): Handlers => {
     await portOf(arn);
     // Answers before it takes effect, as ELBv2 does.
     for (const target of records(call.parameters, 'Targets')) {
-      void targets.deregister(arn, text(target, 'Id'));
+      targets.withdraw(arn, text(target, 'Id'));
     }
     return reply(call, {});
   };

@@ -13,6 +13,10 @@ export interface Targets {
   register: (targetGroupArn: string, instanceId: string, port: number) => void;
   /** Drains for the group's deregistration delay; resolves when the target is gone. Unknown targets are gone already. */
   deregister: (targetGroupArn: string, instanceId: string) => Promise<void>;
+  /** Deregisters a target for a caller of DeregisterTargets, as opposed to its Auto Scaling group. */
+  withdraw: (targetGroupArn: string, instanceId: string) => void;
+  /** Whether a caller deregistered the target and it has not been registered since. */
+  isWithdrawn: (targetGroupArn: string, instanceId: string) => boolean;
   onChange: (listener: () => void) => void;
 }
 
@@ -25,6 +29,7 @@ export interface TargetsParts {
 export const createTargets = ({ instances, delayMs, sleep }: TargetsParts): Targets => {
   const groups = new Map<string, Map<string, Target>>();
   const drains = new WeakMap<Target, Promise<void>>();
+  const withdrawn = new Set<string>();
   const listeners: (() => void)[] = [];
   const changed = (): void => {
     for (const listener of listeners) listener();
@@ -43,6 +48,13 @@ export const createTargets = ({ instances, delayMs, sleep }: TargetsParts): Targ
     await Promise.race([sleep(delayMs(arn)), instances.until(target.instanceId, ['terminated'])]);
     if (target.draining) remove(arn, target);
   };
+  const deregister: Targets['deregister'] = async (arn, instanceId) => {
+    const target = groups.get(arn)?.get(instanceId);
+    if (!target) return;
+    const draining = drains.get(target) ?? drain(arn, target);
+    drains.set(target, draining);
+    await draining;
+  };
   instances.onChange(({ id, state }) => {
     if (state !== 'terminated') return;
     for (const [arn, registered] of groups) {
@@ -55,19 +67,19 @@ export const createTargets = ({ instances, delayMs, sleep }: TargetsParts): Targ
     register: (arn, instanceId, port) => {
       const registered = groups.get(arn) ?? new Map<string, Target>();
       groups.set(arn, registered);
+      withdrawn.delete(`${arn} ${instanceId}`);
       const known = registered.get(instanceId);
       if (known && !known.draining && known.port === port) return;
       if (known) known.draining = false;
       registered.set(instanceId, { instanceId, port, draining: false });
       changed();
     },
-    deregister: async (arn, instanceId) => {
-      const target = groups.get(arn)?.get(instanceId);
-      if (!target) return;
-      const draining = drains.get(target) ?? drain(arn, target);
-      drains.set(target, draining);
-      await draining;
+    deregister,
+    withdraw: (arn, instanceId) => {
+      if (groups.get(arn)?.has(instanceId) === true) withdrawn.add(`${arn} ${instanceId}`);
+      void deregister(arn, instanceId);
     },
+    isWithdrawn: (arn, instanceId) => withdrawn.has(`${arn} ${instanceId}`),
     onChange: (listener) => void listeners.push(listener),
   };
 };
