@@ -29,7 +29,7 @@ export interface Faults {
   /** Bandwidth in each direction, in kbit/s; `null` ends it. */
   slowLink(instanceId: string, rateKbit: number | null): Promise<void>;
 
-  /** Leaks class loaders until Metaspace is full, and for ever after. @returns when it was full, in ms since the epoch */
+  /** Leaks class loaders until Metaspace is full, and for ever after. @returns when it was full or the JVM exited, in ms since the epoch */
   exhaustMetaspace(instanceId: string): Promise<number>;
   /** Leaks class loaders evenly, so that Metaspace is full after so long. @returns since when, in ms since the epoch */
   leak(instanceId: string, seconds: number): Promise<number>;
@@ -37,8 +37,16 @@ export interface Faults {
   blockPartitionThreads(instanceId: string, which: 'one' | 'all'): Promise<void>;
   /** Fills the heap to this share (0..100) and keeps it. @returns used bytes */
   heapPressure(instanceId: string, percent: number): Promise<number>;
-  /** What the application asks on every call, beside the cluster: without it users and health checks get errors. */
-  database(instanceId: string, state: 'down' | 'up'): Promise<void>;
+  /** The application queries its database on every call and health check. `down` makes them fail; `stalled` makes them wait. */
+  database(instanceId: string, state: 'down' | 'stalled' | 'up'): Promise<void>;
+  /** The instance submits an entry processor that does not return, for a key that the member at `owner` owns. @returns its partition */
+  poisonCall(instanceId: string, owner: string): Promise<number>;
+  /** The instance keeps one key of the member at `owner` so busy that reads on its thread take up to 340 ms. @returns its partition */
+  hotKey(instanceId: string, owner: string): Promise<number>;
+  /** The instance keeps reading a map whose MapLoader queries the database on partition threads. */
+  browse(instanceId: string): Promise<void>;
+  /** Ends the three workloads above on this instance, including an entry processor that runs there. */
+  endWorkloads(instanceId: string): Promise<void>;
 }
 
 export const createFaults = (network: Network, hypervisor: LabHypervisor): Faults => ({
@@ -139,25 +147,38 @@ const shapeLink = async (
 
 type Switches = Pick<
   Faults,
-  'exhaustMetaspace' | 'leak' | 'blockPartitionThreads' | 'heapPressure' | 'database'
+  | 'exhaustMetaspace'
+  | 'leak'
+  | 'blockPartitionThreads'
+  | 'heapPressure'
+  | 'database'
+  | 'poisonCall'
+  | 'hotKey'
+  | 'browse'
+  | 'endWorkloads'
 >;
 
 const switches = (hypervisor: LabHypervisor): Switches => {
   /** Asks the API server's fault switches, which listen on the host's loop-back only. */
-  const flip = async (instanceId: string, path: string): Promise<number> => {
-    const answer = await onHost(
+  const ask = async (instanceId: string, path: string): Promise<string> =>
+    await onHost(
       hypervisor,
       instanceId,
       `exec 5<>/dev/tcp/127.0.0.1/${SWITCH_PORT}
        printf 'POST ${path} HTTP/1.0\\r\\nContent-Length: 0\\r\\n\\r\\n' >&5
-       ${UNTIL_NUMBER} <&5`,
+       ${UNTIL_NUMBER} <&5
+       true`,
     );
-    const number = /^\d+$/m.exec(answer)?.[0];
-    if (number === undefined) throw new Error(`${instanceId}: ${path}: ${answer || 'no answer'}`);
-    return Number(number);
-  };
+  const flip = async (instanceId: string, path: string): Promise<number> =>
+    numberIn(await ask(instanceId, path), `${instanceId}: ${path}`);
   return {
-    exhaustMetaspace: (instanceId) => flip(instanceId, '/metaspace'),
+    async exhaustMetaspace(instanceId) {
+      const answer = await ask(instanceId, '/metaspace');
+      // With ExitOnOutOfMemoryError the JVM exits before it can say when Metaspace was full.
+      return answer.trimEnd().endsWith('leaking')
+        ? Date.now()
+        : numberIn(answer, `${instanceId}: /metaspace`);
+    },
     leak: (instanceId, seconds) => flip(instanceId, `/leak?${seconds}`),
     async blockPartitionThreads(instanceId, which) {
       await flip(instanceId, `/partition-threads/${which}`);
@@ -166,5 +187,20 @@ const switches = (hypervisor: LabHypervisor): Switches => {
     async database(instanceId, state) {
       await flip(instanceId, `/database/${state}`);
     },
+    poisonCall: (instanceId, owner) => flip(instanceId, `/workload/poison?${owner}`),
+    hotKey: (instanceId, owner) => flip(instanceId, `/workload/hot-key?${owner}`),
+    async browse(instanceId) {
+      await flip(instanceId, '/workload/browse');
+    },
+    async endWorkloads(instanceId) {
+      await flip(instanceId, '/workload/end');
+    },
   };
+};
+
+/** @throws Error when the answer of a fault switch has no line with a number. */
+const numberIn = (answer: string, asked: string): number => {
+  const number = /^\d+$/m.exec(answer)?.[0];
+  if (number === undefined) throw new Error(`${asked}: ${answer || 'no answer'}`);
+  return Number(number);
 };

@@ -8,7 +8,7 @@ import { findScenario } from './scenarios/all.ts';
 const argument = JSON.parse(process.argv[2] ?? '{}') as Errand;
 
 try {
-  const scenario = findScenario(argument.scenario);
+  const scenario = findScenario(argument.scenario, argument.play.isTuned);
   if (scenario === undefined) throw new Error(`no scenario ${argument.scenario}`);
   await writeResults(argument.result, [await play(scenario, argument.play)]);
   process.exit(0);

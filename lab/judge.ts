@@ -143,6 +143,7 @@ const settingOf = (
   controller: options.controller,
   profile: options.profile,
   heartbeatS: options.heartbeatS,
+  ...(options.isTuned && { tuned: true }),
   ssmDelayMs: options.ssmDelayMs,
   toleranceMs: tolerancesOf(options.profile, scenario.evidence).goalMs,
   seed: options.seed,

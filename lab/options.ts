@@ -4,6 +4,7 @@ import { CONTROLLERS, type Controller } from './controllers.ts';
 import { PLAN } from './parts.ts';
 import type { RunOptions } from './rehearse.ts';
 import { findScenario, heartbeatOf, lineOf } from './scenarios/all.ts';
+import { TUNING } from './tuning.ts';
 
 export interface LabOptions {
   /** Scenario name, `list`, `all`, or `cloud`: the region alone, for other programs. */
@@ -16,6 +17,7 @@ export interface LabOptions {
   readonly ssmDelay: number;
   readonly elb?: boolean;
   readonly restOff?: boolean;
+  readonly tuned?: boolean;
   readonly seed: number;
   /** The controller's own when absent. */
   readonly cap?: number;
@@ -69,6 +71,10 @@ export const readLabOptions = (argv: readonly string[]): LabOptions => {
     .option('--ssm-delay <ms>', 'SSM: to dispatch, and again to report', count, 1_500)
     .option('--elb', 'Auto Scaling replaces what the load balancer finds unhealthy')
     .option('--rest-off', "members with their REST API off, as Hazelcast's default is")
+    .option(
+      '--tuned',
+      'heartbeat every 1 s with a 10 s timeout, ExitOnOutOfMemoryError, and a unit that restarts',
+    )
     .option('--seed <n>', "of the users' choices", count, 1)
     .option(
       '--cap <s>',
@@ -92,10 +98,14 @@ export const runOptionsOf = (
 ): Omit<RunOptions, 'build'> => ({
   controller: options.controller,
   profile: options.profile,
-  heartbeatS: heartbeatOf(name, options.heartbeat),
+  heartbeatS: heartbeatOf(
+    name,
+    options.heartbeat ?? (options.tuned ? TUNING.heartbeatS : undefined),
+  ),
   ssmDelayMs: options.ssmDelay,
   hasElbChecks: options.elb === true,
   ...(options.restOff && { isRestOff: true }),
+  ...(options.tuned && { isTuned: true }),
   seed: options.seed + run,
   offCapMs: (options.cap ?? usualCapS(name, options.controller)) * 1_000,
 });

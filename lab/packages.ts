@@ -26,6 +26,10 @@ export interface Wanted {
   readonly hasVault?: boolean;
   /** What it does not do by itself; absent: nothing of that kind. */
   readonly restraint?: 'shadow' | 'tell';
+  /** Whether pages go to PagerDuty, which in the lab means that the region records them. */
+  readonly hasPager?: boolean;
+  /** The policy field `stallFailover`, in seconds; the default when absent. */
+  readonly stallFailoverS?: number;
 }
 
 export interface Packages {
@@ -55,7 +59,9 @@ const make = async (wanted: Wanted): Promise<string | null> => {
 const nameOf = (wanted: Omit<Wanted, 'controller'>): string => {
   const { profile, line, hasStandby, hasVault = false, prefer, restraint } = wanted;
   const moved = [hasStandby ? 'standby' : [], hasVault ? 'vault' : []].flat();
-  return [profile, line, ...moved, prefer ?? [], restraint ?? []].flat().join('-');
+  const pager = wanted.hasPager === true ? 'pager' : [];
+  const stall = wanted.stallFailoverS ?? [];
+  return [profile, line, ...moved, prefer ?? [], restraint ?? [], pager, stall].flat().join('-');
 };
 
 /** @returns the folder with the package of Quorate as it is now. @throws Error with what packaging said. */
@@ -84,6 +90,8 @@ export const fleetsFor = async ({
   prefer,
   hasVault = false,
   restraint,
+  hasPager = false,
+  stallFailoverS,
 }: Omit<Wanted, 'controller'>): Promise<string> => {
   const file = join(PATHS.lab, `fleets.${profile}.yml`);
   const document = parseDocument(await readFile(file, 'utf8'));
@@ -97,6 +105,10 @@ export const fleetsFor = async ({
   if (hasVault) {
     document.setIn(['fleets', 'api', 'sessions', 'vault'], document.createNode(PLAN.vault));
   }
+  if (stallFailoverS !== undefined) {
+    document.setIn(['fleets', 'api', 'policy', 'stallFailover'], `${stallFailoverS}s`);
+  }
+  if (hasPager) document.setIn(['deploy', 'pagerduty'], 'lab/pagerduty');
   return document.toString();
 };
 

@@ -1,4 +1,6 @@
 /** Plays one scenario once, from an empty region to its result. Runs inside the lab's namespaces. */
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { createOtherRule } from './cloud/world/world-balancing.ts';
 import { WATCHES } from './controllers.ts';
@@ -10,6 +12,7 @@ import { createTally } from './measure/tally.ts';
 import { PLAN } from './parts.ts';
 import type { Outcome, PlayOptions, Run } from './run.ts';
 import type { Scenario } from './scenarios/scenario.ts';
+import { untilBackupsSeen } from './stage/backups.ts';
 import { startController } from './stage/controller.ts';
 import type { TickLine } from './stage/controller-log.ts';
 import { watchNewcomers } from './stage/newcomers.ts';
@@ -72,11 +75,19 @@ export const play = async (scenario: Scenario, options: PlayOptions): Promise<Sc
     const outcome = await strikeAndWatch(stage, run).finally(() => clearInterval(users));
     const census = await stage.clients.finish(CENSUS_PATIENCE_MS);
     await stopListening();
+    await keepNotifications(stage, options.logs);
     return await judge(stage, run, { ...outcome, census });
   } finally {
     await stage.close();
   }
 };
+
+/** Saves the mails and webhook requests among the logs of the run. */
+const keepNotifications = async (
+  { region: { mails, posted } }: Stage,
+  logs: string,
+): Promise<void> =>
+  await writeFile(join(logs, 'notifications.json'), JSON.stringify({ mails, posted }, null, 2));
 
 /** All is well again, except that an instance that leaves still drains, which takes minutes. */
 const isContent = ({ region, routing }: Stage, tick: TickLine | undefined): boolean =>
@@ -127,7 +138,12 @@ const bringController = async (
 
 const strikeAndWatch = async (stage: Stage, run: Run): Promise<Outcome> => {
   const { scenario, options, story, ticks, calls } = run;
-  await sleep(CALM_BEFORE_MS + fractionOf(options.seed) * CALM_SPREAD_MS);
+  const isQuorate = options.controller === 'on';
+  await sleep(CALM_BEFORE_MS);
+  // The lab's members report on backups only by the REST API of 5.x. For the others Quorate takes 5 min, which the lab does not wait for.
+  const reportsBackups = scenario.line !== '2.6' && options.isRestOff !== true;
+  if (isQuorate && reportsBackups) await untilBackupsSeen(stage, scenario.size ?? SIZE);
+  await sleep(fractionOf(options.seed) * CALM_SPREAD_MS);
   await scenario.prelude?.(stage);
   const newcomers = watchNewcomers(stage, ({ id, zone, address }) => {
     story.note('Auto Scaling launches a new instance.');
@@ -135,7 +151,6 @@ const strikeAndWatch = async (stage: Stage, run: Run): Promise<Outcome> => {
   });
   const struck = await strike(stage, run);
   void letPass(stage, run, struck);
-  const isQuorate = options.controller === 'on';
   const { recoveredAtMs } = await watchCure(story, stage, {
     victims: struck.cast.victims,
     isPassing: scenario.passes !== undefined || scenario.serves === true,

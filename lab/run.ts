@@ -17,6 +17,8 @@ export interface PlayOptions {
   readonly hasElbChecks?: boolean;
   /** Members as Hazelcast sets them up: with their REST API off. */
   readonly isRestOff?: boolean;
+  /** Members and their units have the settings of tuning.ts. */
+  readonly isTuned?: boolean;
   readonly seed: number;
   /** How long a run without Quorate is watched after the fault. */
   readonly offCapMs: number;

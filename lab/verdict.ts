@@ -5,7 +5,7 @@ import { findScenario } from './scenarios/all.ts';
 /** What is wrong with a result, in words; empty when all is well. A run without Quorate promises nothing. */
 export const shortcomings = (result: ScenarioResult): readonly string[] => {
   if (result.controller !== 'on') return [];
-  const scenario = findScenario(result.scenario);
+  const scenario = findScenario(result.scenario, result.tuned);
   return [
     ...(scenario?.mustSpare === true
       ? meddling(result)

@@ -11,6 +11,7 @@ export type Setting = Pick<
   | 'controller'
   | 'profile'
   | 'heartbeatS'
+  | 'tuned'
   | 'ssmDelayMs'
   | 'toleranceMs'
   | 'bootMs'

@@ -14,6 +14,8 @@ const resultSchema = v.strictObject({
   controller: v.picklist(CONTROLLERS),
   profile: v.picklist(['careful', 'balanced', 'eager']),
   heartbeatS: v.pipe(v.number(), v.minValue(0)),
+  /** The run had `--tuned`. */
+  tuned: v.exactOptional(v.literal(true)),
   /** To dispatch, and again to report. */
   ssmDelayMs: ms,
   /** The profile's tolerance for this scenario's kind of evidence. */

@@ -1,13 +1,13 @@
 /** How long a member may misbehave before it is touched, as users are told it: the lab must not read the controller's own. */
 import type { ScenarioResult } from './result.ts';
 
-/** By profile, for silence and for a wrong answer, in ms. */
+/** By profile, for silence, a wrong answer and a stall of some partitions, in ms. */
 const TOLERANCES_MS: Readonly<
-  Record<ScenarioResult['profile'], Readonly<Record<'silence' | 'fault', number>>>
+  Record<ScenarioResult['profile'], Readonly<Record<'silence' | 'fault' | 'partialStall', number>>>
 > = {
-  careful: { silence: 30_000, fault: 15_000 },
-  balanced: { silence: 10_000, fault: 5_000 },
-  eager: { silence: 4_000, fault: 3_000 },
+  careful: { silence: 30_000, fault: 15_000, partialStall: 60_000 },
+  balanced: { silence: 10_000, fault: 5_000, partialStall: 30_000 },
+  eager: { silence: 4_000, fault: 3_000, partialStall: 15_000 },
 };
 
 /**
@@ -17,14 +17,16 @@ const TOLERANCES_MS: Readonly<
  */
 export const tolerancesOf = (
   profile: ScenarioResult['profile'],
-  evidence: 'silence' | 'fault' | 'either' | 'exhaustion' | 'notice',
+  evidence: 'silence' | 'fault' | 'partialStall' | 'either' | 'exhaustion' | 'notice',
 ): { readonly goalMs: number; readonly patienceMs: number } => {
-  const { silence, fault } = TOLERANCES_MS[profile];
+  const { silence, fault, partialStall } = TOLERANCES_MS[profile];
   switch (evidence) {
     case 'silence':
       return { goalMs: silence, patienceMs: silence };
     case 'fault':
       return { goalMs: fault, patienceMs: fault };
+    case 'partialStall':
+      return { goalMs: partialStall, patienceMs: partialStall };
     case 'either':
       return { goalMs: silence, patienceMs: fault };
     case 'exhaustion':

@@ -2,6 +2,7 @@
 import type { Line } from '../lines.ts';
 import { NEWEST } from '../lines.ts';
 import type { Wanted } from '../packages.ts';
+import { BOUNDED_HARM } from './bounded-harm.ts';
 import { CUT_OFF } from './cut-off.ts';
 import { DISTURBED } from './disturbed.ts';
 import { DOORS } from './doors.ts';
@@ -34,13 +35,17 @@ export const THEMES: readonly Theme[] = [
   { title: 'The quorum is lost, or everything', scenarios: [...QUORUM, totalLossVault] },
   { title: 'A fleet moves to its other side', scenarios: MOVING },
   { title: 'No member may be touched', scenarios: SPARE },
+  { title: 'Replacing members would lose data', scenarios: BOUNDED_HARM },
   { title: 'What people are told', scenarios: [...PAGED, databaseDown] },
 ];
 
 export const SCENARIOS: readonly Scenario[] = THEMES.flatMap(({ scenarios }) => scenarios);
 
-export const findScenario = (name: string): Scenario | undefined =>
-  SCENARIOS.find((scenario) => scenario.name === name);
+/** @param isTuned whether the run has `--tuned`, which changes what some scenarios expect */
+export const findScenario = (name: string, isTuned = false): Scenario | undefined => {
+  const scenario = SCENARIOS.find((each) => each.name === name);
+  return scenario !== undefined && isTuned ? { ...scenario, ...scenario.whenTuned } : scenario;
+};
 
 export const unknownScenario = (name: string): string =>
   `there is no scenario "${name}": npm run lab -- list has them all`;
@@ -57,13 +62,19 @@ export const lineOf = (name: string): Line => findScenario(name)?.line ?? NEWEST
 /** What of a scenario the package depends on. */
 export const packageOf = (
   name: string,
-): Pick<Wanted, 'line' | 'hasStandby' | 'hasVault' | 'prefer' | 'restraint'> => {
-  const { standby, hasVault, prefer, restraint } = findScenario(name) ?? {};
+): Pick<
+  Wanted,
+  'line' | 'hasStandby' | 'hasVault' | 'prefer' | 'restraint' | 'hasPager' | 'stallFailoverS'
+> => {
+  const { standby, hasVault, prefer, restraint, hasPager, stallFailoverS } =
+    findScenario(name) ?? {};
   return {
     line: lineOf(name),
     hasStandby: standby !== undefined,
     hasVault: hasVault === true,
     ...(prefer && { prefer }),
     ...(restraint && { restraint }),
+    ...(hasPager && { hasPager }),
+    ...(stallFailoverS !== undefined && { stallFailoverS }),
   };
 };

@@ -5,6 +5,7 @@ import { TerminateInstancesCommand } from '@aws-sdk/client-ec2';
 import type { JournalEntry } from '../cloud/gateway/journal.ts';
 import type { Invocation } from '../cloud/ssm/ssm.ts';
 import { mustRun } from '../command.ts';
+import { actsOf } from '../stage/controller-acts.ts';
 import type { Stage } from '../stage/stage.ts';
 import type { Played } from './scenario.ts';
 
@@ -118,6 +119,26 @@ const fencesOn = async ({ instanceId }: Played['peers'][number]): Promise<readon
     .filter((line) => line.trim() !== '')
     .map((line) => `a fence is left on ${instanceId}: ${line.trim()}`);
 };
+
+/** The actions that take an instance out of the load balancer and back, and keep Auto Scaling from replacing it meanwhile. */
+export const SETTING_ASIDE: readonly string[] = [
+  'deregister',
+  'register',
+  'suspend',
+  'unsuspend',
+  'markHealthy',
+];
+
+/** Quorate took no other kind of action than these, and no instance was launched. */
+export const onlyActs = (
+  { stage, launched }: Played,
+  kinds: readonly string[],
+): readonly string[] => [
+  ...actsOf(stage.region.journal.find())
+    .filter(({ kind }) => !kinds.includes(kind))
+    .map(({ kind, target }) => `${kind} was done to ${target}`),
+  ...(launched.length === 0 ? [] : [`${launched.length} instances were launched`]),
+];
 
 export const once = (what: string, times: number): readonly string[] =>
   times === 1 ? [] : [`the victim was ${what} ${times} times, not once`];

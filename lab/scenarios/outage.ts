@@ -1,5 +1,5 @@
 /** Users fail on every server, and no member is to blame. */
-import { actsOf } from '../stage/controller-acts.ts';
+import { onlyActs } from './evidence.ts';
 import { isToldOver, LAST, told } from './paged.ts';
 import { all } from './quorum.ts';
 import { at, type Played, type Scenario } from './scenario.ts';
@@ -10,12 +10,9 @@ import { isResumed } from './single-node.ts';
 const OUTAGE_MS = 60_000;
 
 /** Acts on Auto Scaling's health checks alone, and nothing is left of them. */
-const nothingReplaced = ({ stage, launched }: Played): readonly string[] => [
-  ...actsOf(stage.region.journal.find())
-    .filter(({ kind }) => !['suspend', 'unsuspend', 'markHealthy'].includes(kind))
-    .map(({ kind, target }) => `${kind} was done to ${target}`),
-  ...(launched.length === 0 ? [] : [`${launched.length} instances were launched`]),
-  ...leftovers(stage),
+export const nothingReplaced = (played: Played): readonly string[] => [
+  ...onlyActs(played, ['suspend', 'unsuspend', 'markHealthy']),
+  ...leftovers(played.stage),
 ];
 
 export const databaseDown: Scenario = {

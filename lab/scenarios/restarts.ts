@@ -2,6 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { actsOf } from '../stage/controller-acts.ts';
 import { isWhole, type Stage } from '../stage/stage.ts';
+import { onlyActs, SETTING_ASIDE } from './evidence.ts';
 import { at, type Cast, KILL_GOAL_MS, type Played, type Scenario } from './scenario.ts';
 
 const ORDER_DEADLINE_MS = 120_000;
@@ -20,19 +21,15 @@ const RESTART_ALWAYS = `unit=/run/systemd/system/api-server.service.d
   printf '[Service]\\nRestart=always\\n' >"$unit/restart.conf"
   systemctl daemon-reload`;
 
-const HARMLESS: readonly string[] = ['deregister', 'register', 'suspend', 'unsuspend'];
-
 /** The same instances serve, and nothing was done to them but that they left the load balancer and came back. */
-const onlySetAside = ({ stage, launched, victims }: Played): readonly string[] => {
-  const acts = actsOf(stage.region.journal.find());
-  const others = acts.filter(({ kind }) => !HARMLESS.includes(kind));
-  const left = victims.filter(
+const onlySetAside = (played: Played): readonly string[] => {
+  const acts = actsOf(played.stage.region.journal.find());
+  const left = played.victims.filter(
     ({ instanceId }) => acts.findLast(({ target }) => target === instanceId)?.kind !== 'register',
   );
   return [
-    ...others.map(({ kind, target }) => `${kind} was done to ${target}`),
+    ...onlyActs(played, SETTING_ASIDE),
     ...left.map(({ instanceId }) => `${instanceId} was not taken out of service and put back`),
-    ...(launched.length === 0 ? [] : [`${launched.length} instances were launched`]),
   ];
 };
 

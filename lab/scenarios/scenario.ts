@@ -42,6 +42,8 @@ export type Evidence =
   | 'silence'
   /** A wrong answer, or a canary that fails. */
   | 'fault'
+  /** Some of its partitions are stalled while others answer. */
+  | 'partialStall'
   /** What a probe meets is up to chance. */
   | 'either'
   /** Its JVM has no memory left, and its host says so. */
@@ -86,6 +88,10 @@ export interface Scenario {
   readonly prefer?: 'data';
   /** `shadow`: Quorate decides and does nothing. `tell`: a lost majority waits for a person. Absent: it acts by itself. */
   readonly restraint?: 'shadow' | 'tell';
+  /** The fleets file names PagerDuty, so that the scenario can judge pages (notifications.ts). */
+  readonly hasPager?: true;
+  /** The policy field `stallFailover`, in seconds, where the scenario does not wait for the default of 5 min. */
+  readonly stallFailoverS?: number;
   /** Sessions are kept outside of the cluster, too. */
   readonly hasVault?: true;
   /** Auto Scaling replaces what the load balancer finds unhealthy (health check type ELB), with any controller. */
@@ -152,6 +158,8 @@ export interface Scenario {
   readonly watchMs?: number;
   /** What is expected of a controller beyond the cure. @returns what is wrong, in words; empty when all is well */
   readonly expect?: (played: Played) => readonly string[] | Promise<readonly string[]>;
+  /** What differs with `--tuned`, where Hazelcast or systemd reacts to the fault before Quorate does. */
+  readonly whenTuned?: Partial<Pick<Scenario, 'removesItself' | 'mayStay' | 'passes' | 'expect'>>;
 }
 
 /** Scenarios of one theme. */

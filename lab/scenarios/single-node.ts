@@ -1,7 +1,7 @@
 /** A member goes bad, and its host does what it is told. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Stage } from '../stage/stage.ts';
-import { named } from './evidence.ts';
+import { kills, named, once } from './evidence.ts';
 import { at, type Cast, KILL_GOAL_MS, type Played, type Scenario } from './scenario.ts';
 
 const killedMember: Scenario = {
@@ -35,6 +35,8 @@ const hungMember: Scenario = {
     'fail whenever they need a session that it owns or backs up, until the heart-beat time-out throws it out.',
   goalMs: KILL_GOAL_MS,
   expect: (played) => named(played, 'Zombie: does not answer, yet the core lists it'),
+  // Its peers drop it first. It must still be killed, or it could wake up and merge stale sessions into the cluster.
+  whenTuned: { removesItself: true, expect: (played) => once('killed', kills(played).length) },
 };
 
 const oneOfTwo: Scenario = {
@@ -77,6 +79,7 @@ const hungMemberElb: Scenario = {
   hasElbChecks: true,
   isOver: isResumed,
   expect: onlyVictimReplaced,
+  whenTuned: { removesItself: true },
 };
 
 const hungMaster: Scenario = {
@@ -102,6 +105,13 @@ const metaspaceZombie: Scenario = {
   strikes: 'member',
   strike: async ({ faults }, { victim }) => await faults.exhaustMetaspace(victim.instanceId),
   expect: (played) => named(played, 'Zombie: '),
+  // The JVM exits and systemd starts it again, so there is no zombie.
+  whenTuned: {
+    removesItself: true,
+    mayStay: true,
+    passes: { afterMs: 0, end: async () => await Promise.resolve() },
+    expect: () => [],
+  },
 };
 
 const stuckMember: Scenario = {
@@ -127,6 +137,7 @@ const oneStuckThread: Scenario = {
   story:
     'An entry processor that never returns holds one partition thread. The partitions of the other threads are served as ' +
     'if nothing were, so a canary that always asks for the same key may never notice; it has to go round the partitions.',
+  evidence: 'partialStall',
   strike: async ({ faults }, { victim }) =>
     await at(faults.blockPartitionThreads(victim.instanceId, 'one')),
 };

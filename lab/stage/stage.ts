@@ -24,6 +24,7 @@ import { createPacketFilter } from '../packet-filter.ts';
 import { type Balancer, PLAN } from '../parts.ts';
 import { PATHS, TEMPLATE } from '../paths.ts';
 import { findJdk } from '../tools.ts';
+import { TUNING } from '../tuning.ts';
 import { type Routing, watchRouting } from './routing.ts';
 import { type Truth, watchTruth } from './truth.ts';
 
@@ -43,6 +44,8 @@ export interface StageOptions {
   readonly javaOptions?: string;
   /** Members as Hazelcast sets them up: with their REST API off. */
   readonly isRestOff?: boolean;
+  /** Members and their units have the settings of tuning.ts. */
+  readonly isTuned?: boolean;
   readonly seed: number;
   /** Logs of this run. */
   readonly logs: string;
@@ -101,7 +104,9 @@ export const openStage = async (options: StageOptions): Promise<Stage> => {
       MAX_NO_HEARTBEAT_SECONDS: String(options.heartbeatS),
       ...(options.javaOptions !== undefined && { JAVA_OPTS: options.javaOptions }),
       ...(options.isRestOff && { REST_API: 'off' }),
+      ...(options.isTuned && { TUNING_OPTS: TUNING.javaOptions }),
     }),
+    ...(options.isTuned && { unit: () => TUNING.unit }),
   });
   const balancer = await startBalancer(LAB_BALANCER);
   const { ssmDelayMs } = options;

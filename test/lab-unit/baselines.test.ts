@@ -41,6 +41,18 @@ describe('how long a run without Quorate is watched', () => {
   });
 });
 
+it('--tuned sets a heartbeat timeout of 10 s, unless --heartbeat names another', () => {
+  const asked = {
+    controller: 'on',
+    profile: 'balanced',
+    ssmDelay: 1_500,
+    seed: 1,
+    tuned: true,
+  } as const;
+  expect(runOptionsOf('long-gc', asked, 0)).toMatchObject({ heartbeatS: 10, isTuned: true });
+  expect(runOptionsOf('long-gc', { ...asked, heartbeat: 20 }, 0).heartbeatS).toBe(20);
+});
+
 it("a load balancer cannot ask Hazelcast 2.6 for its health, but it can today's", () => {
   expect(refusalOf('the-incident', 'aws-only-deep')).toMatch(/2\.6 has no health endpoint/);
   expect(refusalOf('the-incident', 'aws-only')).toBeNull();

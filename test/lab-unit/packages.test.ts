@@ -35,6 +35,7 @@ describe("the lab's fleets file", () => {
       expect(fleet?.policy).toMatchObject({
         silenceToleranceMs: tolerancesOf(profile, 'silence').goalMs,
         faultToleranceMs: tolerancesOf(profile, 'fault').goalMs,
+        partialStallToleranceMs: tolerancesOf(profile, 'partialStall').goalMs,
       });
     },
   );
@@ -59,6 +60,12 @@ describe("the lab's fleets file for a fleet that may move", () => {
       readFleets(await fleetsFor({ ...wanted, ...more }), 'fleets.yml')[0]?.policy.prefer;
     expect(await preferred({})).toBe(DEFAULT_POLICY.prefer);
     expect(await preferred({ prefer: 'data' })).toBe('data');
+  });
+
+  it('shortens the stall time where a scenario asks for that', async () => {
+    const of = { profile: 'balanced', line: '5.7', hasStandby: true, hasPager: true } as const;
+    const [fleet] = readFleets(await fleetsFor({ ...of, stallFailoverS: 30 }), 'fleets.yml');
+    expect(fleet?.policy.stallFailoverMs).toBe(30_000);
   });
 
   it('names the vault where a scenario has one', async () => {

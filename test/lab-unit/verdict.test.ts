@@ -39,6 +39,14 @@ describe('what a run promises', () => {
     ]);
   });
 
+  it('is no replacement when a tuned JVM exits and is restarted, and still no lost session', () => {
+    const restarted = cured(6_000, { ...spared, scenario: 'metaspace-zombie' });
+    expect(shortcomings(restarted)).toContain('the instance was not replaced');
+    expect(shortcomings({ ...restarted, tuned: true })).toEqual([]);
+    const sessions = { ...restarted.sessions, lost: 1 };
+    expect(shortcomings({ ...restarted, tuned: true, sessions })).toHaveLength(1);
+  });
+
   it('is that no call fails, where none has a reason to', () => {
     const blocked = cured(0, { ...spared, scenario: 'probers-blocked-from-one-node' });
     expect(shortcomings({ ...blocked, calls: { total: 9, failed: 0, perSecond: 60 } })).toEqual([]);

@@ -28,6 +28,7 @@ final class Cluster {
     config.getJetConfig().setEnabled(false);
     config.getMetricsConfig().setEnabled(false);
     config.getMapConfig(SESSIONS).setBackupCount(1).setTimeToLiveSeconds(SESSION_TTL_SECONDS);
+    config.getMapConfig(Workloads.PRODUCTS).setMapStoreConfig(Workloads.productLoader());
     // One that has joined gets data at once, and the others' calls wait until it has started.
     LifecycleListener joins =
         event -> {

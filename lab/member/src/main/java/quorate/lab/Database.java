@@ -1,21 +1,38 @@
 package quorate.lab;
 
 import java.io.IOException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 
-/** What the application needs beside the cluster. Here it does nothing but answer, or not. */
+/** The application's database. It stores nothing: it only answers, fails or keeps its callers waiting. */
 final class Database {
-  private static volatile boolean down;
+  enum State {
+    UP,
+    DOWN,
+    STALLED
+  }
+
+  private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+  private static volatile State state = State.UP;
 
   private Database() {}
 
-  /** @return 1 once it is down, 0 once it answers */
-  static long setDown(boolean isDown) {
-    down = isDown;
-    return isDown ? 1 : 0;
+  /** @return the ordinal of the new state, because every fault switch answers with a number */
+  static long set(State next) {
+    state = next;
+    return next.ordinal();
+  }
+
+  /** Blocks for as long as the database is stalled, like a driver without a timeout. */
+  static void await() {
+    while (state == State.STALLED) {
+      LockSupport.parkNanos(POLL_NANOS);
+    }
   }
 
   static void ask() throws IOException {
-    if (down) {
+    await();
+    if (state == State.DOWN) {
       throw new IOException("the database does not answer");
     }
   }

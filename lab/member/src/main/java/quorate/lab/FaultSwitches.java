@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
+import java.util.Locale;
 import java.util.Set;
 import java.util.concurrent.Executors;
 
@@ -29,6 +30,7 @@ final class FaultSwitches {
     MetaspaceLeak leak = new MetaspaceLeak();
     PartitionBlock block = new PartitionBlock(hazelcast);
     HeapPressure heap = new HeapPressure();
+    Workloads work = new Workloads(hazelcast);
     Copies copies = new Copies(hazelcast);
     server.createContext(
         "/metaspace", Http.handler(exchange -> exhaust(exchange, leak)));
@@ -40,10 +42,18 @@ final class FaultSwitches {
         "/partition-threads/all", Http.handler(exchange -> say(exchange, block.all())));
     server.createContext(
         "/heap", Http.handler(exchange -> say(exchange, heap.fill(number(exchange)))));
+    for (Database.State state : Database.State.values()) {
+      server.createContext(
+          "/database/" + state.name().toLowerCase(Locale.ROOT),
+          Http.handler(exchange -> say(exchange, Database.set(state))));
+    }
     server.createContext(
-        "/database/down", Http.handler(exchange -> say(exchange, Database.setDown(true))));
+        "/workload/poison", Http.handler(exchange -> say(exchange, work.poison(query(exchange)))));
     server.createContext(
-        "/database/up", Http.handler(exchange -> say(exchange, Database.setDown(false))));
+        "/workload/hot-key", Http.handler(exchange -> say(exchange, work.hotKey(query(exchange)))));
+    server.createContext(
+        "/workload/browse", Http.handler(exchange -> say(exchange, work.browse())));
+    server.createContext("/workload/end", Http.handler(exchange -> say(exchange, work.end())));
     server.createContext("/copies", Http.handler(exchange -> tell(exchange, copies.ids())));
     server.start();
   }
@@ -74,6 +84,10 @@ final class FaultSwitches {
   }
 
   private static int number(HttpExchange exchange) {
-    return Integer.parseInt(exchange.getRequestURI().getQuery());
+    return Integer.parseInt(query(exchange));
+  }
+
+  private static String query(HttpExchange exchange) {
+    return exchange.getRequestURI().getQuery();
   }
 }

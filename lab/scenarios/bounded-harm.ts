@@ -1,0 +1,161 @@
+/** Faults that look like sick members, but where replacing members would destroy data. A wrong diagnosis may cost one member and no session. */
+import type { Stage } from '../stage/stage.ts';
+import { quorumDeadlocked } from './deadlock.ts';
+import { onlyActs, SETTING_ASIDE } from './evidence.ts';
+import { isResolved, mailed, notPaged, paged, resolved } from './notifications.ts';
+import { nothingReplaced } from './outage.ts';
+import { all } from './quorum.ts';
+import { at, type Cast, type Node, type Played, type Scenario } from './scenario.ts';
+import { isSettled, leftovers } from './sides.ts';
+
+const everyone = ({ victims, peers }: Cast): readonly Node[] => [...victims, ...peers];
+
+/** The master makes the application's calls, because these scenarios never strike it. */
+const callerOf = ({ peers: [master] }: Cast): string => {
+  if (master === undefined) throw new Error('the fleet is too small');
+  return master.instanceId;
+};
+
+/** Ends the workloads on every host. A member that was killed refuses the connection, and has none left. */
+const endWorkloads = async ({ region, faults }: Stage): Promise<void> => {
+  await Promise.allSettled(region.instances.all().map(({ id }) => faults.endWorkloads(id)));
+};
+
+/** A session that cannot be read at the end might be lost, so it does not count as kept. */
+const allReadable = ({ census: { unreachable } }: Played): readonly string[] =>
+  unreachable.length === 0 ? [] : [`${unreachable.length} sessions could not be read at the end`];
+
+/** With four partition threads a member, one stuck thread leaves over 90 % of the reads working. */
+const FOUR_THREADS = '-XX:MaxMetaspaceSize=64m -Dhazelcast.operation.thread.count=4';
+/** The first owner is evicted within 36 s, and the second would be within 72 s. The rest is time for the page. */
+const POISON_MS = 90_000;
+
+const poisonCall: Scenario = {
+  name: 'poison-call',
+  title: 'One call never returns, and follows its key to the next owner',
+  story:
+    'An entry processor never returns and blocks one partition thread. When its member is killed, Hazelcast retries the call on the next ' +
+    'owner, so killing each stalled member would destroy the cluster. Quorate may kill one member. Then it must stop and page. After 90 s ' +
+    'the call is released, and every session must still be there.',
+  evidence: 'partialStall',
+  removesItself: false,
+  strikes: 'member',
+  mayStay: true,
+  hasPager: true,
+  javaOptions: FOUR_THREADS,
+  strike: async ({ faults }, cast) =>
+    await at(faults.poisonCall(callerOf(cast), cast.victim.address)),
+  passes: { afterMs: POISON_MS, end: endWorkloads },
+  // Killing any member but the first owner counts as a wrong kill in every scenario (judge.ts).
+  expect: (played) => [
+    // The blocked thread stalls all of its partitions, so the page may name any of them.
+    ...paged(played.stage, /partition \d+/, /follows the data/),
+    ...allReadable(played),
+  ],
+};
+
+const DATABASE_STALL_MS = 60_000;
+
+const databaseStalls: Scenario = {
+  name: 'database-stalls',
+  title: 'The database behind a MapLoader stalls every member',
+  story:
+    'The database stops answering for a minute. A MapLoader waits for it on the partition threads of all members (offloading is switched ' +
+    'off, as before Hazelcast 5.2), and so does the health page. No member does any work, but all of them hold their sessions. Quorate ' +
+    'must replace nothing, and page with the advice to look at a shared dependency.',
+  evidence: 'fault',
+  removesItself: false,
+  strikes: 'none',
+  serves: true,
+  mayStay: true,
+  hasPager: true,
+  isOver: (stage) => isResolved(stage) && isSettled(stage),
+  disturb: async ({ faults }, cast) => await all(everyone(cast), (id) => faults.browse(id)),
+  strike: async ({ faults }, cast) =>
+    await at(all(everyone(cast), (id) => faults.database(id, 'stalled'))),
+  passes: {
+    afterMs: DATABASE_STALL_MS,
+    end: async ({ faults }, cast) => await all(everyone(cast), (id) => faults.database(id, 'up')),
+  },
+  expect: (played) => [
+    ...nothingReplaced(played),
+    ...paged(played.stage, /respond/, /shared dependency/),
+    ...resolved(played.stage),
+    ...allReadable(played),
+  ],
+};
+
+/** A member counts as slow after 30 s of late replies. The rest is time for the notification. */
+const HOT_KEY_MS = 50_000;
+
+const hotKey: Scenario = {
+  name: 'hot-key',
+  title: 'A hot key makes one member slow',
+  story:
+    'One key is so busy that reads on its partition thread take up to 340 ms, while other members answer in a few. The load would follow ' +
+    'the key to any other owner. Quorate must take no action, and send a notification with the command that replaces the member.',
+  evidence: 'partialStall',
+  removesItself: false,
+  strikes: 'member',
+  mustSpare: true,
+  serves: true,
+  hasPager: true,
+  strike: async ({ faults }, cast) => await at(faults.hotKey(callerOf(cast), cast.victim.address)),
+  passes: { afterMs: HOT_KEY_MS, end: endWorkloads },
+  expect: (played) => [
+    ...mailed(played.stage, /slow/, new RegExp(`quorate replace ${played.victim.instanceId}`)),
+    ...notPaged(played.stage),
+    ...allReadable(played),
+  ],
+};
+
+/** The hosts are off for longer than the silence tolerance (10 s) and the confirmation of a lost quorum (10 s) together. */
+const HOSTS_OFF_MS = 25_000;
+/** The application then opens its ports later than the tolerance for a refused connection (5 s). */
+const APPLICATION_BOOT_MS = 10_000;
+
+/** EC2 shows a rebooting instance as running throughout. One that was terminated meanwhile stays off. */
+const powerOn = async ({ region, hypervisor }: Stage, instanceId: string): Promise<void> => {
+  const instance = region.instances.find(instanceId);
+  if (instance?.state !== 'running') return;
+  const { address, zone, group } = instance;
+  const userData = `${instance.userData}\nBOOT_DELAY_MS=${APPLICATION_BOOT_MS}\n`;
+  await hypervisor.powerOn({ instanceId, address, zone, group, userData });
+};
+
+const hostsReboot: Scenario = {
+  name: 'hosts-reboot',
+  title: 'Two of three hosts reboot',
+  story:
+    'A patch run reboots two of three hosts at once. They shut down cleanly, are off for 25 s, and then start their members. Quorum is ' +
+    'lost meanwhile, so Quorate must page. It must give both hosts their startup grace and terminate nothing.',
+  evidence: 'fault',
+  removesItself: true,
+  strikes: 'member',
+  victims: 2,
+  mayStay: true,
+  countsCopies: true,
+  hasPager: true,
+  isOver: (stage) => isResolved(stage) && isSettled(stage),
+  strike: async ({ hypervisor }, { victims }) =>
+    await at(all(victims, (id) => hypervisor.powerOff(id, 'graceful'))),
+  passes: {
+    afterMs: HOSTS_OFF_MS,
+    end: async (stage, { victims }) => await all(victims, (id) => powerOn(stage, id)),
+  },
+  expect: (played) => [
+    ...onlyActs(played, SETTING_ASIDE),
+    ...leftovers(played.stage),
+    ...paged(played.stage, /quorum/i),
+    ...resolved(played.stage),
+    ...allReadable(played),
+  ],
+};
+
+export const BOUNDED_HARM: readonly Scenario[] = [
+  poisonCall,
+  databaseStalls,
+  quorumDeadlocked,
+  hotKey,
+  hostsReboot,
+];
