@@ -64,7 +64,7 @@ export const addDeploying = (program: Command, { terminal, setExit, optionsOf }:
     .action(begin('deploy', 'nothing was deployed'));
   withPackage(program.command('remove'))
     .description('take Quorate away; the table with what it remembers stays')
-    .option('--state', 'delete the table, too')
+    .option('--state', 'delete the table and the recordings, too')
     .option('--yes', 'do not ask again')
     .action(begin('remove', 'not removed'));
 };
