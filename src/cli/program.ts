@@ -5,6 +5,7 @@ import { followAwsCli } from '../config/settings.ts';
 import { HOME, versionOf } from '../deploy/home.ts';
 import { ConfigInvalid, QuorateError, StateUnreadable, StoreUnavailable } from '../loop/errors.ts';
 import { type Refusal, refusal } from '../requests/reply.ts';
+import { addIncidents } from './incidents/commands.ts';
 import { history } from './inspect/history.ts';
 import { explain, plan, probe } from './inspect/look.ts';
 import { status } from './inspect/status.ts';
@@ -84,6 +85,7 @@ const createProgram = (about: Omit<Run, 'optionsOf'>): Command => {
   addNotify(program, running);
   program.commandsGroup('Look, and change nothing:');
   addLooks(program, running);
+  addIncidents(program, running);
   program.commandsGroup('Stop it:');
   addPauses(program, running);
   addKeep(program, running);
@@ -109,7 +111,8 @@ const createProgram = (about: Omit<Run, 'optionsOf'>): Command => {
       '--documents <name>',
       'what the names of the SSM documents begin with (default: quorate-STAGE)',
     )
-    .action(async (own: { eventBus?: string; documents?: string }) => {
+    .option('--recordings <folder>', 'for incident recordings (default: .quorate-recordings)')
+    .action(async (own: { eventBus?: string; documents?: string; recordings?: string }) => {
       const { watch } = await import('./operate/watch.ts');
       const options = optionsOf();
       const names = { eventBus: `quorate-${options.stage}`, documents: `quorate-${options.stage}` };
