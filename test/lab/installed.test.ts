@@ -145,6 +145,8 @@ describe.skipIf(missingTools().length > 0)('Quorate in a repository of its own',
     };
     await expect.poll(replaced, CURED).toEqual([3, 2]);
     await expect.poll(isFine, CURED).toBe(0);
+    expect((await quorate('report')).output).toContain('The process was suspended');
+    expect(await quorate('replay', 'latest')).toEqual(fine);
   };
 
   it(
@@ -152,6 +154,7 @@ describe.skipIf(missingTools().length > 0)('Quorate in a repository of its own',
     async () => {
       expect(readdirSync(join(folder, 'node_modules/.bin'))).not.toContain('node');
 
+      expect((await quorate('demo')).output).toContain('The JVM ran out of Metaspace');
       expect(await quorate('init')).toEqual(fine);
       const fleets = join(folder, 'fleets.yml');
       const first = readFileSync(fleets, 'utf8');
