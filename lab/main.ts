@@ -37,7 +37,7 @@ const playOne = async (
     const playing = { ...runOptionsOf(name, options, run), build };
     const { result, report } = await rehearseWithFiles(name, playing);
     createStory(process.stdout).summary(result);
-    console.log(`  Report: ${report}`);
+    if (report !== null) console.log(`  Report: ${report}`);
     return { scenario: name, result, problems: shortcomings(result) };
   } catch (error) {
     return { scenario: name, result: null, problems: [reasonOf(error)] };

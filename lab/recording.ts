@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { GetObjectCommand, paginateListObjectsV2, type S3Client } from '@aws-sdk/client-s3';
 import type { Call } from './clients/call.ts';
-import { mustRun } from './command.ts';
+import { mustRun, reasonOf } from './command.ts';
 import type { ScenarioResult } from './measure/result.ts';
 import { PATHS } from './paths.ts';
 import type { Run } from './run.ts';
@@ -62,12 +62,16 @@ const perSecond = (
     }))
     .toSorted((a, b) => a.atMs - b.atMs);
 
-/** Runs `quorate report` on the recording of a run. @returns the report's path. @throws Error with the command's output. */
-export const writeReport = async (logs: string): Promise<string> => {
+/** Runs `quorate report` on the recording of a run. @returns its path, or `null`: a failure must not cost the run its result. */
+export const writeReport = async (logs: string): Promise<string | null> => {
   const report = join(logs, REPORT);
   const command = [PATHS.cli, 'report', join(logs, RECORDING)];
-  await mustRun(process.execPath, [...command, '--out', report], {
-    signal: AbortSignal.timeout(REPORT_DEADLINE_MS),
-  });
-  return report;
+  const signal = AbortSignal.timeout(REPORT_DEADLINE_MS);
+  try {
+    await mustRun(process.execPath, [...command, '--out', report], { signal });
+    return report;
+  } catch (error) {
+    console.error(`the report was not written: ${reasonOf(error)}`);
+    return null;
+  }
 };

@@ -32,7 +32,7 @@ export interface Rehearsed {
   readonly result: ScenarioResult;
   /** Paths among the logs of the run. */
   readonly recording: string;
-  readonly report: string;
+  readonly report: string | null;
 }
 
 /** As `rehearseWithFiles`, for callers that only measure. */

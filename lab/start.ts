@@ -58,7 +58,7 @@ const main = async (): Promise<number> => {
   const problems = shortcomings(on.result);
   for (const problem of problems) console.error(`not cured: ${problem}`);
   console.log('\n  Other faults: npm run lab -- list, then npm start -- NAME. Logs: .lab/logs.');
-  console.log(`  Report: ${on.report}`);
+  if (on.report !== null) console.log(`  Report: ${on.report}`);
   return problems.length === 0 ? 0 : 1;
 };
 

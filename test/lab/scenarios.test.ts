@@ -44,7 +44,7 @@ describe.skipIf(missing.length > 0)('scenario with the controller on', () => {
     );
     expect(shortcomings(result)).toEqual([]);
     // Both scenarios suspend members, which only the evidence from their hosts can tell.
-    expect(readFileSync(report, 'utf8')).toContain('The process was suspended');
+    expect(readFileSync(report!, 'utf8')).toContain('The process was suspended');
     expect(await mustRun(process.execPath, [PATHS.cli, 'replay', recording])).toContain(
       'No difference',
     );
