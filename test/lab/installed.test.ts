@@ -79,17 +79,21 @@ const quorate = async (...args: readonly string[]) => await typed('npx', 'quorat
 /** What it said stands in the failure. */
 const fine = { exitCode: 0, output: expect.any(String) as string };
 
-beforeAll(async () => {
+const install = async (): Promise<void> => {
   mkdirSync(folder);
   expect(await typed('npm', 'install', '--save-dev', await packageIn(base))).toEqual(fine);
-}, 2 * STEP_MS);
+};
+
+beforeAll(install, 2 * STEP_MS);
 
 afterAll(() => {
   // npm's twelve thousand files: nothing has to wait until they are gone.
   spawn('rm', ['-rf', base], { detached: true, stdio: 'ignore' }).unref();
 });
 
-describe(`The package from ${source}`, () => sameAsSourceCases(folder));
+describe(`The package from ${source}`, () => {
+  sameAsSourceCases(folder);
+});
 
 describe.skipIf(missingTools().length > 0)('Quorate in a repository of its own', () => {
   let region: ChildProcess;

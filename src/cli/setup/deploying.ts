@@ -118,7 +118,7 @@ export const remove = async (options: RemoveOptions, terminal: Session): Promise
     const remedy = `wait until ${commandLine('status', options)} shows none, then run ${commandLine('pause --all', options)}`;
     return tellRefusal(refusal('refused', `${underWay}: ${remedy}`), terminal);
   }
-  const means = `leaves its fleets without a watcher${options.state === true ? ', and deletes what it remembers' : ''}`;
+  const means = `leaves its fleets unmonitored${options.state === true ? ', and deletes the state table' : ''}`;
   const where = inTarget(await identifyTarget(options));
   if (!(await confirm(`remove ${name}${where}`, means, { name, options, terminal }))) {
     return tellRefusal(refusal('refused', 'not confirmed'), terminal);
@@ -141,7 +141,7 @@ export const remove = async (options: RemoveOptions, terminal: Session): Promise
     ...(kept === null
       ? []
       : [
-          `kept     table ${kept}, with what Quorate remembers, and the recordings: delete the table before stage ${options.stage} is deployed again (${commandLine('remove --state', options)})`,
+          `kept     table ${kept}, with Quorate's state, and the recordings: delete the table before stage ${options.stage} is deployed again (${commandLine('remove --state', options)})`,
         ]),
   ]);
   return EXIT.fine;
