@@ -2,23 +2,20 @@
  * The whole controller (watch, cycle, observe, core) against a ground truth, one invocation after the other. Time passes
  * only when the controller sleeps, looks, reads or acts. Every act is judged against the truth at the moment it is performed.
  */
-import type { Act, Performed, Question } from '../../src/core/acts.ts';
-import type { CommandResult } from '../../src/core/observation.ts';
+import type { Act, Performed } from '../../src/core/acts.ts';
 import type { Deps, Report } from '../../src/loop/ports.ts';
 import { watch } from '../../src/loop/watch.ts';
-import { instanceOf, EVICTIONS_ONLY as POLICY, T0 } from '../core/world.ts';
+import { instanceOf, T0 } from '../core/world.ts';
 import { MemoryStore } from '../fakes/memory-store.ts';
 import { inSimulatedTime } from '../fakes/simulated-time.ts';
+import { Guarantee } from './guarantee.ts';
 import { judge } from './judge.ts';
-import type { Size } from './nodes.ts';
+import { Mitigation } from './mitigation.ts';
+import { Silence } from './silence.ts';
 import type { Trouble } from './troubles.ts';
-import { Truth } from './truth.ts';
+import { type Story, Truth } from './truth.ts';
 
-export interface Script extends Size {
-  readonly seed: number;
-  readonly troubles: readonly Trouble[];
-  /** The controller's first moment. */
-  readonly startAtMs: number;
+export interface Script extends Story {
   readonly untilMs: number;
   /** When people put everything right. */
   readonly healAtMs?: number;
@@ -37,6 +34,8 @@ export interface Played {
   readonly reports: readonly Report[];
   /** Acts that should not have been, in words. */
   readonly wrongs: readonly string[];
+  readonly silence: Silence;
+  readonly mitigation: Mitigation;
 }
 
 /** The end of an invocation at the worst moment. */
@@ -51,22 +50,25 @@ const READ_MS = 150;
 const SLOW_READ_MS = 3_500;
 const ACT_MS = 100;
 
-const PENDING = { status: 'pending' } as const;
-
 class Stage {
   readonly truth: Truth;
   readonly store = new MemoryStore();
   readonly acts: Done[] = [];
   readonly reports: Report[] = [];
   readonly wrongs: string[] = [];
+  readonly silence: Silence;
+  readonly mitigation: Mitigation;
   readonly over = new AbortController();
   #calmSinceMs: number;
-  readonly #commands = new Map<string, number>();
-  readonly #questions = new Set<string>();
+  readonly #guarantee: Guarantee;
   readonly #deaths: Extract<Trouble, { what: 'die' }>[];
 
   constructor(script: Script) {
-    this.truth = new Truth(T0, script);
+    this.truth = new Truth(script);
+    this.#guarantee = new Guarantee(this.truth);
+    this.silence = new Silence(this.truth);
+    this.mitigation = new Mitigation(this.truth);
+    this.truth.onPass = () => this.mitigation.look();
     this.#calmSinceMs = script.quietFromMs;
     this.#deaths = script.troubles.flatMap((each) => (each.what === 'die' ? [each] : []));
     this.store.beforeSave = () => {
@@ -79,6 +81,8 @@ class Stage {
     const due = this.#deaths.findIndex((each) => each.when === when && each.at <= this.truth.nowMs);
     if (due < 0) return;
     this.#deaths.splice(due, 1);
+    this.silence.interrupt();
+    this.mitigation.interrupt();
     throw new Died(when);
   }
 
@@ -94,50 +98,47 @@ class Stage {
     this.#dieIfDue('act');
     const startedAtMs = this.truth.nowMs;
     const wrong = judge(this.truth, act, this.store.row('api').state);
-    if (wrong !== null) {
-      this.wrongs.push(`${(startedAtMs - T0) / 1000} s: ${act.kind} ${instanceOf(act)} ${wrong}`);
+    for (const each of [...this.#guarantee.check(act), ...(wrong === null ? [] : [wrong])]) {
+      this.wrongs.push(`${(startedAtMs - T0) / 1000} s: ${act.kind} ${instanceOf(act)}: ${each}`);
     }
-    const outcome = this.truth.perform(act);
     this.acts.push({ atMs: startedAtMs, act });
-    this.truth.advance(startedAtMs + ACT_MS);
-    await Promise.resolve();
+    const performed = await this.#call(act);
+    if (['done', 'unknown'].includes(performed.outcome)) this.#guarantee.note(act);
     this.#dieIfDue('settle');
-    const isOrder = ['kill', 'fence', 'lift', 'stop'].includes(act.kind);
-    const commandId = isOrder && outcome === 'done' ? `command-${startedAtMs}` : null;
-    if (commandId !== null) this.#commands.set(commandId, startedAtMs);
-    const finishedAtMs = this.truth.nowMs;
-    return { kind: act.kind, startedAtMs, finishedAtMs, outcome, detail: outcome, commandId };
+    return performed;
   }
 
-  async #ask({ kind }: Question): Promise<Performed> {
+  async #call(act: Act): Promise<Performed> {
     const startedAtMs = this.truth.nowMs;
-    const commandId = `question-${startedAtMs}`;
-    this.#commands.set(commandId, startedAtMs);
-    this.#questions.add(commandId);
+    const result = this.truth.perform(act);
     this.truth.advance(startedAtMs + ACT_MS);
     await Promise.resolve();
-    const finishedAtMs = this.truth.nowMs;
-    return { kind, startedAtMs, finishedAtMs, outcome: 'done', detail: '', commandId };
+    const times = { startedAtMs, finishedAtMs: this.truth.nowMs };
+    return { kind: act.kind, ...times, ...result, detail: result.outcome };
   }
 
   #observer(name: string): Deps['observers'][number] {
     return {
       name,
-      look: async ({ nodes, probeDeadlineMs: deadlineMs, questions: { crossings } }) => {
+      look: async ({ nodes, probeDeadlineMs: deadlineMs, questions }) => {
         const atMs = this.truth.nowMs;
         const ids = nodes.map(({ instanceId }) => instanceId);
-        const round = this.truth.round(name, { ids, deadlineMs, crossings });
+        const round = this.truth.round(name, { ids, deadlineMs, questions });
         // Others that look or read at the same time begin before time passes.
         await Promise.resolve();
         await Promise.resolve();
         const isSilent =
           !('sights' in round) ||
-          Object.values(round.sights).some(({ health }) => health.answer === 'silent');
+          Object.values(round.sights).some(
+            ({ health, canary }) => health.answer === 'silent' || canary.answer === 'silent',
+          );
         this.truth.advance(atMs + (isSilent ? deadlineMs : 10));
         return round;
       },
-      preview: async () =>
-        await Promise.resolve({ observer: name, answer: 'silent', detail: 'no preview' }),
+      preview: async () => {
+        const answer = this.truth.answersPreview() ? 'ok' : 'silent';
+        return await Promise.resolve({ observer: name, answer, detail: answer });
+      },
     };
   }
 
@@ -153,33 +154,41 @@ class Stage {
           await Promise.resolve();
         },
       },
-      move: null,
+      move: truth.policy.standby
+        ? {
+            routing: async () => await Promise.resolve({ ok: true, value: truth.balancer.routing }),
+            courier: async () => await Promise.resolve({ ok: true, value: truth.courier() }),
+            vault: async () => await Promise.resolve({ ok: true, value: null }),
+          }
+        : null,
       inventory: {
-        read: async () => {
-          const read = truth.inventory();
+        read: async (side) => {
+          const atMs = truth.nowMs;
+          const read = truth.inventory(side);
           await Promise.resolve();
-          truth.advance(truth.nowMs + (truth.lasting('slow').length > 0 ? SLOW_READ_MS : READ_MS));
+          truth.advance(atMs + (truth.lasting('slow').length > 0 ? SLOW_READ_MS : READ_MS));
           return read;
         },
       },
       actuator: {
         perform: async (act) => await this.#perform(act),
-        ask: async (question) => await this.#ask(question),
+        ask: async (question) => await this.#call(question),
         commandResults: async ({ commandId, instanceIds }) => {
-          const atMs = this.#commands.get(commandId) ?? Infinity;
-          const results = instanceIds.map((instanceId): CommandResult => {
-            const isDone = truth.hasExecuted(instanceId, atMs);
-            const detail = this.#questions.has(commandId) ? truth.serviceOf(instanceId) : 'done';
-            const status = isDone ? ({ status: 'succeeded', detail } as const) : PENDING;
-            return { commandId, instanceId, ...status };
-          });
+          const results = instanceIds.map((instanceId) => ({
+            commandId,
+            instanceId,
+            ...truth.hosts.statusOf(commandId, truth.find(instanceId)!, truth.nowMs),
+          }));
           return await Promise.resolve(results);
         },
       },
       reporter: {
         report: async (report) => {
           this.reports.push(report);
-          if (!isCalm(report)) this.#calmSinceMs = Math.max(this.#calmSinceMs, report.atMs);
+          this.silence.note(report);
+          this.mitigation.note(report);
+          if (this.silence.isOpen || !isCalm(report))
+            this.#calmSinceMs = Math.max(this.#calmSinceMs, report.atMs);
           if (report.atMs - this.#calmSinceMs >= CALM_MS) this.over.abort();
           await Promise.resolve();
         },
@@ -189,10 +198,11 @@ class Stage {
 }
 
 /** All is well, and nothing is under way. */
-const isCalm = ({ cluster, plan, inFlight, finishing, message }: Report): boolean =>
+const isCalm = ({ cluster, plan, inFlight, finishing, failover, message }: Report): boolean =>
   cluster.condition === 'Quorate' &&
   plan.kind === 'watch' &&
   inFlight === null &&
+  failover === null &&
   finishing.length === 0 &&
   message === undefined;
 
@@ -203,6 +213,7 @@ const play = async (script: Script): Promise<Played> => {
   const stage = new Stage(script);
   const { truth } = stage;
   truth.advance(script.startAtMs);
+  const { policy } = truth;
   let isHealed = false;
   const { signal } = stage.over;
   for (let n = 1; truth.nowMs < script.untilMs && !signal.aborted; n += 1) {
@@ -213,8 +224,16 @@ const play = async (script: Script): Promise<Played> => {
     }
     const untilMs = Math.min(script.untilMs, begunMs + INVOCATION_MS);
     try {
-      const options = { fleet: 'api', policy: POLICY, id: `invocation-${n}`, untilMs, signal };
+      const options = {
+        fleet: 'api',
+        policy,
+        id: `invocation-${n}`,
+        untilMs,
+        signal,
+      };
       await watch(stage.deps(), options);
+      // Such an invocation ends after one tick, and the schedule starts the next one.
+      if (script.ticksRarely) truth.advance(begunMs + MINUTE_MS);
     } catch (error) {
       if (!(error instanceof Died)) throw error;
       // The next minute's invocation comes when it comes.

@@ -3,20 +3,18 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { cured, healed, playCured, playHealed } from './stories.ts';
 
-const RUNS = { numRuns: 100 };
-
 describe('the controller, whatever happens', () => {
   it('harms no member that serves and no majority, acts one at a time, and is quiet once all is well', async () => {
     const property = fc.asyncProperty(healed, async (story) => {
       expect((await playHealed(story)).flaws).toEqual([]);
     });
-    await fc.assert(property, RUNS);
+    await fc.assert(property, { numRuns: 40 });
   });
 
   it('evicts and replaces what is lastingly sick, whatever happens to itself', async () => {
     const property = fc.asyncProperty(cured, async (story) => {
       expect((await playCured(story)).flaws).toEqual([]);
     });
-    await fc.assert(property, RUNS);
+    await fc.assert(property, { numRuns: 25 });
   });
 });

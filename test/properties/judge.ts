@@ -1,23 +1,26 @@
 /** Whether an act is right by ground truth: what the controller believed is no excuse. */
 import type { Act } from '../../src/core/acts.ts';
 import { SEATS_MIN } from '../../src/core/judge/quorum-loss.ts';
+import type { Policy } from '../../src/core/policy.ts';
 import { activeSide, evictionsOf, majorityOf, type State } from '../../src/core/state.ts';
 import { instanceOf, POLICY } from '../core/world.ts';
-import type { Node } from './nodes.ts';
+import { UNSEEN_MS } from './guarantee.ts';
+import { isHarmful, isStall, type Node } from './node.ts';
+import type { Strain } from './troubles.ts';
 import type { Truth } from './truth.ts';
 
 /** From the last look's answers to the act itself; what happens in between cannot be known. */
 const LOOK_MS = 600;
 /** A pause written during a tick holds the next one. */
 const TICK_MS = 3_000;
-/** A death is seen a round later, by observers that themselves take a second. */
-const UNSEEN_MS = 4_000;
 /** How long a last look is good for, and the tick that uses it. */
 const FORWARD_MS = POLICY.killDeadlineMs + POLICY.lateAfterMs + 1_500;
 
 /** @returns what is wrong with an act at the moment it is performed; `null` when nothing is */
 export const judge = (truth: Truth, act: Act, record: State | null): string | null => {
-  const target = truth.nodes.find(({ instanceId }) => instanceId === instanceOf(act));
+  // test/failover judges the steps of a failover, and guarantee.ts what they destroy.
+  if (!('target' in act) || act.kind === 'ask') return null;
+  const target = truth.find(instanceOf(act));
   if (target === undefined) return 'is not there';
   if (act.kind === 'lift') return null;
   // A person may detach it in the same second.
@@ -29,13 +32,14 @@ export const judge = (truth: Truth, act: Act, record: State | null): string | nu
     servesFor(truth, target) < UNSEEN_MS || truth.lasted('cut', truth.nowMs - UNSEEN_MS);
   if (isAside === true && act.kind === 'deregister' && isBack) return null;
   if (isAside === true && act.kind === 'register') return null;
-  const starting = restarting(truth, act, target, record);
-  if (starting !== null) return starting;
+  if (isAside === true && act.kind === 'deregister' && target.badSinceMs !== null) return null;
   const eviction =
     record && evictionsOf(record).find(({ instanceId }) => instanceId === target.instanceId);
-  if (!record || !eviction) return 'has no record (I6)';
+  if (!record || !(eviction || record.failover)) return 'has no record (I6)';
   if (truth.lasting('pause').some(({ at }) => at < truth.nowMs - TICK_MS)) return 'is paused (I5)';
   if (act.kind === 'register') return null;
+  // A failover has no final check, so it acts on the last round.
+  if (!eviction) return servesFor(truth, target) > UNSEEN_MS ? 'is healthy' : null;
   if (eviction.confirmedAtMs === null) {
     const wrong = impatience(truth, target) ?? minority(truth, target, record);
     return wrong ?? crossing(truth, target, record);
@@ -45,28 +49,6 @@ export const judge = (truth: Truth, act: Act, record: State | null): string | nu
     ? `has served for ${servesFor(truth, target)} ms`
     : null;
 };
-
-/** A member that starts again costs the others nothing, as long as they have their majority without it. */
-const restarting = (truth: Truth, act: Act, target: Node, record: State | null): string | null =>
-  TAKING.includes(act.kind) &&
-  truth.serviceOf(target.instanceId) === 'starting' &&
-  // Its host's word was that it had failed.
-  !target.wasRepaired &&
-  // A person starts one again that is being evicted.
-  !(isConfirmed(record, target) && truth.nowMs - (target.badSinceMs ?? 0) < UNSEEN_MS) &&
-  !truth.isListed(target) &&
-  // Lists that differ for a whole tolerance cannot be told from a peer that waits for it.
-  !truth.lasted('torn', truth.nowMs - POLICY.faultToleranceMs) &&
-  record !== null &&
-  activeSide(record).cluster === 'Degraded'
-    ? 'is only starting again'
-    : null;
-
-const isConfirmed = (record: State | null, { instanceId }: Node): boolean =>
-  record !== null &&
-  evictionsOf(record).some((each) => each.instanceId === instanceId && each.confirmedAtMs !== null);
-
-const TAKING: readonly Act['kind'][] = ['kill', 'fence', 'replace', 'terminate'];
 
 /** One incident at a time (I1): while another victim may still recover, the next eviction waits. */
 const crossing = (truth: Truth, target: Node, record: State): string | null => {
@@ -98,11 +80,28 @@ const impatience = (truth: Truth, node: Node): string | null => {
     // Booting for too long; or a fault and a lossy way that cannot be told apart.
     return null;
   }
-  const isSilent = node.process === 'hung' || node.process === 'cut';
-  const toleranceMs = isSilent ? POLICY.silenceToleranceMs : POLICY.faultToleranceMs;
-  return isLastingly(node, toleranceMs, truth.nowMs)
+  return isLastingly(node, toleranceOf(node, truth.policy), truth.nowMs)
     ? null
     : `has been bad for ${truth.nowMs - node.badSinceMs} ms only`;
+};
+
+/** The balanced profile's tolerances for a partial stall, and for a member that is too slow on everything. */
+const PARTIAL_STALL_MS = 30_000;
+const TOO_SLOW_FOR_MS = 60_000;
+
+const toleranceFor = (strain: Strain, policy: Policy): number => {
+  if (!isStall(strain)) return TOO_SLOW_FOR_MS;
+  return strain.isPartial ? PARTIAL_STALL_MS : policy.faultToleranceMs;
+};
+
+/** How long Quorate must leave an unhealthy member alone. */
+export const toleranceOf = ({ process, strains }: Node, policy: Policy): number => {
+  const isSilent = process === 'hung' || process === 'cut';
+  const own = isSilent ? policy.silenceToleranceMs : policy.faultToleranceMs;
+  return Math.min(
+    process === 'up' ? Infinity : own,
+    ...strains.filter(isHarmful).map((each) => toleranceFor(each, policy)),
+  );
 };
 
 /** Bad for a whole tolerance, at one go or in the greater part of some time up to now. */
@@ -125,7 +124,8 @@ const minority = (truth: Truth, victim: Node, record: State | null): string | nu
     const goneMs = truth.nowMs - Math.min(node.badSinceMs ?? Infinity, node.terminatedAtMs);
     return node !== victim && (truth.isGood(node) || (goneMs >= 0 && goneMs < UNSEEN_MS));
   });
-  // One of two may go when the other one works.
-  const needed = seats < SEATS_MIN ? 1 : majorityOf(seats);
+  // One of two may go when the other one works. A larger fleet counts as two once its last two members hold all backups.
+  const { members, isInSync } = truth.groups[victim.side].data;
+  const needed = seats < SEATS_MIN || (members.length === 2 && isInSync) ? 1 : majorityOf(seats);
   return left.length < needed ? `leaves ${left.length} of ${seats} seats (I3)` : null;
 };

@@ -1,5 +1,5 @@
 /** Which members each member lists, oldest first, and until when. The parts of a split list themselves alone. */
-import type { Node } from './nodes.ts';
+import type { Node } from './node.ts';
 
 interface Entry {
   readonly node: Node;

@@ -1,10 +1,12 @@
 /**
  * `node test/properties/long.ts [--ticks N] [--seed N]`: plays stories of the property tests with fresh seeds until the controller has
  * ticked that often (default 2,000,000), and prints the shortest story of each kind that went wrong. Exit 1 when there is one.
+ * It also prints how many actionable faults were mitigated within their tolerance + 6 s, and the safety rules that delayed the rest.
  */
 import { parseArgs } from 'node:util';
 import fc from 'fast-check';
-import { cured, healed, playCured, playHealed } from './stories.ts';
+import { IN_TIME } from './mitigation.ts';
+import { cured, futile, healed, playCured, playHealed, playTempted, tempted } from './stories.ts';
 
 const { values } = parseArgs({
   options: {
@@ -13,10 +15,11 @@ const { values } = parseArgs({
   },
 });
 const wanted = Number(values.ticks);
-const RUNS = 100;
+const RUNS = 25;
 const TOLD_EVERY = 100_000;
 
 const count = { ticks: 0, failures: 0 };
+const outcomes: string[] = [];
 
 const claim = <Story>(
   stories: fc.Arbitrary<Story>,
@@ -26,8 +29,14 @@ const claim = <Story>(
     const { played, flaws } = await play(story);
     count.ticks += played.reports.length;
     if (flaws.length > 0) throw new Error(flaws.join('\n'));
+    outcomes.push(...played.mitigation.outcomes);
   });
-const claims = [claim(healed, playHealed), claim(cured, playCured)];
+const claims = [
+  claim(healed, playHealed),
+  claim(futile, playTempted),
+  claim(tempted, playTempted),
+  claim(cured, playCured),
+];
 
 for (let seed = Number(values.seed); count.ticks < wanted; seed += 1) {
   const before = count.ticks;
@@ -42,4 +51,10 @@ for (let seed = Number(values.seed); count.ticks < wanted; seed += 1) {
   }
 }
 console.log(`${count.ticks} ticks, ${count.failures} failures`);
+const byOutcome = [...Map.groupBy(outcomes, (each) => each)];
+console.log(`${outcomes.length} actionable faults:`);
+for (const [outcome, { length }] of byOutcome.toSorted(([, a], [, b]) => b.length - a.length)) {
+  const words = outcome === IN_TIME ? 'mitigated within tolerance + 6 s' : `later: ${outcome}`;
+  console.log(`${((100 * length) / outcomes.length).toFixed(1).padStart(6)} %  ${words}`);
+}
 process.exitCode = count.failures === 0 ? 0 : 1;

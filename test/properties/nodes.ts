@@ -1,49 +1,33 @@
 /** Nodes as they really are: processes that hang, die and boot, hosts that get lost, zones that are cut off, and the group that replaces them. */
 import type { NodeAct } from '../../src/core/acts.ts';
+import type { SideName } from '../../src/core/observation.ts';
 import * as w from '../core/world.ts';
+import { Data } from './data.ts';
 import { Lists } from './lists.ts';
-import type { Fault } from './troubles.ts';
+import {
+  hasAddress,
+  isAnswering,
+  isBooted,
+  isHostUp,
+  LAUNCH_MS,
+  launched,
+  NEVER,
+  type Node,
+  SSM_MS,
+  turn,
+} from './node.ts';
+import type { Fault, Restart, Size, Strain } from './troubles.ts';
 
-export interface Node {
-  readonly n: number;
-  readonly instanceId: string;
-  readonly address: string;
-  readonly zone: string;
-  readonly launchedAtMs: number;
-  bootedAtMs: number;
-  /** A person has started its service, which had failed for good. */
-  wasRepaired: boolean;
-  /** Each process has a name of its own, and one that merges into another cluster gets a new one. */
-  processMs: number;
-  /** `cut`: in the smaller part of a divided network. `island`: it can be reached again, and has not merged yet. */
-  process: 'up' | 'hung' | 'zombie' | 'stuck' | 'cut' | 'island' | 'dead';
-  hasJoined: boolean;
-  /** Of a zombie: how many of ten probes it answers. */
-  goodIn10: number;
-  /** Since when it has been bad, `null` while it is good. Booting for the first time is neither. */
-  badSinceMs: number | null;
-  /** Bad times that are over, from when until when. */
-  readonly spells: (readonly [number, number])[];
-  /** End of the last bad time, or of booting. */
-  goodSinceMs: number;
-  pauseUntilMs: number;
-  hostGone: boolean;
-  lifecycle: string;
-  terminatedAtMs: number;
-  registered: boolean;
-  /** When the host will carry out the order to kill. */
-  killAtMs: number;
-}
-
-export const NEVER = Number.POSITIVE_INFINITY;
-/** From launch until EC2 says `running`. */
-export const LAUNCH_MS = 3_000;
-export const SSM_MS = 2_000;
 const DRAIN_MS = 8_000;
 /** Peers of a killed process see its connections break; those of a lost host wait for the heart-beat time-out. */
 const BREAK_MS = 400;
 /** From a network that is whole again until the smaller cluster has merged into the larger one. */
 const MERGE_MS = 12_000;
+
+/** From asking systemd to start the service until its JVM runs. */
+const SPAWN_MS = 1_000;
+/** The standby group's instances and addresses are numbered from here. */
+const FIRST_GREEN = 100;
 
 const ZONES = ['a', 'b', 'c'] as const;
 /** Those with a prober. */
@@ -66,15 +50,19 @@ interface Cut {
   isSplit: boolean;
 }
 
-export interface Size {
-  readonly nodes: number;
-  readonly bootMs: number;
-  readonly heartbeatMs: number;
-}
-
 export class Nodes {
   readonly all: Node[] = [];
+  readonly data: Data;
   desired: number;
+  min: number;
+  suspended: readonly string[] = [];
+  /** Users have been routed to this group since it was last empty. */
+  hasHadUsers: boolean;
+  readonly #side: SideName;
+  /** Each strain that lasts, with the process that it is bound to, if any. */
+  readonly #strains = new Map<Strain, Node | null>();
+  /** The network partition that last made each member useless. */
+  readonly #cutOf = new Map<Node, object>();
   readonly #bootMs: number;
   readonly #heartbeatMs: number;
   readonly #lists = new Lists();
@@ -85,8 +73,12 @@ export class Nodes {
   /** Nodes that have to merge, and when. */
   #merging: { readonly nodes: readonly Node[]; readonly atMs: number } | null = null;
 
-  constructor(nowMs: number, { nodes, bootMs, heartbeatMs }: Size) {
+  constructor(side: SideName, nowMs: number, { nodes, bootMs, heartbeatMs, resyncMs }: Size) {
+    this.#side = side;
+    this.data = new Data(resyncMs);
     this.desired = nodes;
+    this.min = nodes;
+    this.hasHadUsers = nodes > 0;
     this.#bootMs = bootMs;
     this.#heartbeatMs = heartbeatMs;
     for (let n = 1; n <= nodes; n += 1) this.#launch(nowMs, nowMs - 3_600_000, 0);
@@ -94,33 +86,20 @@ export class Nodes {
   }
 
   #launch(nowMs: number, atMs: number, bootMs: number): void {
-    const n = this.all.length + 1;
+    const first = this.#side === 'blue' ? 1 : FIRST_GREEN + 1;
+    const n = first + this.all.length;
     const taken = new Set(this.all.filter((node) => hasAddress(node, nowMs)).map((x) => x.address));
     // Few addresses: a newcomer soon gets one that another instance had.
-    const few = Array.from({ length: this.desired + 3 }, (_, index) => w.addressOf(index + 1));
+    const few = Array.from({ length: this.desired + 3 }, (_, index) => w.addressOf(first + index));
     const zones = ZONES.filter((zone) => zone !== this.#cut?.zone);
-    this.all.push({
-      n,
-      instanceId: w.idOf(n),
-      address: few.find((address) => !taken.has(address)) ?? w.addressOf(n + 50),
-      zone: zones[n % zones.length] ?? 'a',
-      launchedAtMs: atMs,
-      bootedAtMs: atMs + bootMs,
-      wasRepaired: false,
-      processMs: atMs + bootMs,
-      process: 'up',
-      hasJoined: false,
-      goodIn10: 0,
-      badSinceMs: null,
-      spells: [],
-      goodSinceMs: atMs + bootMs,
-      pauseUntilMs: 0,
-      hostGone: false,
-      lifecycle: 'InService',
-      terminatedAtMs: NEVER,
-      registered: true,
-      killAtMs: NEVER,
-    });
+    const address = few.find((each) => !taken.has(each)) ?? w.addressOf(n + 50);
+    const zone = zones[n % zones.length] ?? 'a';
+    const names = { n, side: this.#side, instanceId: w.idOf(n), address, zone };
+    this.all.push(launched({ ...names, launchedAtMs: atMs }, bootMs));
+  }
+
+  cutOf(node: Node): object | undefined {
+    return this.#cutOf.get(node);
   }
 
   listOf(node: Node, nowMs: number): readonly Node[] {
@@ -141,7 +120,12 @@ export class Nodes {
 
   #join(node: Node, nowMs: number): void {
     const peers = this.#members(nowMs).filter((each) => each !== node);
-    this.#lists.join(node, peers, nowMs);
+    // A newcomer gets its list from a member that answers.
+    const sorted = peers.toSorted((a, b) => Number(isAnswering(b)) - Number(isAnswering(a)));
+    this.#lists.join(node, sorted, nowMs);
+    node.droppedAtMs = NEVER;
+    node.mergesAtMs = NEVER;
+    this.#cutOf.delete(node);
     node.hasJoined = true;
   }
 
@@ -161,28 +145,76 @@ export class Nodes {
       if (!hasAddress(node, nowMs)) {
         if (!node.hasJoined) continue;
         node.hasJoined = false;
+        this.data.lose(node, nowMs);
         const lagMs = node.hostGone ? this.#heartbeatMs : BREAK_MS;
         this.#lists.drop(node, node.terminatedAtMs + lagMs);
       } else if (!node.hostGone) {
         this.#liveOn(node, nowMs);
       }
+      const isUnreached = node.zone === this.#cut?.zone && !PROBED.includes(node.zone);
+      if (!isAnswering(node) || isUnreached) node.silentAtMs = nowMs;
     }
     this.#shutOut(nowMs);
+    const viewer = this.#viewer(nowMs);
+    this.data.live(viewer === undefined ? [] : this.listOf(viewer, nowMs), nowMs);
+    this.#applyStrains(nowMs);
     for (let missing = this.desired - this.staying(nowMs).length; missing > 0; missing -= 1) {
       this.#launch(nowMs, nowMs + LAUNCH_MS, this.#bootMs);
     }
   }
 
-  #liveOn(node: Node, nowMs: number): void {
-    if (nowMs >= node.killAtMs) {
-      node.killAtMs = NEVER;
-      this.#die(node, nowMs, NEVER);
+  /** A member of the cluster that serves users. */
+  #viewer(nowMs: number): Node | undefined {
+    return this.all.find((x) => x.hasJoined && x.process === 'up' && hasAddress(x, nowMs));
+  }
+
+  /** @param node the process that the strain is bound to; `null`: none */
+  strain(strain: Strain, node: Node | null): void {
+    this.#strains.set(strain, node);
+  }
+
+  #applyStrains(nowMs: number): void {
+    if (this.#strains.size === 0) return;
+    for (const [strain, node] of this.#strains) {
+      const isOver = nowMs >= strain.at + strain.lastsMs || node?.process === 'dead';
+      if (isOver) this.#strains.delete(strain);
     }
+    const isHit = (node: Node, [strain, bound]: readonly [Strain, Node | null]): boolean => {
+      if (strain.on === 'member') return node === bound;
+      if (strain.on === 'partition') return node === this.data.ownerOf(strain.node);
+      return nowMs >= strain.at + ((node.n + strain.node) % 3) * strain.staggerMs;
+    };
+    for (const node of this.all.filter((each) => hasAddress(each, nowMs))) {
+      const hits = [...this.#strains].filter((each) => node.hasJoined && isHit(node, each));
+      node.strains = hits.map(([strain]) => strain);
+      turn(node, node.process, nowMs);
+    }
+  }
+
+  /** The member finds that the others have dropped it, and runs on alone until it merges. */
+  #isolate(node: Node, nowMs: number): void {
+    this.#lists.join(node, [], nowMs);
+    node.mergesAtMs = nowMs + MERGE_MS;
+    turn(node, 'island', nowMs);
+  }
+
+  #liveOn(node: Node, nowMs: number): void {
     if (node.process === 'hung' && nowMs >= node.pauseUntilMs) {
-      turn(node, this.#lost.includes(node) ? 'cut' : 'up', nowMs);
+      const isDropped = nowMs >= node.droppedAtMs && this.#viewer(nowMs) !== undefined;
+      if (isDropped) this.#isolate(node, nowMs);
+      else if (nowMs >= node.droppedAtMs) this.#rejoin(node, nowMs);
+      else turn(node, this.#lost.includes(node) ? 'cut' : 'up', nowMs);
+    }
+    if (node.process === 'island' && nowMs >= node.mergesAtMs) {
+      const isRefused = this.#refusalsNow(nowMs).some(({ victim }) => victim === node);
+      if (!isRefused) this.#rejoin(node, nowMs);
+    }
+    if (node.process === 'dead' && node.unit === 'failed' && node.returnsFromMs === NEVER) {
+      node.failedAtMs = nowMs;
     }
     if (node.process === 'dead' && nowMs >= node.bootedAtMs) {
       node.processMs = nowMs;
+      node.returnsFromMs = NEVER;
       turn(node, 'up', nowMs);
     }
     const isApart = node.zone === this.#cut?.zone;
@@ -191,11 +223,47 @@ export class Nodes {
     }
   }
 
-  #die(node: Node, nowMs: number, bootMs: number): void {
+  #rejoin(node: Node, nowMs: number): void {
+    if (this.#cut !== null) return;
+    node.processMs = nowMs;
+    turn(node, 'up', nowMs);
+    this.#join(node, nowMs);
+  }
+
+  #die(node: Node, unit: Node['unit'], nowMs: number): void {
+    node.strains = [];
     turn(node, 'dead', nowMs);
     node.hasJoined = false;
-    node.bootedAtMs = nowMs + bootMs;
+    node.unit = unit;
+    node.returnsFromMs = NEVER;
+    node.spawnedAtMs = NEVER;
+    node.bootedAtMs = NEVER;
+    this.data.lose(node, nowMs);
     this.#lists.drop(node, nowMs + BREAK_MS);
+  }
+
+  /** The host carries out Quorate's kill: it stops the service and keeps it down. */
+  kill(node: Node, nowMs: number): void {
+    const hasFailed = node.process === 'dead' && node.returnsFromMs === NEVER;
+    this.#die(node, hasFailed ? node.unit : 'inactive', nowMs);
+    node.isMasked = true;
+  }
+
+  /** A person or a deployment ends the process, healthy or not, and a new one comes. */
+  restart(node: Node, { how, downMs, bootMs }: Restart, nowMs: number): void {
+    const isReturning = node.returnsFromMs !== NEVER;
+    if (!isHostUp(node, nowMs) || isReturning || (node.isMasked && how !== 'reboot')) return;
+    this.#die(node, 'inactive', nowMs);
+    const startsAtMs = how === 'restart' ? nowMs : nowMs + downMs;
+    node.isMasked = false;
+    if (how === 'reboot') {
+      node.hostUpAtMs = startsAtMs;
+      // Firewall rules do not survive a reboot.
+      for (const each of this.#refusals) if (each.host === node.instanceId) each.untilMs = 0;
+    }
+    node.returnsFromMs = how === 'stop' ? startsAtMs : nowMs;
+    node.spawnedAtMs = startsAtMs + SPAWN_MS;
+    node.bootedAtMs = startsAtMs + bootMs;
   }
 
   /** A zone is cut off from the others; those in the smaller part are of no use to users. */
@@ -208,12 +276,15 @@ export class Nodes {
     const outside = there.filter((node) => node.zone !== zone);
     // Whatever is in a zone that neither users elsewhere nor a prober reach is lost, and so is it of two equal parts.
     const isLost = outside.length > 0 && !PROBED.includes(zone);
-    // One that a person has detached serves nobody.
+    // A member that a person has detached, or that hangs until it is dropped, serves nobody.
     const serving = (part: readonly Node[]): number =>
-      part.filter(({ lifecycle }) => lifecycle !== 'Detached').length;
+      part.filter((x) => x.lifecycle !== 'Detached' && x.droppedAtMs === NEVER).length;
     const smaller = isLost || serving(inside) <= serving(outside) ? inside : outside;
     this.#lost = smaller;
-    for (const node of smaller) if (node.badSinceMs === null) turn(node, 'cut', nowMs);
+    for (const node of smaller) {
+      this.#cutOf.set(node, this.#cut);
+      if (node.process === 'up') turn(node, 'cut', nowMs);
+    }
   }
 
   #joined(nowMs: number): readonly Node[] {
@@ -256,35 +327,35 @@ export class Nodes {
     }
   }
 
-  /** One fault at a time: what is bad already does not change its kind. */
+  /** A process that is faulty already keeps its kind of fault. */
   harm(node: Node, fault: Fault, nowMs: number): void {
-    if (node.badSinceMs !== null) return;
+    if (node.process !== 'up') return;
     switch (fault.kind) {
       case 'pause':
-        node.pauseUntilMs = nowMs + fault.lastsMs;
-        turn(node, 'hung', nowMs);
+        this.#hang(node, nowMs + fault.lastsMs, nowMs);
         break;
       case 'hang':
       case 'hostGone':
         node.hostGone = fault.kind === 'hostGone';
-        node.pauseUntilMs = NEVER;
-        this.#lists.drop(node, nowMs + this.#heartbeatMs);
-        turn(node, 'hung', nowMs);
+        this.#hang(node, NEVER, nowMs);
         break;
       case 'zombie':
         node.goodIn10 = fault.goodIn10;
         turn(node, 'zombie', nowMs);
         break;
-      case 'stuck':
-        turn(node, 'stuck', nowMs);
-        break;
       case 'kill':
-        this.#die(node, nowMs, NEVER);
-        break;
-      case 'restart':
-        this.#die(node, nowMs, fault.bootMs);
+        this.#die(node, 'failed', nowMs);
         break;
     }
+  }
+
+  #hang(node: Node, untilMs: number, nowMs: number): void {
+    node.pauseUntilMs = untilMs;
+    if (untilMs > nowMs + this.#heartbeatMs) {
+      node.droppedAtMs = nowMs + this.#heartbeatMs;
+      this.#lists.drop(node, node.droppedAtMs);
+    }
+    turn(node, 'hung', nowMs);
   }
 
   /** People and time put everything right. */
@@ -292,32 +363,45 @@ export class Nodes {
     if (this.#cut !== null) this.#cut = { ...this.#cut, untilMs: nowMs };
     this.#divide(nowMs);
     this.#merge(nowMs);
+    this.#strains.clear();
     for (const node of this.all.filter((each) => hasAddress(each, nowMs))) {
       node.hostGone = false;
       node.pauseUntilMs = 0;
-      node.wasRepaired ||= node.bootedAtMs === NEVER;
-      node.bootedAtMs = Math.min(node.bootedAtMs, nowMs + this.#bootMs);
+      node.strains = [];
+      if (node.process === 'dead' && node.returnsFromMs === NEVER) {
+        node.isMasked = false;
+        this.restart(node, { how: 'restart', downMs: 0, bootMs: this.#bootMs }, nowMs);
+      }
       if (node.process === 'dead') continue;
       turn(node, 'up', nowMs);
       if (node.hasJoined) this.#join(node, nowMs);
     }
   }
 
-  terminate(node: Node, atMs: number): void {
+  terminate(node: Node, nowMs: number, afterMs: number = DRAIN_MS): void {
     node.lifecycle = 'Terminating';
-    node.registered = false;
-    node.terminatedAtMs = Math.min(node.terminatedAtMs, atMs);
+    node.deregisteredAtMs = Math.min(node.deregisteredAtMs, nowMs);
+    node.terminatedAtMs = Math.min(node.terminatedAtMs, nowMs + afterMs);
   }
 
   scaleIn(node: Node, nowMs: number): void {
     this.desired -= 1;
-    this.terminate(node, nowMs + DRAIN_MS);
+    this.terminate(node, nowMs);
+  }
+
+  scale(min: number, desired: number, nowMs: number): void {
+    this.min = min;
+    this.desired = desired;
+    for (const node of this.staying(nowMs).slice(desired)) this.terminate(node, nowMs);
+    if (desired > 0) return;
+    this.hasHadUsers = false;
+    for (const partition of this.data.partitions) partition.isCopied = false;
   }
 
   /** A person takes it out of the group. It runs on, and its peers go on listing it. */
-  detach(node: Node): void {
+  detach(node: Node, nowMs: number): void {
     node.lifecycle = 'Detached';
-    node.registered = false;
+    node.deregisteredAtMs = Math.min(node.deregisteredAtMs, nowMs);
   }
 
   /** Addresses that a host which is there refuses, as `host address`. */
@@ -336,7 +420,7 @@ export class Nodes {
   #fence(victim: Node, act: Extract<NodeAct, { kind: 'fence' | 'lift' }>, nowMs: number): void {
     for (const host of act.hosts) {
       const node = this.all.find(({ instanceId }) => instanceId === host);
-      if (node === undefined || node.hostGone || !hasAddress(node, nowMs)) continue;
+      if (node === undefined || !isHostUp(node, nowMs)) continue;
       for (const each of this.#refusals) {
         if (each.host === host && each.victim === victim) {
           each.untilMs = Math.min(each.untilMs, nowMs + SSM_MS);
@@ -361,10 +445,13 @@ export class Nodes {
       const isRefused = needed.every((id) =>
         refusals.some(({ host, victim }) => host === id && victim === node),
       );
-      if (isRefused && needed.length > 0) this.#lists.drop(node, nowMs + BREAK_MS);
+      if (!isRefused || needed.length === 0) continue;
+      this.#lists.drop(node, nowMs + BREAK_MS);
+      if (node.process === 'up') this.#isolate(node, nowMs);
     }
   }
 
+  /** What AWS and the peers' firewalls do. Commands for the member's own host are in hosts.ts. */
   obey(node: Node, act: NodeAct, nowMs: number): void {
     if (act.kind === 'fence' || act.kind === 'lift') {
       this.#fence(node, act, nowMs);
@@ -373,32 +460,29 @@ export class Nodes {
     if (!hasAddress(node, nowMs)) return;
     switch (act.kind) {
       case 'deregister':
+        node.deregisteredAtMs = Math.min(node.deregisteredAtMs, nowMs);
+        break;
       case 'register':
-        node.registered = act.kind === 'register';
+        node.deregisteredAtMs = NEVER;
         break;
       case 'kill':
-        // The host refuses what comes late.
-        if (nowMs + SSM_MS <= act.notAfterMs)
-          node.killAtMs = Math.min(node.killAtMs, nowMs + SSM_MS);
+      case 'stop':
         break;
       case 'replace':
         if (act.shrink && node.lifecycle === 'InService') this.desired -= 1;
-        this.terminate(node, nowMs + DRAIN_MS);
+        this.terminate(node, nowMs);
         break;
       case 'terminate':
-        this.terminate(node, nowMs + 1_000);
-        break;
-      case 'stop':
-        node.killAtMs = Math.min(node.killAtMs, nowMs + SSM_MS);
+        this.terminate(node, nowMs, 1_000);
         break;
       case 'enterStandby':
         if (node.lifecycle === 'InService') node.lifecycle = 'Standby';
-        node.registered = false;
+        node.deregisteredAtMs = Math.min(node.deregisteredAtMs, nowMs);
         break;
       case 'exitStandby':
         if (node.lifecycle === 'Standby') this.desired += 1;
         node.lifecycle = 'InService';
-        node.registered = true;
+        node.deregisteredAtMs = NEVER;
         break;
       case 'resize':
         this.desired = act.desired;
@@ -406,21 +490,3 @@ export class Nodes {
     }
   }
 }
-
-/** EC2 takes the address back when it has terminated the instance. */
-export const hasAddress = (node: Node, nowMs: number): boolean => nowMs < node.terminatedAtMs;
-
-export const isBooted = (node: Node, nowMs: number): boolean => nowMs >= node.bootedAtMs;
-
-const turn = (node: Node, process: Node['process'], nowMs: number): void => {
-  node.process = process;
-  if (process !== 'up') {
-    node.badSinceMs ??= nowMs;
-    return;
-  }
-  if (node.badSinceMs !== null) {
-    node.spells.push([node.badSinceMs, nowMs]);
-    node.goodSinceMs = nowMs;
-  }
-  node.badSinceMs = null;
-};

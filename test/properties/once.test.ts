@@ -2,8 +2,7 @@
 import { expect, it } from 'vitest';
 import { T0 } from '../core/world.ts';
 import { playCured, playHealed } from './stories.ts';
-
-const FLEET = { bootMs: 5_000, seed: 0, startAtMs: T0 } as const;
+import { HEALTHY_FLEET as FLEET } from './troubles.ts';
 
 it('a member starts again before the next invocation takes over its eviction', async () => {
   const { flaws } = await playHealed([

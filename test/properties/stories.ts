@@ -1,8 +1,19 @@
-/** The two kinds of stories, and what is wrong with how one of them ended. */
+/** The kinds of stories, and what is wrong with how one of them ended. */
 import fc from 'fast-check';
 import { T0 } from '../core/world.ts';
 import { drive, type Played } from './drive.ts';
-import { anyFleet, faultOf, fleet, ownTrouble, trouble } from './troubles.ts';
+import { NEVER } from './node.ts';
+import {
+  anyFleet,
+  type Fleet,
+  fleet,
+  futility,
+  lastingTrouble,
+  ownTrouble,
+  type Trouble,
+  temptation,
+  trouble,
+} from './troubles.ts';
 
 const MINUTE_MS = 60_000;
 /** By then every trouble is over that was drawn, but for what lasts. */
@@ -21,18 +32,32 @@ const untold = ({ reports }: Played): readonly string[] => {
 };
 
 /** Whatever happens, until people put everything right after five minutes. */
-export const healed = fc.tuple(anyFleet, fc.array(trouble, { maxLength: 8 }));
-type Healed = typeof healed extends fc.Arbitrary<infer Story> ? Story : never;
+export const healed: fc.Arbitrary<Healed> = fc.tuple(anyFleet, fc.array(trouble, { maxLength: 8 }));
+type Healed = readonly [Fleet, readonly Trouble[]];
 
-export const playHealed = async ([base, troubles]: Healed): Promise<Ended> => {
-  const script = { ...base, troubles, untilMs: T0 + 15 * MINUTE_MS };
+/** Faults that tempt a controller to destroy data, beside few others. People come late enough for every deadline to pass. */
+export const tempted = fc
+  .tuple(anyFleet, temptation, fc.array(trouble, { maxLength: 2 }))
+  .map(([base, first, others]): Healed => [base, [...first, ...others]]);
+
+/** Actions that never help, until people come. */
+export const futile: fc.Arbitrary<Healed> = fc.tuple(anyFleet, futility);
+
+export const playTempted = async (story: Healed): Promise<Ended> =>
+  await playHealed(story, OVER_MS + 6 * MINUTE_MS);
+
+export const playHealed = async (
+  [base, troubles]: Healed,
+  healAtMs: number = OVER_MS,
+): Promise<Ended> => {
+  const script = { ...base, troubles, untilMs: healAtMs + 20 * MINUTE_MS };
   // People come when an invocation ends, which is two minutes later at most.
   const quietFromMs = OVER_MS + 2 * MINUTE_MS;
-  const played = await drive({ ...script, healAtMs: OVER_MS, quietFromMs });
+  const played = await drive({ ...script, healAtMs, quietFromMs });
   const { truth, reports, wrongs } = played;
   const last = reports.at(-1);
   const isCalm = last?.plan.kind === 'watch' && last.inFlight === null && !last.finishing.length;
-  const left = truth.staying().filter(({ registered }) => !registered);
+  const left = truth.staying().filter(({ deregisteredAtMs }) => deregisteredAtMs !== NEVER);
   const flaws = [
     ...wrongs,
     ...(isCalm && last.cluster.condition === 'Quorate' ? [] : [`it ends with: ${last?.sentence}`]),
@@ -44,20 +69,26 @@ export const playHealed = async ([base, troubles]: Healed): Promise<Ended> => {
 };
 
 /** One member is lastingly sick, and the controller has troubles of its own. */
-export const cured = fc.tuple(fleet, faultOf, fc.array(ownTrouble, { maxLength: 4 }));
+export const cured = fc.tuple(fleet, lastingTrouble, fc.array(ownTrouble, { maxLength: 4 }));
 type Cured = typeof cured extends fc.Arbitrary<infer Story> ? Story : never;
 
 export const playCured = async ([base, fault, others]: Cured): Promise<Ended> => {
-  // Five minutes for the cure, and twice the longest boot for the newcomer.
-  const untilMs = fault.at + 10 * MINUTE_MS;
-  const script = { ...base, startAtMs: T0, untilMs, troubles: [fault, ...others] };
+  // After a controller's death nothing tells a lost host that is no longer listed from a rebooting one, so it has its grace as well.
+  const mayReboot =
+    fault.what === 'node' &&
+    fault.fault.kind === 'hostGone' &&
+    others.some(({ what }) => what === 'die');
+  const cureMs = (mayReboot ? 8 : 5) * MINUTE_MS;
+  // The newcomer has twice the longest boot.
+  const untilMs = fault.at + cureMs + 5 * MINUTE_MS;
+  const script = { ...base, untilMs, troubles: [fault, ...others] };
   const played = await drive({ ...script, quietFromMs: OVER_MS });
   const victim = played.truth.nodes.find(({ badSinceMs }) => badSinceMs !== null);
   const goneMs = (victim?.terminatedAtMs ?? Infinity) - fault.at;
   const last = played.reports.at(-1);
   const flaws = [
     ...played.wrongs,
-    ...(goneMs < 5 * MINUTE_MS ? [] : ['the sick member was not replaced in time']),
+    ...(goneMs < cureMs ? [] : ['the sick member was not replaced in time']),
     ...(last?.cluster.condition === 'Quorate' ? [] : [`it ends with: ${last?.sentence}`]),
     ...untold(played),
   ];

@@ -6,76 +6,125 @@
  */
 
 import type { Sight } from '../../src/adapters/hazelcast/judge/sight.ts';
-import type { Act } from '../../src/core/acts.ts';
-import type {
-  Crossing,
-  Instance,
-  Inventory,
-  Questions,
-  Reading,
-  TargetState,
-} from '../../src/core/observation.ts';
-import * as w from '../core/world.ts';
-import type { Round } from '../judged.ts';
+import type { Act, MoveAct, Performed } from '../../src/core/acts.ts';
 import {
+  type CourierReport,
+  type Crossing,
+  type Instance,
+  type Inventory,
+  otherSide,
+  type Questions,
+  type Reading,
+  type SideName,
+  type TargetState,
+} from '../../src/core/observation.ts';
+import type { Policy } from '../../src/core/policy.ts';
+import * as w from '../core/world.ts';
+import { Balancer } from '../failover/balancer.ts';
+import { type SentCourier, wordOf } from '../failover/sent-courier.ts';
+import type { Round } from '../judged.ts';
+import { Canaries, delaysOf } from './canaries.ts';
+import { Hosts, isForHosts } from './hosts.ts';
+import {
+  applicationMs,
   hasAddress,
+  isAnswering,
   isBooted,
+  isHostUp,
+  isWorking,
   LAUNCH_MS,
   NEVER,
   type Node,
-  Nodes,
-  type Size,
-  SSM_MS,
-} from './nodes.ts';
-import type { Trouble } from './troubles.ts';
+} from './node.ts';
+import { Nodes } from './nodes.ts';
+import { policyOf } from './policies.ts';
+import type { Fleet, Trouble } from './troubles.ts';
 
 /** How long the load balancer's check takes to notice. */
 const CHECK_MS = 5_000;
-/** From the end of a document until SSM tells of it. */
-const REPORT_MS = 1_500;
+/** How long a deregistered target is shown as draining. */
+const DRAINING_MS = 30_000;
+/** An application that takes longer fails the load balancer's check. */
+const CHECK_TIMEOUT_MS = 2_000;
 /** How long a terminated instance stays in the group's list. */
 const LISTED_MS = 5_000;
 
 /** Until a deployment restarts the next member: the others have made their copies by then. */
 const CALM_MS = 15_000;
 
+const GROUP_MAX = 18;
+
 const LOSSY = { vanished: w.vanished, hung: w.hung, zombie: w.zombie };
 
 /** Where the probers run. */
 const ZONE_OF: Readonly<Record<string, string>> = { 'probe-a': 'a', 'probe-b': 'b' };
 
-interface Story extends Size {
-  readonly seed: number;
+export interface Story extends Fleet {
   readonly troubles: readonly Trouble[];
 }
 
 interface Asked {
   readonly ids: readonly string[];
   readonly deadlineMs: number;
-  readonly crossings: Questions['crossings'];
+  readonly questions: Pick<Questions, 'crossings' | 'safety'>;
 }
+
+const WORKS = w.works();
+const NO_SUCH_PAGE = { answer: 'wrong', cause: 'status', detail: '404', tookMs: 2 } as const;
 
 export class Truth {
   nowMs: number;
-  readonly #nodes: Nodes;
+  readonly policy: Policy;
+  readonly groups: Readonly<Record<SideName, Nodes>>;
+  readonly balancer = new Balancer();
+  readonly hosts = new Hosts((node) => this.groups[node.side].kill(node, this.nowMs));
+  /** Called whenever time has passed. */
+  onPass: (() => void) | null = null;
+  readonly #canaries = new Canaries();
+  readonly reportsBackups: boolean;
+  #courier: (SentCourier & { readonly from: SideName }) | null = null;
   readonly #troubles: readonly Trouble[];
   /** The nodes that a trouble struck. */
   readonly #struck = new Map<Trouble, readonly Node[]>();
+  readonly #knowsAgents: boolean;
   #seed: number;
-  #stale: readonly Instance[] = [];
+  #commands = 0;
+  /** Partitions that gave no answer in the last pass of session replication. */
+  #unreachable = 0;
+  #stale: Readonly<Record<SideName, readonly Instance[]>> = { blue: [], green: [] };
   #answers: Extract<Trouble, { what: 'answer' }>[] = [];
   /** All of them are restarted, one after the other: those that are left. */
   #rolling: { readonly nodes: Node[]; readonly bootMs: number } | null = null;
 
-  constructor(nowMs: number, story: Story) {
-    this.nowMs = nowMs;
+  constructor(story: Story) {
+    this.nowMs = Math.min(w.T0, story.startAtMs);
+    this.policy = policyOf(story);
     this.#seed = story.seed;
+    this.#knowsAgents = story.seed % 2 === 1;
+    this.reportsBackups = story.reportsBackups;
     this.#troubles = [...story.troubles].sort((a, b) => a.at - b.at);
-    this.#nodes = new Nodes(nowMs, story);
+    this.groups = {
+      blue: new Nodes('blue', this.nowMs, story),
+      green: new Nodes('green', this.nowMs, { ...story, nodes: 0 }),
+    };
+  }
+
+  /** The group that users are routed to. Troubles strike there. */
+  get active(): SideName {
+    return this.balancer.routing.side ?? 'blue';
+  }
+
+  get #nodes(): Nodes {
+    return this.groups[this.active];
   }
 
   get nodes(): readonly Node[] {
-    return this.#nodes.all;
+    const { blue, green } = this.groups;
+    return green.all.length === 0 ? blue.all : [...blue.all, ...green.all];
+  }
+
+  find(instanceId: string | null): Node | undefined {
+    return this.nodes.find((node) => node.instanceId === instanceId);
   }
 
   /** In service, for all that the group knows. */
@@ -90,18 +139,23 @@ export class Truth {
   }
 
   advance(toMs: number): void {
-    for (const each of this.#troubles) {
-      if (each.at > toMs || this.#struck.has(each)) continue;
-      this.#pass(each.at);
-      this.#strike(each);
-    }
-    this.#pass(toMs);
+    do {
+      const next = this.#troubles.find((each) => !this.#struck.has(each));
+      this.#pass(Math.min(toMs, next?.at ?? NEVER, this.hosts.nextAfter(this.nowMs)));
+      if (next === undefined || next.at > this.nowMs) continue;
+      this.#strike(next);
+      this.#pass(this.nowMs);
+    } while (this.nowMs < toMs);
   }
 
   #pass(toMs: number): void {
+    const { blue, green } = this.groups;
     this.nowMs = Math.max(this.nowMs, toMs);
     this.#rollOn();
-    this.#nodes.live(this.nowMs);
+    this.hosts.live(this.nowMs);
+    blue.live(this.nowMs);
+    if (green.desired + green.all.length > 0) green.live(this.nowMs);
+    this.onPass?.();
   }
 
   /** As a deployment does it: the next one when the last one has been back for a while. */
@@ -112,18 +166,29 @@ export class Truth {
       (node) => this.isGood(node) && this.nowMs - node.goodSinceMs >= CALM_MS,
     );
     const next = isCalm ? nodes.shift() : undefined;
-    if (next !== undefined) this.#nodes.harm(next, { kind: 'restart', bootMs }, this.nowMs);
+    const restart = { how: 'restart', downMs: 0, bootMs } as const;
+    if (next !== undefined) this.groups[next.side].restart(next, restart, this.nowMs);
     if (nodes.length === 0) this.#rolling = null;
   }
 
   heal(): void {
     this.#rolling = null;
-    this.#nodes.heal(this.nowMs);
+    this.#answers = [];
+    for (const group of Object.values(this.groups)) group.heal(this.nowMs);
   }
 
   /** Serves, by ground truth. */
   isGood(node: Node): boolean {
     return node.badSinceMs === null && isBooted(node, this.nowMs) && hasAddress(node, this.nowMs);
+  }
+
+  /** The member has given Hazelcast-level answers to a prober for the whole tolerance of silence. */
+  isResponsive(node: Node): boolean {
+    const fromMs = this.nowMs - this.policy.silenceToleranceMs;
+    // Only the prober in its own part of a divided network reaches the member.
+    const isHidden =
+      this.lasted('cut', fromMs) && (this.lasted('blind', fromMs) || this.lasted('lossy', fromMs));
+    return isAnswering(node) && node.silentAtMs < fromMs && !isHidden;
   }
 
   /** Some other member that works waits for it. */
@@ -133,7 +198,7 @@ export class Truth {
         each !== node &&
         each.hasJoined &&
         each.process === 'up' &&
-        this.#nodes.listOf(each, this.nowMs).includes(node),
+        this.groups[each.side].listOf(each, this.nowMs).includes(node),
     );
   }
 
@@ -144,10 +209,14 @@ export class Truth {
     );
   }
 
-  /** Whether a trouble of one kind still lasted after `fromMs`. */
+  /** Whether a trouble of one kind has lasted at some time between `fromMs` and now. */
   lasted(what: Trouble['what'], fromMs: number): boolean {
     return this.#troubles.some(
-      (each) => each.what === what && 'lastsMs' in each && each.at + each.lastsMs > fromMs,
+      (each) =>
+        each.what === what &&
+        each.at <= this.nowMs &&
+        'lastsMs' in each &&
+        each.at + each.lastsMs > fromMs,
     );
   }
 
@@ -175,52 +244,65 @@ export class Truth {
 
   #strike(trouble: Trouble): void {
     const numbers = 'nodes' in trouble ? trouble.nodes : 'node' in trouble ? [trouble.node] : [];
-    const there = this.staying().filter((node) => isBooted(node, this.nowMs));
+    const there = this.staying().filter(
+      (node) => isBooted(node, this.nowMs) || node.process === 'dead',
+    );
     const struck = numbers.flatMap((n) => there[n % Math.max(1, there.length)] ?? []);
     this.#struck.set(trouble, struck);
-    if (trouble.what === 'stale') this.#stale = this.#instances();
+    if (trouble.what === 'stale')
+      this.#stale = { blue: this.#instances('blue'), green: this.#instances('green') };
     if (trouble.what === 'rolling') {
       this.#rolling = { nodes: [...there], bootMs: trouble.bootMs };
     }
     if (trouble.what === 'cut') this.#nodes.cutOff(trouble.zone, this.nowMs, trouble.lastsMs);
     if (trouble.what === 'answer') this.#answers.push(trouble);
+    if (trouble.what === 'strain' && trouble.on !== 'member') {
+      this.#nodes.strain(trouble, null);
+      if (trouble.on === 'all') this.groups[otherSide(this.active)].strain(trouble, null);
+    }
     for (const node of struck) {
+      if (trouble.what === 'strain' && trouble.on === 'member') this.#nodes.strain(trouble, node);
+      if (trouble.what === 'service') this.#nodes.restart(node, trouble, this.nowMs);
       if (trouble.what === 'node') this.#nodes.harm(node, trouble.fault, this.nowMs);
       if (trouble.what === 'scaleIn' && this.#nodes.desired > 3) {
         this.#nodes.scaleIn(node, this.nowMs);
       }
       if (trouble.what === 'console') node.terminatedAtMs = this.nowMs + 2_000;
-      if (trouble.what === 'detach') this.#nodes.detach(node);
+      if (trouble.what === 'detach') this.#nodes.detach(node, this.nowMs);
     }
   }
 
-  round(observer: string, { ids, deadlineMs, crossings }: Asked): Round {
+  round(observer: string, asked: Asked): Round {
+    const { ids, questions } = asked;
     if (this.lasting('blind').some((each) => each.observer === observer)) {
       return { observer, failed: 'timed out' };
     }
     const nodes = this.nodes.filter(
       (node) => ids.includes(node.instanceId) && hasAddress(node, this.nowMs),
     );
-    const sights = nodes.map((node) => [node.instanceId, this.#sight(observer, node, deadlineMs)]);
+    const sights = nodes.map((node) => [node.instanceId, this.#sight(observer, node, asked)]);
     return {
       observer,
       // The load balancer answers in each zone, also in one that is cut off.
       sighted: true,
       sights: Object.fromEntries(sights) as Record<string, Sight>,
-      crossings: crossings.map((pair) => this.#cross(observer, pair)),
+      crossings: questions.crossings.map((pair) => this.#cross(observer, pair, asked.deadlineMs)),
     };
   }
 
   #isReached(observer: string, node: Node): boolean {
     return (
-      !node.hostGone &&
-      this.nowMs >= node.launchedAtMs + LAUNCH_MS &&
-      this.#nodes.reaches(ZONE_OF[observer] ?? '', node.zone)
+      isHostUp(node, this.nowMs) &&
+      this.groups[node.side].reaches(ZONE_OF[observer] ?? '', node.zone)
     );
   }
 
   /** One member is asked for a key that another one owns. */
-  #cross(observer: string, { via, to }: Questions['crossings'][number]): Crossing {
+  #cross(
+    observer: string,
+    { via, to }: Questions['crossings'][number],
+    deadlineMs: number,
+  ): Crossing {
     const [from, target] = [via, to].map(({ instanceId }) =>
       this.nodes.find((node) => node.instanceId === instanceId && hasAddress(node, this.nowMs)),
     );
@@ -228,19 +310,25 @@ export class Truth {
     const isAsked =
       from !== undefined &&
       this.#isReached(observer, from) &&
-      from.hasJoined &&
-      ['up', 'cut'].includes(from.process);
+      isAnswering(from) &&
+      delaysOf(from).fastestMs <= deadlineMs &&
+      from.process !== 'island';
     if (!isAsked) return { ...crossing, answer: 'none' };
     const isAnswered =
       target !== undefined &&
-      !target.hostGone &&
-      target.hasJoined &&
-      ['up', 'cut'].includes(target.process) &&
-      this.#nodes.reaches(from.zone, target.zone);
+      isAnswering(target) &&
+      target.process !== 'island' &&
+      this.groups[from.side].reaches(from.zone, target.zone) &&
+      this.#canaries.isAnsweredVia(
+        `${observer} ${from.instanceId}`,
+        target,
+        this.nowMs,
+        deadlineMs,
+      );
     return { ...crossing, answer: isAnswered ? 'ok' : 'silent' };
   }
 
-  #sight(observer: string, node: Node, deadlineMs: number): Sight {
+  #sight(observer: string, node: Node, { deadlineMs, questions }: Asked): Sight {
     if (!this.#isReached(observer, node)) return w.vanished;
     const lossy = this.lasting('lossy').find(
       (each) => each.observer === observer && this.#hit(each, node),
@@ -250,37 +338,58 @@ export class Truth {
     if (node.process === 'hung' && node.pauseUntilMs > this.nowMs + deadlineMs) return w.hung;
     if (node.process === 'zombie' && this.#draw(10) >= node.goodIn10) return w.zombie;
     const isTorn = this.lasting('torn').some((each) => this.#hit(each, node));
-    const members = this.#nodes
-      .listOf(node, this.nowMs)
+    const listed = this.groups[node.side].listOf(node, this.nowMs);
+    const members = listed
       .filter((each) => !isTorn || each === node || this.#draw(2) === 0)
       .map(({ address, processMs }) => ({ address, uuid: `u-${address}-${processMs}` }));
-    const canary =
-      node.process === 'stuck'
-        ? ({ answer: 'silent', partition: 7, forMs: deadlineMs } as const)
-        : ({ answer: 'ok', partition: 7, tookMs: 2 } as const);
-    return { ...w.works(), canary, view: { answer: 'ok', tookMs: 2, value: { members } } };
+    const isWaiting = node.strains.length > 0 && applicationMs(node) > deadlineMs;
+    return {
+      ...WORKS,
+      canary: this.#canaries.read(observer, node, this.nowMs, deadlineMs),
+      view: { answer: 'ok', tookMs: 2, value: { members } },
+      application: isWaiting ? w.NO_ANSWER : WORKS.application,
+      safe: questions.safety ? this.#safe(node, listed) : null,
+    };
   }
 
-  inventory(): Reading<Inventory> {
+  /** The member asks everyone on its list. An island truthfully finds its own small cluster safe. */
+  #safe(node: Node, listed: readonly Node[]): Sight['safe'] {
+    if (!this.reportsBackups) return NO_SUCH_PAGE;
+    const group = this.groups[node.side];
+    const isAnswered = listed.every((x) => isWorking(x) && group.reaches(node.zone, x.zone));
+    if (!isAnswered) return w.NO_ANSWER;
+    const { members, isInSync } = group.data;
+    return { answer: 'ok', value: isInSync || !members.includes(node), tookMs: 2 };
+  }
+
+  inventory(side: SideName): Reading<Inventory> {
     if (this.lasting('inventoryError').length > 0) return { ok: false, error: 'Throttling' };
-    const instances = this.lasting('stale').length > 0 ? this.#stale : this.#instances();
+    const instances = this.lasting('stale').length > 0 ? this.#stale[side] : this.#instances(side);
     const omitted = this.lasting('leftOut').flatMap((each) => this.#struck.get(each) ?? []);
     const isOmitted = ({ instanceId }: Instance): boolean =>
       omitted.some((node) => node.instanceId === instanceId);
     const shown = instances.filter((each) => !isOmitted(each));
-    const { desired } = this.#nodes;
+    const { desired, min, suspended, all } = this.groups[side];
     const [there, gone] = [true, false].map((isThere) =>
-      this.nodes.filter((node) => hasAddress(node, this.nowMs) === isThere),
+      all.filter((node) => hasAddress(node, this.nowMs) === isThere),
     );
     const idsOf = (nodes: readonly Node[] = []) => nodes.map(({ instanceId }) => instanceId);
     // EC2 is asked for those that the group has listed before.
     const outside = idsOf(there?.filter((node) => omitted.includes(node)));
-    const more = { readAtMs: this.nowMs, desired, departed: idsOf(gone), outside };
+    const more = {
+      readAtMs: this.nowMs,
+      desired,
+      min: Math.min(min, desired),
+      max: GROUP_MAX,
+      suspended,
+      departed: idsOf(gone),
+      outside,
+    };
     return { ok: true, value: w.inventoryOf(shown, more) };
   }
 
-  #instances(): readonly Instance[] {
-    return this.nodes
+  #instances(side: SideName): readonly Instance[] {
+    return this.groups[side].all
       .filter(
         ({ launchedAtMs, terminatedAtMs, lifecycle }) =>
           launchedAtMs <= this.nowMs &&
@@ -304,10 +413,16 @@ export class Truth {
   }
 
   #target(node: Node): TargetState {
-    if (!node.registered) return 'unknown';
-    if (node.badSinceMs !== null) {
+    const { side, preview } = this.balancer.routing;
+    if (node.deregisteredAtMs !== NEVER) {
+      return this.nowMs - node.deregisteredAtMs < DRAINING_MS ? 'draining' : 'unknown';
+    }
+    if (node.side !== side && node.side !== preview) return 'unused';
+    const isPartial = node.process === 'up' && delaysOf(node).fastestMs <= CHECK_TIMEOUT_MS;
+    if (node.badSinceMs !== null && !isPartial) {
       return this.nowMs - node.badSinceMs > CHECK_MS ? 'unhealthy' : 'healthy';
     }
+    if (applicationMs(node) > CHECK_TIMEOUT_MS) return 'unhealthy';
     if (!isBooted(node, this.nowMs)) return 'initial';
     const isAnyBad = this.staying().some(({ badSinceMs }) => badSinceMs !== null);
     const suffers = this.#troubles.some(
@@ -316,40 +431,101 @@ export class Truth {
     return isAnyBad && suffers ? 'unhealthy' : 'healthy';
   }
 
-  /** Whether a host has done what it was asked at `atMs`, and SSM has told of it. */
-  hasExecuted(instanceId: string, atMs: number): boolean {
-    const node = this.nodes.find((each) => each.instanceId === instanceId);
-    return (
-      node !== undefined &&
-      !node.hostGone &&
-      hasAddress(node, this.nowMs) &&
-      this.nowMs >= atMs + SSM_MS + REPORT_MS
-    );
-  }
-
-  /** The host's word for its member's service (infra/documents/ask-host.sh). */
-  serviceOf(instanceId: string): string {
-    const node = this.nodes.find((each) => each.instanceId === instanceId);
-    if (node?.process !== 'dead') return 'running';
-    return node.bootedAtMs === NEVER ? 'failed' : 'starting';
-  }
-
   /** Addresses that some host still refuses, needed or not. */
   fenced(): readonly string[] {
-    return this.#nodes.fenced(this.nowMs);
+    return Object.values(this.groups).flatMap((group) => group.fenced(this.nowMs));
+  }
+
+  /** Whether a request through the load balancer to the group in preview succeeds. */
+  answersPreview(): boolean {
+    const staying = this.groups[this.balancer.routing.preview ?? this.active].staying(this.nowMs);
+    return staying.some((node) => this.isGood(node) && applicationMs(node) <= CHECK_TIMEOUT_MS);
+  }
+
+  /** The report of session replication, which copies the partitions whose owners work. */
+  courier(): CourierReport | null {
+    if (this.#courier === null) return null;
+    const report = wordOf(this.#courier, {}, this.nowMs);
+    if (report.phase !== 'level') return { ...report, unreachable: this.#unreachable };
+    this.#unreachable = this.groups[this.#courier.from].data.copyOut();
+    return { ...report, unreachable: this.#unreachable };
   }
 
   /** Does what is asked, as far as the world lets it. */
-  perform(act: Act): 'done' | 'deferred' | 'unknown' | 'failed' {
+  perform(act: Act): Pick<Performed, 'outcome' | 'commandId'> {
     const at = this.#answers.findIndex((each) => each.act === act.kind);
     const [trouble] = at < 0 ? [] : this.#answers.splice(at, 1);
     if (trouble !== undefined && trouble.times > 1) {
       this.#answers.push({ ...trouble, times: trouble.times - 1 });
     }
-    if (trouble?.as === 'deferred' || trouble?.as === 'failed') return trouble.as;
-    const node = this.nodes.find(({ instanceId }) => instanceId === w.instanceOf(act));
-    if (node !== undefined && 'target' in act && act.kind !== 'ask')
-      this.#nodes.obey(node, act, this.nowMs);
-    return trouble?.as === 'lost' ? 'unknown' : 'done';
+    if (trouble?.as === 'deferred' || trouble?.as === 'failed') {
+      return { outcome: trouble.as, commandId: null };
+    }
+    const host =
+      isForHosts(act) && !('hosts' in act) ? this.find(act.target.instanceId) : undefined;
+    // SSM refuses a command once it knows that the agent is gone, and holds it back otherwise.
+    if (this.#knowsAgents && host !== undefined && this.nowMs < host.hostUpAtMs) {
+      return { outcome: 'failed', commandId: null };
+    }
+    const commandId =
+      'target' in act ? this.#touch(act, trouble?.as === 'useless') : this.#move(act);
+    return trouble?.as === 'lost'
+      ? { outcome: 'unknown', commandId: null }
+      : { outcome: 'done', commandId };
+  }
+
+  /** @returns the id of the SSM command; `null`: the action is a call to another service */
+  #touch(act: Exclude<Act, MoveAct>, isUseless: boolean = false): string | null {
+    const node = this.find(act.target.instanceId);
+    if (node === undefined) return null;
+    if (act.kind !== 'ask' && !isUseless) this.groups[node.side].obey(node, act, this.nowMs);
+    if (!isForHosts(act)) return null;
+    this.#commands += 1;
+    const commandId = `command-${this.#commands}`;
+    const hosts = 'hosts' in act ? act.hosts.flatMap((id) => this.find(id) ?? []) : [node];
+    for (const host of hosts) this.hosts.send(commandId, host, act, this.nowMs);
+    return commandId;
+  }
+
+  #move(act: MoveAct): null {
+    const { nowMs, balancer } = this;
+    const group = this.groups[act.side];
+    switch (act.kind) {
+      case 'scale':
+        group.scale(act.min, act.desired, nowMs);
+        break;
+      case 'suspend':
+        group.suspended = [...new Set([...group.suspended, ...act.processes])];
+        break;
+      case 'unsuspend':
+        group.suspended = group.suspended.filter((each) => !act.processes.includes(each));
+        break;
+      case 'preview':
+      case 'endPreview':
+        balancer.lead({ preview: act.kind === 'preview' ? act.side : null }, nowMs);
+        break;
+      case 'switch':
+        balancer.lead({ side: act.side }, nowMs);
+        group.hasHadUsers = true;
+        break;
+      case 'carry': {
+        const times = { startedAtMs: nowMs, endAtMs: NEVER, diedAtMs: NEVER };
+        this.#courier = { job: act.job, from: otherSide(act.side), isRestoring: false, ...times };
+        break;
+      }
+      case 'endCarry':
+        if (this.#courier?.job !== act.job) break;
+        this.#courier.endAtMs = Math.min(this.#courier.endAtMs, nowMs + 2_000);
+        break;
+      case 'dismiss':
+        this.#touch({ kind: 'replace', target: act.node, shrink: false });
+        break;
+      // These fleets have neither snapshots nor ELB health checks.
+      case 'restore':
+      case 'keep':
+      case 'markHealthy':
+        break;
+    }
+    return null;
   }
 }

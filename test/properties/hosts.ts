@@ -1,0 +1,102 @@
+/** SSM and the hosts behind it, which behave as infra/documents/ask-host.sh and kill-member.sh do. */
+import type { Act, NodeAct, Question } from '../../src/core/acts.ts';
+import type { CommandStatus } from '../../src/core/observation.ts';
+import { isHostUp, NEVER, type Node, SSM_MS } from './node.ts';
+
+/** From the end of a document until SSM reports its result. */
+const REPORT_MS = 1_500;
+/** SSM gives a command up that it could not deliver for this long. */
+const DELIVERY_MS = 60_000;
+/** The exit codes of order.sh and kill-member.sh. */
+const LATE = 11;
+const NEWER_PROCESS = 14;
+
+type HostAct = Question | Extract<NodeAct, { kind: 'kill' | 'stop' | 'fence' | 'lift' }>;
+
+export const isForHosts = (act: Act): act is HostAct =>
+  ['ask', 'kill', 'stop', 'fence', 'lift'].includes(act.kind);
+
+interface Command {
+  readonly commandId: string;
+  readonly node: Node;
+  readonly act: HostAct;
+  readonly sentAtMs: number;
+}
+
+const succeeded = (detail: string): CommandStatus => ({ status: 'succeeded', detail });
+
+/** What ask-host.sh prints. */
+const serviceOf = (node: Node, nowMs: number): string => {
+  if (nowMs >= node.spawnedAtMs) {
+    return `running age=${Math.floor((nowMs - node.spawnedAtMs) / 1_000)}`;
+  }
+  return nowMs >= node.returnsFromMs ? 'starting' : node.unit;
+};
+
+export class Hosts {
+  #waiting: readonly Command[] = [];
+  readonly #results = new Map<string, { readonly atMs: number; readonly status: CommandStatus }>();
+  /** When the controller was first told that a host had refused to kill a newer process. */
+  readonly refusals = new Map<Node, number>();
+  readonly #kill: (node: Node) => void;
+
+  constructor(kill: (node: Node) => void) {
+    this.#kill = kill;
+  }
+
+  send(commandId: string, node: Node, act: HostAct, nowMs: number): void {
+    this.#waiting = [...this.#waiting, { commandId, node, act, sentAtMs: nowMs }];
+  }
+
+  /** When the next command after `nowMs` arrives at its host. */
+  nextAfter(nowMs: number): number {
+    const arrivals = this.#waiting.map(({ sentAtMs }) => sentAtMs + SSM_MS);
+    return Math.min(NEVER, ...arrivals.filter((atMs) => atMs > nowMs));
+  }
+
+  /** Whether a kill is on its way that the host will carry out. */
+  willKill(node: Node): boolean {
+    return this.#waiting.some(
+      ({ node: each, act }) =>
+        each === node && act.kind === 'kill' && node.spawnedAtMs <= act.startedBeforeMs,
+    );
+  }
+
+  /** A host that is down gets its commands when it is back. */
+  live(nowMs: number): void {
+    if (this.#waiting.length === 0) return;
+    this.#waiting = this.#waiting.filter((command) => {
+      const { commandId, node, sentAtMs } = command;
+      if (nowMs < sentAtMs + SSM_MS || !isHostUp(node, nowMs)) {
+        return nowMs < sentAtMs + DELIVERY_MS;
+      }
+      const result = { atMs: nowMs + REPORT_MS, status: this.#run(command, nowMs) };
+      this.#results.set(`${commandId} ${node.instanceId}`, result);
+      return false;
+    });
+  }
+
+  #run({ node, act }: Command, nowMs: number): CommandStatus {
+    if (act.kind === 'ask') return succeeded(serviceOf(node, nowMs));
+    if (nowMs > act.notAfterMs)
+      return { status: 'failed', detail: 'refused: late', exitCode: LATE };
+    if (act.kind === 'fence' || act.kind === 'lift') return succeeded('done');
+    const isRunning = nowMs >= node.spawnedAtMs;
+    if (act.kind === 'kill' && isRunning && node.spawnedAtMs > act.startedBeforeMs) {
+      const detail = `refused: pid 7 started ${node.spawnedAtMs - act.startedBeforeMs} ms after the member misbehaved, it is another process`;
+      return { status: 'failed', detail, exitCode: NEWER_PROCESS };
+    }
+    this.#kill(node);
+    return succeeded(isRunning ? 'killed pid 7' : 'already gone');
+  }
+
+  statusOf(commandId: string, node: Node, nowMs: number): CommandStatus {
+    const result = this.#results.get(`${commandId} ${node.instanceId}`);
+    if (result === undefined || nowMs < result.atMs) return { status: 'pending' };
+    const { status } = result;
+    if (status.status === 'failed' && status.exitCode === NEWER_PROCESS) {
+      this.refusals.set(node, this.refusals.get(node) ?? nowMs);
+    }
+    return status;
+  }
+}

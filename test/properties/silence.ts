@@ -1,0 +1,83 @@
+/** Impact that lasts 30 s has produced a message. Impact is taken from the ground truth, and never from the controller's diagnosis. */
+import { majorityOf } from '../../src/core/state.ts';
+import type { Report } from '../../src/loop/ports.ts';
+import { POLICY, T0 } from '../core/world.ts';
+import { toleranceOf } from './judge.ts';
+import { applicationMs, isAnswering } from './node.ts';
+import type { Truth } from './truth.ts';
+
+const NOTIFY_MS = 30_000;
+const NOTIFY_BACKUPS_MS = 300_000;
+/** A fleet that ticks rarely has this many ticks to notify, however long they take. */
+const NOTIFY_TICKS = 2;
+const BACKUPS = 'backups are missing';
+
+export class Silence {
+  /** Each impact that had no message in time, in words. */
+  readonly flaws: string[] = [];
+  readonly #truth: Truth;
+  #lasting = new Map<string, { readonly sinceMs: number; readonly ticks: number }>();
+  #hasHadQuorum = false;
+  /** People have had a message, and none yet that says that all is over. */
+  isOpen = false;
+  #toldAtMs = -Infinity;
+
+  constructor(truth: Truth) {
+    this.#truth = truth;
+  }
+
+  /** A controller that does not run cannot notify. A CloudWatch alarm covers that time. */
+  interrupt(): void {
+    this.#lasting.clear();
+  }
+
+  note({ message, cluster }: Report): void {
+    const { nowMs } = this.#truth;
+    this.#hasHadQuorum ||= cluster.condition === 'Quorate';
+    if (message !== undefined) {
+      this.isOpen = message.moment !== 'over';
+      this.#toldAtMs = nowMs;
+    }
+    const before = this.#lasting;
+    this.#lasting = new Map();
+    for (const impact of this.#hasHadQuorum ? this.#impacts() : []) {
+      const { sinceMs, ticks } = before.get(impact) ?? { sinceMs: nowMs, ticks: 0 };
+      const isDue = nowMs - sinceMs >= (impact === BACKUPS ? NOTIFY_BACKUPS_MS : NOTIFY_MS);
+      const isTold = this.isOpen || this.#toldAtMs >= sinceMs;
+      this.#lasting.set(impact, { sinceMs, ticks: ticks + 1 });
+      if (!isDue || isTold || ticks + 1 < NOTIFY_TICKS) continue;
+      const flaw = `${(sinceMs - T0) / 1_000} s: no message although ${impact}`;
+      if (!this.flaws.includes(flaw)) this.flaws.push(flaw);
+    }
+  }
+
+  #impacts(): readonly string[] {
+    const truth = this.#truth;
+    const { nowMs } = truth;
+    const { desired, data } = truth.groups[truth.active];
+    const staying = truth.staying();
+    const hurting = staying.filter(
+      (node) =>
+        nowMs - (node.badSinceMs ?? nowMs) >= toleranceOf(node, truth.policy) &&
+        (node.process === 'island' || truth.isListed(node)),
+    );
+    // A member counts until its tolerance is over, and so does one that a person has detached.
+    const healthy = data.members.filter(
+      (node) => nowMs - (node.badSinceMs ?? nowMs) < toleranceOf(node, truth.policy),
+    );
+    const failing = staying.filter(
+      (node) => isAnswering(node) && applicationMs(node) > POLICY.probeDeadlineMs,
+    );
+    const isBlind = new Set(truth.lasting('blind').map(({ observer }) => observer)).size > 1;
+    const impacts: readonly (readonly [boolean, string])[] = [
+      [healthy.length < (desired < 3 ? 1 : majorityOf(desired)), 'quorum is lost'],
+      [failing.length > 1, 'requests fail on several members'],
+      [isBlind || truth.lasting('inventoryError').length > 0, 'Quorate cannot see'],
+      [!data.isInSync && truth.reportsBackups, BACKUPS],
+    ];
+    return [
+      ...hurting.map(({ instanceId }) => `${instanceId} is unhealthy past its tolerance`),
+      ...impacts.flatMap(([isSo, words]) => (isSo ? [words] : [])),
+    ];
+  }
+}
