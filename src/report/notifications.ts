@@ -58,7 +58,7 @@ const tellOfIncident = (tick: Tick, { told: before, ...state }: State): Telling 
   const left = leftToAutoScaling(state);
   const own = concernOf(tick, state, lasted) ?? (left === null ? partlyServed(state) : null);
   const lacksQuorum = urgent.some(({ topic }) => topic === 'lost');
-  const spared = lacksQuorum ? sparedWithoutQuorum(state) : null;
+  const spared = lacksQuorum ? sparedWithoutQuorum(blocksOf(tick.stepped.plan)) : null;
   const concerns = [...urgent, spared, left, own, ...others].filter((each) => each !== null);
   const isWell = concerns.length === 0 && heldSinceMs === null && isRecovered(tick, state, known);
   const wellSinceMs = isWell ? (known.wellSinceMs ?? nowMs) : null;
@@ -228,10 +228,8 @@ const heldBy = (
 };
 
 /** The page for a lost quorum may have gone out before such a rule blocked. The rule's reason then needs a page of its own. */
-const sparedWithoutQuorum = ({ summary }: State): Concern | null => {
-  const holds = (summary?.holds ?? [])
-    .filter(protectsData)
-    .toSorted((a, b) => b.rail.localeCompare(a.rail));
+const sparedWithoutQuorum = (blocks: readonly Hold[]): Concern | null => {
+  const holds = blocks.filter(protectsData).toSorted((a, b) => b.rail.localeCompare(a.rail));
   const [first] = holds;
   if (first === undefined) return null;
   return {
