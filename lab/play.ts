@@ -10,7 +10,6 @@ import { judge } from './judge.ts';
 import type { ScenarioResult } from './measure/result.ts';
 import { createTally } from './measure/tally.ts';
 import { PLAN } from './parts.ts';
-import { saveRecording } from './recording.ts';
 import type { Outcome, PlayOptions, Run } from './run.ts';
 import type { Scenario } from './scenarios/scenario.ts';
 import { untilBackupsSeen } from './stage/backups.ts';
@@ -18,7 +17,6 @@ import { startController } from './stage/controller.ts';
 import type { TickLine } from './stage/controller-log.ts';
 import { watchNewcomers } from './stage/newcomers.ts';
 import { letGracePass, openStage, type Stage, untilFormed } from './stage/stage.ts';
-import { brief } from './story/brief.ts';
 import { createStory, type Player, type Story } from './story/story.ts';
 import { letPass, strike } from './strike.ts';
 
@@ -38,11 +36,10 @@ const CENSUS_PATIENCE_MS = 10_000;
 export const play = async (scenario: Scenario, options: PlayOptions): Promise<ScenarioResult> => {
   const startedAtMs = Date.now();
   const { perSecond } = scenario.load ?? {};
-  const full = createStory(process.stdout, {
+  const story = createStory(process.stdout, {
     startedAtMs,
     ...(perSecond !== undefined && { fullPerSecond: perSecond }),
   });
-  const story = options.isBrief === true ? brief(full) : full;
   const tally = createTally(startedAtMs);
   const run: Run = { scenario, options, story, startedAtMs, calls: [], ticks: [] };
   const size = scenario.size ?? SIZE;
@@ -79,9 +76,7 @@ export const play = async (scenario: Scenario, options: PlayOptions): Promise<Sc
     const census = await stage.clients.finish(CENSUS_PATIENCE_MS);
     await stopListening();
     await keepNotifications(stage, options.logs);
-    const result = await judge(stage, run, { ...outcome, census });
-    await saveRecording(stage.region.clients.s3, run, result);
-    return result;
+    return await judge(stage, run, { ...outcome, census });
   } finally {
     await stage.close();
   }

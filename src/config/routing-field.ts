@@ -69,7 +69,7 @@ export const routingField = v.pipe(
       ),
     }),
   ),
-  v.description('What routes traffic to the active group.'),
+  v.description('What leads users to one of the two groups.'),
 );
 
 export type RoutingEntry = NonNullable<v.InferOutput<typeof routingField>>;

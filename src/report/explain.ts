@@ -8,6 +8,7 @@ import { answeredOf, judgementFor } from '../core/judge/process.ts';
 import { suspicionOf } from '../core/judge/timers.ts';
 import { type Instance, type InstanceId, instanceIn } from '../core/observation.ts';
 import type { Policy } from '../core/policy.ts';
+import { evictionLoss } from '../core/safety/expected-loss.ts';
 import { CLUSTER_CONDITIONS, NODE_CONDITIONS, type NodeMemory } from '../core/side.ts';
 import { activeSide, type Diagnosis, evictionsOf } from '../core/state.ts';
 import type { Look } from '../loop/look-once.ts';
@@ -48,6 +49,8 @@ const Node = v.object({
   aws: list(v.string()),
   /** Rails that would hold an eviction of it now. */
   holds: list(Held),
+  /** What its eviction would lose. Absent: the deployed functions are of an earlier version. */
+  expectedLoss: v.optional(v.string()),
   next: v.string(),
 });
 export type NodeReport = v.InferOutput<typeof Node>;
@@ -112,6 +115,7 @@ const nodeReport = (look: Look, node: Diagnosis): NodeReport => {
       .map(([id]) => id),
     aws: instance === undefined ? ['not in the group'] : awsWord(instance, nowMs),
     holds,
+    expectedLoss: evictionLoss({ ...stepped, policy, observation }, node),
     next: whatIsNext(look, node, holds),
   };
 };

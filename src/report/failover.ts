@@ -65,7 +65,7 @@ export const failoverReport = (
     kind,
     path,
     because: way.because,
-    expected: byItself?.expected ?? way.expected,
+    expected: way.expected,
     vault: describeVault(diagnosed.state.vault, observation.nowMs),
     steps:
       path === 'move' ? moveSteps(policy, diagnosed.state, kind, maps.length > 0) : REBUILD_STEPS,

@@ -26,7 +26,10 @@ export const whatIsNext = (look: Look, node: Diagnosis, holds: readonly Hold[]):
   }
   const aside = stepped.state.aside.find((each) => each.instanceId === instanceId);
   if (aside !== undefined) {
-    return `${describeAside(aside, observation.nowMs)}${heldBack(holds, observation.nowMs)}`;
+    return `${describeAside(aside, observation.nowMs)}${heldBack(
+      holds.filter(({ rail }) => rail !== 'I15'),
+      observation.nowMs,
+    )}`;
   }
   const order = observation.orders.find(
     (each) =>

@@ -2,8 +2,10 @@
 import * as v from 'valibot';
 import { blocksOf, type Hold } from '../core/acts.ts';
 import type { InstanceId } from '../core/observation.ts';
+import { blocksDestruction } from '../core/safety/gate.ts';
 import { blocksReplacement } from '../core/safety/operator-intent.ts';
 import { blocksEviction } from '../core/safety/rules.ts';
+import { blocksDroppedMember } from '../core/safety/stale-member.ts';
 import type { Look } from '../loop/look-once.ts';
 
 export const Held = v.object({
@@ -24,7 +26,16 @@ export const railsAgainst = (
   const isLeaving = [...before.finishing, busy].some((each) => each?.instanceId === instanceId);
   if (isLeaving) return blocksOf(plan);
   const context = { policy, state, observation, nodes, cluster };
-  const holds = [...blocksEviction(context, instanceId), ...blocksReplacement(context, instanceId)];
+  const node = nodes.find((each) => each.instanceId === instanceId);
+  const gated =
+    node?.suspicion == null
+      ? []
+      : [...blocksDroppedMember(context, node), ...blocksDestruction(context, instanceId)];
+  const holds = [
+    ...blocksEviction(context, instanceId),
+    ...blocksReplacement(context, instanceId),
+    ...gated,
+  ];
   if (busy === null) return holds;
   const reason = `${busy.instanceId} is on its way out: one at a time`;
   return [{ rail: 'I1', instanceId, reason, untilMs: null }, ...holds];

@@ -5,7 +5,7 @@
  * All of them may be repeated: an order is known by its request id, pauses as pauses.ts says; a test message comes again.
  */
 import * as v from 'valibot';
-import type { InstanceId, Order } from '../core/observation.ts';
+import { type InstanceId, type Order, RETAINED_GROUP } from '../core/observation.ts';
 import { activeSide, INITIAL_STATE, type State } from '../core/state.ts';
 import { QuorateError } from '../loop/errors.ts';
 import { loadRow, type Watchable } from '../loop/look-once.ts';
@@ -31,7 +31,11 @@ const CommandSchema = v.variant('kind', [
     instanceId: InstanceName,
     reason: Reason,
   }),
-  v.strictObject({ kind: v.picklist(['failover', 'move', 'abort']), ...every, reason: Reason }),
+  v.strictObject({
+    kind: v.picklist(['failover', 'move', 'abort', 'retire']),
+    ...every,
+    reason: Reason,
+  }),
   v.strictObject({ kind: v.literal('notify'), ...every }),
   PauseRequest,
   ResumeRequest,
@@ -55,10 +59,12 @@ export const carryOut = async (
       case 'replace':
       case 'failover':
       case 'move':
-      case 'abort': {
+      case 'abort':
+      case 'retire': {
         const { kind, requestId: id, by, reason } = command;
         const instanceId = 'instanceId' in command ? command.instanceId : null;
-        const order = { id, kind, instanceId, by, reason, atMs: fleet.deps.clock.nowMs() };
+        const about = kind === 'retire' ? RETIRE : { kind, instanceId };
+        const order = { id, ...about, by, reason, atMs: fleet.deps.clock.nowMs() };
         return (await placeOrder(fleet, order)) ?? (await decide(fleet, order, context));
       }
       case 'notify':
@@ -73,16 +79,17 @@ export const carryOut = async (
   }
 };
 
+const RETIRE = { kind: 'replace', instanceId: RETAINED_GROUP } as const;
+
 const ON_ITS_WAY =
-  'a test notification was sent by email, and to Slack and PagerDuty if configured. It arrives within a minute';
+  'a test message is on its way: by mail, and to Slack and PagerDuty where they are set up. It takes a minute at most';
 
 const notify = async (
   { deps: { reporter } }: Watchable,
   { by, requestId }: { readonly by: string; readonly requestId: string },
 ): Promise<CommandReply> => {
   try {
-    if (reporter.notify === undefined)
-      return refusal('refused', 'notifications are not available here');
+    if (reporter.notify === undefined) return refusal('refused', 'nobody is told from here');
     await reporter.notify(by);
     return { ok: true, answer: 'done', requestId, message: ON_ITS_WAY };
   } catch (error) {
@@ -116,7 +123,7 @@ const placeOrder = async (fleet: Watchable, order: Order): Promise<Refusal | nul
   if (known !== 'new') return known === 'same' ? null : takenId(order);
   const { instanceId } = order;
   const foreign =
-    instanceId === null
+    instanceId === null || instanceId === RETAINED_GROUP
       ? null
       : await refusalOfForeign(fleet, row.state ?? INITIAL_STATE, instanceId);
   if (foreign !== null) return foreign;
@@ -139,7 +146,7 @@ const knownAs = ({ orders, state }: Row, order: Order): 'new' | 'same' | 'other'
 };
 
 const takenId = ({ id }: Order): Refusal =>
-  refusal('refused', `request id ${id} was used for another command: choose a new one`);
+  refusal('refused', `request id ${id} stands for another order: take a new one`);
 
 /** Ids come from AWS (I12): one that is neither in the group now nor was detached from it is never handed on. */
 const refusalOfForeign = async (

@@ -110,13 +110,14 @@ const lookAtRow = async (fleet: Watchable): Promise<Row | null> => {
 const isUnderWay = (row: Row | null, { id, status, instanceId }: OrderRecord): boolean => {
   const state = row?.state ?? null;
   if (instanceId === null) return state?.failover?.orderId === id;
+  if (state?.retained?.retiring?.orderId === id) return true;
   const busy = state?.inFlight ?? state?.retirement;
   return status === 'accepted' && busy?.instanceId === instanceId;
 };
 
 const replyOf = ({ id }: Order, decided: OrderRecord | null): CommandReply => {
   if (decided === null) {
-    return refusal('unknown', `not decided in time: retry with the same request id, ${id}`);
+    return refusal('unknown', `not decided in time: ask again with the same request id, ${id}`);
   }
   const { status, detail } = decided;
   return status === 'refused'

@@ -25,7 +25,6 @@ export interface Host {
 export interface Ran {
   readonly exitCode: number;
   readonly lastLine: string;
-  readonly stdout: string;
   readonly stderr: string;
 }
 
@@ -104,7 +103,6 @@ const runScript = async (
       resolveRan({
         exitCode: typeof code === 'number' ? code : -1,
         lastLine: lines.at(-1) ?? '',
-        stdout,
         stderr,
       });
     });

@@ -15,6 +15,7 @@ export const COMMANDS: readonly (readonly [lead: string, ...args: readonly strin
   ['nothing was begun: ', 'evict', NODE, ...WHY, '--yes'],
   ['nothing was begun: ', 'failover', ...WHY, '--yes'],
   ['nothing was begun: ', 'abort', ...WHY, '--yes'],
+  ['nothing was begun: ', 'retire', ...WHY, '--yes'],
   ['nothing was begun: ', 'rehearse', 'hung-member', '--yes'],
   ['nobody was told: ', 'notify', '--test'],
   ['NOT KEPT: ', 'keep', NODE, ...WHY],

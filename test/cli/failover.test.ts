@@ -80,15 +80,15 @@ describe('quorate failover --dry-run', () => {
     expect(exit).toBe(0);
     expect(out.split('\n')).toEqual([
       'api  Quorate: all seats are held',
-      'command    would be accepted:',
+      'an order   would be accepted:',
       '           npx quorate failover --fleet api \\',
       `           --fleets ${FLEETS} --reason "..."`,
       '',
-      'way        failover to the standby group',
+      'way        a move to the other side',
       'would do   launch: 3 instances on the green side',
       '           switch: all users go to the green side',
       'lost       no session that can be read',
-      'not copied every map but sessions',
+      'not moved  every map but sessions',
     ]);
   });
 
@@ -116,7 +116,7 @@ describe('quorate failover', () => {
     expect(asked[0]?.event).not.toHaveProperty('instanceId');
     expect([exit, out]).toEqual([0, 'done: done']);
     expect(error.split('\n')).toEqual([
-      `asking fleet api (${TARGET}) to switch over to the standby group, request id r-1`,
+      `asking fleet api (${TARGET}) to move to the other side, request id r-1`,
       'accepted: move begun',
       'failover 4: waits for the sessions to be carried once',
       'failover 4: lets the old side answer the calls that it has',
@@ -140,8 +140,20 @@ describe('quorate failover', () => {
     expect((await quorateAsked('web', 'failover', ...ORDER)).exit).toBe(1);
     expect((await quorate('failover', ...ORDER)).exit).toBe(2);
     expect((await quorate('failover', '--yes')).exit).toBe(2);
-    expect(asked).toEqual([]);
+    expect(asked.map(({ event }) => event)).toEqual([
+      { kind: 'failover', fleet: 'api', order: 'failover' },
+    ]);
     expect((await quorateAsked('api', 'failover', ...ORDER)).exit).toBe(0);
+  });
+});
+
+describe('quorate retire', () => {
+  it('says what is lost, and sends the command', async () => {
+    const asked = await startWith();
+    const { exit, error } = await quorateAsked('api', 'retire', ...ORDER, '--no-wait');
+    expect(error).toContain('Sessions that only its members hold are lost');
+    expect(asked).toMatchObject([{ event: { kind: 'retire', fleet: 'api' } }]);
+    expect(exit).toBe(0);
   });
 });
 
@@ -182,7 +194,7 @@ it('npx quorate status tells a failover under way', async () => {
       'failover   4 from blue to green, 1m 35s',
       '           form for 40s: waits for the newcomers to find each other',
       '           two of three hang',
-      '           expected session loss: about 33 % of the sessions',
+      '           expected to be lost: about 33 % of the sessions',
     ].join('\n'),
   );
 });

@@ -51,9 +51,7 @@ describe('quorate init', () => {
     expect(readFleetsFile(join(folder, 'fleets.yml'))).toMatchObject([
       { name: 'api', policy: { mode: 'shadow', failover: 'tell' } },
     ]);
-    expect(readFileSync(join(folder, '.gitignore'), 'utf8')).toBe(
-      'node_modules/\n.quorate/\n.quorate-recordings/\n',
-    );
+    expect(readFileSync(join(folder, '.gitignore'), 'utf8')).toBe('node_modules/\n.quorate/\n');
     const { devDependencies } = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8')) as {
       devDependencies: { quorate: string };
     };
@@ -133,7 +131,7 @@ describe('quorate init', () => {
     expect(readFileSync(join(folder, 'fleets.yml'), 'utf8')).toBe(fleets);
     expect(readFileSync(join(folder, 'package.json'), 'utf8')).toBe('{}');
     expect(readFileSync(join(folder, '.gitignore'), 'utf8')).toBe(
-      'dist/\n.quorate/\nnode_modules/\n.quorate-recordings/\n',
+      'dist/\n.quorate/\nnode_modules/\n',
     );
   });
 });

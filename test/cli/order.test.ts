@@ -81,7 +81,7 @@ describe('quorate evict', () => {
       'eviction 8: kill pending',
       'eviction 8: kill done',
       'eviction 8: replace pending',
-      'eviction 8: removed from all member lists',
+      'eviction 8: gone from every list',
       'done: eviction 8 is over',
     ]);
     expect(asked[0]).toEqual({
@@ -156,7 +156,7 @@ describe('quorate evict', () => {
 
     expect([exit, error.split('\n').at(-1)]).toEqual([
       3,
-      'cannot tell: the fleet is no longer monitored: see npx quorate status',
+      'cannot tell: the fleet is no longer watched: npx quorate status says since when',
     ]);
   });
 
@@ -167,7 +167,7 @@ describe('quorate evict', () => {
 
     expect([exit, error.split('\n').at(-1)]).toEqual([
       3,
-      'cannot tell: the action is no longer in progress: see npx quorate explain',
+      'cannot tell: nothing of it is under way any more: npx quorate explain says how it stands',
     ]);
   });
 
@@ -217,8 +217,9 @@ describe('confirmation', () => {
     expect(right.error).toContain(
       `evict ${VICTIM} of fleet api (${TARGET}): this kills its member and replaces its instance`,
     );
+    expect(wrong.error).toContain('Expected loss: unknown');
     expect(wrong.error).toContain('refused: not confirmed');
-    expect(asked).toHaveLength(1);
+    expect(asked.filter(({ functionName }) => functionName.endsWith('-command'))).toHaveLength(1);
   });
 
   it('in a pipe is --yes and nothing else', async () => {
@@ -228,7 +229,7 @@ describe('confirmation', () => {
 
     expect([exit, error]).toEqual([
       2,
-      `--yes is required when there is no terminal: this would evict ${VICTIM} of fleet api (${TARGET})`,
+      `--yes is needed without a terminal to ask on: this would evict ${VICTIM} of fleet api (${TARGET})`,
     ]);
     expect(asked).toEqual([]);
   });
@@ -236,7 +237,7 @@ describe('confirmation', () => {
 
 describe('an order that is written wrong', () => {
   const cases: Readonly<Record<string, readonly [readonly string[], RegExp]>> = {
-    'without a reason': [['evict', VICTIM, '--yes'], /--reason is required unless/],
+    'without a reason': [['evict', VICTIM, '--yes'], /--reason is needed unless/],
     'with an empty reason': [['evict', VICTIM, '--yes', '--reason', ' '], /needs a reason/],
     'with shell characters for an id': [
       ['evict', 'i-1;reboot', '--yes', '--reason', 'x'],

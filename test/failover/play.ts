@@ -5,14 +5,14 @@ import { type FailoverPhase, reasonToUndo } from '../../src/core/state.ts';
 import { T0 } from '../core/world.ts';
 import type { MemoryStore } from '../fakes/memory-store.ts';
 import { drive, type Played, type Script } from './drive.ts';
-import type { TwoSides } from './two-sides.ts';
+import type { Member, TwoSides } from './two-sides.ts';
 
 export const MINUTE_MS = 60_000;
 export const FAULT_MS = T0 + 30_000;
 
 /** The last members of the old side fall silent or die. */
 export const strike =
-  (count: number, process: 'hung' | 'dead') =>
+  (count: number, process: Member['process']) =>
   (world: TwoSides): void => {
     world.at(FAULT_MS, () => {
       for (const member of world.staying('blue').slice(-count)) member.process = process;

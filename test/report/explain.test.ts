@@ -66,6 +66,7 @@ describe('explain', () => {
       listedBy: ['i-2', 'i-3'],
       aws: ['EC2 running', 'Auto Scaling InService', 'load balancer healthy', 'agent online'],
       holds: [],
+      expectedLoss: 'none for maps with a synchronous backup, because backups are in sync',
       next: 'nothing, looked at again in 2.5 s',
     });
   });

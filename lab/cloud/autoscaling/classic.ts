@@ -10,7 +10,12 @@ import { members } from '../gateway/xml.ts';
 import { type AutoScaling, findGroup } from './auto-scaling.ts';
 import type { Group } from './group.ts';
 import { activeRefresh } from './refresh.ts';
-import type { Classic } from './registration.ts';
+
+export interface Classic {
+  /** @throws when there is no such load balancer */
+  register: (balancer: string, instanceIds: readonly string[]) => Promise<void>;
+  deregister: (balancer: string, instanceIds: readonly string[]) => Promise<void>;
+}
 
 const VERSION = '2012-06-01';
 

@@ -30,18 +30,19 @@ export const evictionLines = (
   flags: string,
 ): readonly string[] => [
   ...headLines(head, terminal),
-  ...nodes.flatMap(({ instanceId, condition, because, suspected, holds, next }) => [
+  ...nodes.flatMap(({ instanceId, condition, because, suspected, holds, next, expectedLoss }) => [
     ...labelled(
-      'command',
+      'an order',
       holds.length === 0
         ? paint(terminal, 'green', 'would be accepted')
         : paint(terminal, 'yellow', 'would be refused'),
     ),
     ...(holds.length === 0
-      ? labelled('to run it', `npx quorate evict ${instanceId} ${flags} --reason "..."`)
-      : heldLines('blocked by', holds, atMs)),
+      ? labelled('given by', `npx quorate evict ${instanceId} ${flags} --reason "..."`)
+      : heldLines('held by', holds, atMs)),
     ...labelled('by itself', next),
     ...labelled('would do', `kill the member of ${instanceId}, and replace its instance`),
+    ...labelled('would lose', expectedLoss ?? 'unknown'),
     ...labelled(
       'the node',
       `${condition}${suspected === undefined ? '' : `, ${suspected}`}: ${because}`,

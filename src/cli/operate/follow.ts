@@ -1,5 +1,6 @@
 /** Watches an accepted order from outside until it is over. Progress goes to stderr, one line for each thing that changed. */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { RETAINED_GROUP } from '../../core/observation.ts';
 import {
   type FailoverStory,
   type Flight,
@@ -50,7 +51,7 @@ export const follow = async (
     if (!reply.ok && failures >= FAILURES_MAX) return reply;
     await sleep(POLL_MS, undefined, { signal }).catch(() => undefined);
   }
-  return refusal('unknown', 'stopped waiting: the action continues, see npx quorate status');
+  return refusal('unknown', 'not waited for: it goes on, and npx quorate status shows how');
 };
 
 /** A function of an earlier version names the newest eviction only. */
@@ -74,7 +75,7 @@ const flightLines = ({ fence, isOut, rungs }: Flight): readonly string[] => [
     const words = detail === '' ? outcome : `${outcome}: ${detail}`;
     return `eviction ${fence}: ${rung} ${words}`;
   }),
-  ...(isOut ? [`eviction ${fence}: removed from all member lists`] : []),
+  ...(isOut ? [`eviction ${fence}: gone from every list`] : []),
 ];
 
 const endOf = (report: OrdersReport, requestId: string, nowMs: number): Ended | null => {
@@ -88,13 +89,16 @@ const endOf = (report: OrdersReport, requestId: string, nowMs: number): Ended | 
   }
   if (order.status === 'refused') return refusal('refused', order.detail);
   if (lastTickMs !== null && nowMs - lastTickMs > STALE_MS) {
-    return refusal('unknown', 'the fleet is no longer monitored: see npx quorate status');
+    return refusal('unknown', 'the fleet is no longer watched: npx quorate status says since when');
   }
   const isUnderWay =
     order.instanceId === null
       ? failover?.orderId === requestId
       : [...evictionsIn(report), retirement].some((each) => each?.instanceId === order.instanceId);
-  return order.status === 'waiting' || isUnderWay
+  return order.status === 'waiting' || order.instanceId === RETAINED_GROUP || isUnderWay
     ? null
-    : refusal('unknown', 'the action is no longer in progress: see npx quorate explain');
+    : refusal(
+        'unknown',
+        'nothing of it is under way any more: npx quorate explain says how it stands',
+      );
 };

@@ -74,9 +74,7 @@ const refuse = (reply: Refusal, lead: string, terminal: Terminal): Exit =>
 /** @throws WrongUsage */
 const wantedBy = ({ for: text, reason = '' }: KeepOptions, { nowMs }: Terminal): Wanted => {
   if (reason.trim() === '') {
-    throw new WrongUsage(
-      '--reason is required: it tells your team why an unhealthy member is left alone',
-    );
+    throw new WrongUsage('--reason is needed: others see a sick member that nothing is done about');
   }
   const forMs = parseDuration(text);
   if (forMs === null || forMs === 0) {
@@ -84,7 +82,7 @@ const wantedBy = ({ for: text, reason = '' }: KeepOptions, { nowMs }: Terminal):
   }
   if (forMs > (parseDuration(LONGEST) ?? 0)) {
     throw new WrongUsage(
-      `--for is at most ${LONGEST}, not ${text}: run keep again when it expires`,
+      `--for is at most ${LONGEST}, not ${text}: keep it again when that is over`,
     );
   }
   const told = `${caller()}: ${reasonOf(reason)}`;
@@ -116,13 +114,13 @@ const change = async (
 };
 
 const againstIt = (found: Found | null, fleet: string | undefined): string | null => {
-  if (found === null) return 'is not an instance in this account and region';
+  if (found === null) return 'is no instance of this account and region';
   if (found.state === 'terminated' || found.state === 'shutting-down') return `is ${found.state}`;
   if (found.fleet === null)
-    return 'belongs to no fleet (no tag quorate:fleet): Quorate never touches it';
+    return 'is of no fleet (no tag quorate:fleet): Quorate never touches it';
   return fleet === undefined || fleet === found.fleet
     ? null
-    : `belongs to fleet ${found.fleet}, not ${fleet}`;
+    : `is of fleet ${found.fleet}, not ${fleet}`;
 };
 
 const wordsOf = (

@@ -1,4 +1,4 @@
-/** `quorate evict`, `replace`, `failover` and `abort`: asked of the loop, answered when it has decided, followed until it is over. */
+/** `quorate evict`, `replace`, `failover`, `abort` and `retire`: asked of the loop, answered when it has decided, followed until it is over. */
 import { randomUUID } from 'node:crypto';
 import * as v from 'valibot';
 import type { Command } from '../../requests/command.ts';
@@ -11,6 +11,7 @@ import { chooseFleetName, flagsOf, WrongUsage } from '../shared/options.ts';
 import { tellRefusal } from '../shared/refusal.ts';
 import { identifyTarget, inTarget } from '../shared/target.ts';
 import { EXIT, type Exit, paint, type Session, type Terminal } from '../shared/terminal.ts';
+import { expectedLoss } from './expected-loss.ts';
 import { follow } from './follow.ts';
 
 export interface OrderOptions extends BackendOptions {
@@ -28,23 +29,26 @@ const DECIDE_MS = 25_000;
 /** The order, and the instance that it is about; `null`: the whole fleet. */
 export type Asked =
   | { readonly kind: 'evict' | 'replace'; readonly instanceId: string }
-  | { readonly kind: 'failover' | 'move' | 'abort'; readonly instanceId: null };
+  | { readonly kind: 'failover' | 'move' | 'abort' | 'retire'; readonly instanceId: null };
 
 const MEANS: Readonly<Record<Asked['kind'], string>> = {
   evict: 'kills its member and replaces its instance, whatever its health',
-  replace: 'removes it gracefully once a spare has joined the cluster',
-  failover: 'routes all traffic to a new cluster, or rebuilds it in place; --dry-run shows which',
-  move: 'routes all traffic to a new cluster in the standby group, and retires this one',
-  abort: 'rolls back the failover in progress',
+  replace: 'takes it out in good order once a spare has taken its place',
+  failover: 'moves all users to a new cluster, or rebuilds it in place; --dry-run says which',
+  move: 'moves all users to a new cluster on the other side, and retires this one',
+  abort: 'undoes the failover that is under way',
+  retire:
+    'terminates the group that was kept running after the last failover. Sessions that only its members hold are lost',
 };
 
 const verbOf = ({ kind, instanceId }: Asked): string =>
   instanceId === null ? WORDS[kind] : `${kind} ${instanceId}`;
 
-const WORDS: Readonly<Record<'failover' | 'move' | 'abort', string>> = {
+const WORDS: Readonly<Record<'failover' | 'move' | 'abort' | 'retire', string>> = {
   failover: 'fail over',
-  move: 'switch over to the standby group',
-  abort: 'abort the failover in progress',
+  move: 'move to the other side',
+  abort: 'abort the failover under way',
+  retire: 'retire the previous group',
 };
 
 export const order = async (
@@ -62,7 +66,10 @@ export const order = async (
   const where = inTarget(await identifyTarget(options));
   const what = `${verb}${instanceId === null ? ':' : ' of'} fleet ${fleet}${where}`;
   const name = instanceId ?? fleet;
-  const confirmed = await confirm(what, MEANS[asked.kind], { name, options, terminal });
+  const isAsking = options.yes !== true && terminal.ask !== null;
+  const loss = isAsking ? await expectedLoss(asked, { ...options, fleet }, terminal) : null;
+  const means = loss === null ? MEANS[asked.kind] : `${MEANS[asked.kind]}.\nExpected loss: ${loss}`;
+  const confirmed = await confirm(what, means, { name, options, terminal });
   if (!confirmed) {
     return tellRefusal({ ok: false, why: 'refused', message: 'not confirmed' }, terminal);
   }
@@ -81,7 +88,7 @@ export const order = async (
     if (answer === 'done' || !options.wait) {
       const exit = tellEnd({ ok: true, answer, requestId, message }, terminal);
       if (answer === 'accepted')
-        terminal.error(`progress: npx quorate status ${flagsOf(fleet, options)}`);
+        terminal.error(`how it goes: npx quorate status ${flagsOf(fleet, options)}`);
       return exit;
     }
     terminal.error(`accepted: ${message}`);
@@ -123,10 +130,10 @@ export const confirm = async (
 ): Promise<boolean> => {
   if (options.yes === true) return true;
   if (terminal.ask === null) {
-    throw new WrongUsage(`--yes is required when there is no terminal: this would ${what}`);
+    throw new WrongUsage(`--yes is needed without a terminal to ask on: this would ${what}`);
   }
   terminal.error(`${what}: this ${means}.`);
-  const typed = await terminal.ask(`Type ${name} to continue: `, terminal.signal);
+  const typed = await terminal.ask(`Type ${name} to go on: `, terminal.signal);
   return typed.trim() === name;
 };
 

@@ -136,7 +136,8 @@ const keepAside = (tick: Tick, aside: Aside): Kept => {
   if (node === undefined) return { aside, acts: [] };
   // One that answers before it has joined knows no sessions yet.
   const isBack = node.suspicion === null && node.condition !== 'Starting';
-  if (isBack && aside.wasOut === true) return { aside: null, acts: [] };
+  const isOurs = aside.wasOut !== true && (isOut || aside.deregistrations !== undefined);
+  if (isBack && !isOurs) return { aside: null, acts: [] };
   if (isBack) return { aside, acts: [{ kind: 'register', target }] };
   // Without their majority the others need the load balancer's verdict on it, which is lost with its target.
   if (isOut || !isOutside(tick, node) || !canServeWithoutMember(tick)) return { aside, acts: [] };

@@ -31,6 +31,7 @@ import {
   type Fence,
   isCurable,
   isEvictable,
+  majorityOf,
   rungOf,
   type State,
   withEnd,
@@ -334,8 +335,15 @@ const isListed = (tick: Tick, { instanceId, address }: Eviction): boolean | null
     (activeSide(state).seats.length === 2 && cluster.core.length === 1) ||
     isOneOfTwo(tick, instanceId);
   const isSplit = cluster.condition === 'Split';
-  if (!isCurable(cluster) && !isLastOfTwo && !isSplit) return null;
-  return peersIn(tick, instanceId).some(({ view, lastView }) =>
+  // Stalled members still keep their lists up to date.
+  const stalled = tick.nodes
+    .filter((node) => node.instanceId !== instanceId && node.suspicion?.evidence === 'stuck')
+    .flatMap((node) => activeSide(state).nodes[node.instanceId] ?? []);
+  const peers = [...peersIn(tick, instanceId), ...stalled];
+  const isAnswered =
+    stalled.length > 0 && peers.length >= majorityOf(activeSide(state).seats.length);
+  if (!isCurable(cluster) && !isLastOfTwo && !isSplit && !isAnswered) return null;
+  return peers.some(({ view, lastView }) =>
     [...(view ?? []), ...(lastView ?? [])].includes(address),
   );
 };

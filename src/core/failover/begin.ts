@@ -235,7 +235,8 @@ export const wayOut = (situation: Situation, kind: 'loss' | 'order'): Way => {
   const { policy, cluster, observation } = situation;
   const isSeen = observation.inventory.ok;
   const isLost = activeSide(situation.state).loss !== null;
-  const expected = kind === 'loss' || isLost ? expectedLoss(situation, kind) : NOTHING;
+  const expected =
+    kind === 'loss' || isLost ? expectedLoss(situation, kind) : lossWithQuorum(situation);
   if (kind === 'loss' && isRepairable(situation)) {
     return { path: 'repair', because: REPAIRABLE, expected: NOTHING, against: [] };
   }
@@ -250,6 +251,10 @@ export const wayOut = (situation: Situation, kind: 'loss' | 'order'): Way => {
   return { path: 'rebuild', because, expected: isSeen ? lostInPlace : UNTOLD, against };
 };
 
+const lossWithQuorum = ({ policy }: Situation): string =>
+  policy.standby && !policy.sessions ? NO_MAPS : NOTHING;
+
+const NO_MAPS = 'every session: the fleets file names no maps to carry';
 const NOTHING = 'no session that can be read';
 const EVERY_STALLED_SESSION = 'every session: the stalled members that hold them are killed';
 const UNTOLD = 'unknown: the nodes could not be read';
@@ -312,9 +317,7 @@ const expectedLoss = (situation: Situation, kind: 'loss' | 'order'): string => {
   if (left === 0) return cluster.isStalled === true ? EVERY_STALLED_SESSION : totalLoss(situation);
   const share = Math.round((100 * gone * (gone - 1)) / (all * (all - 1)));
   const unread = `about ${share} % of the sessions, whose copies were all on the ${gone} that are gone`;
-  return policy.standby && !policy.sessions
-    ? 'every session: the fleets file names no maps to carry'
-    : unread;
+  return policy.standby && !policy.sessions ? NO_MAPS : unread;
 };
 
 /** A number, a record, and what will have to be changed back; plan.ts goes on from there. */

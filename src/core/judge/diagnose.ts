@@ -21,7 +21,7 @@ import { backupsAfter } from './backups.ts';
 import { clusterOf, lossAfter, reseat, withOutsiders } from './cluster.ts';
 import { diagnoseGhost, ghostsOf, missingNodes } from './gone.ts';
 import { bootsAfter, graceOf } from './grace.ts';
-import { lateAfter } from './latency.ts';
+import { isReplyDue, lateAfter } from './latency.ts';
 import { coreAmong, isSettled, listsAfter, translated } from './membership.ts';
 import { answerOf, areMostFilling, fillingAfter, toldByHost, toldIn, UNTOLD } from './memory.ts';
 import { neighbourAfter } from './neighbour.ts';
@@ -69,7 +69,11 @@ const judge = (
       ...fillingOf(state.nodes[each.instance.instanceId], each, begun, observation),
     },
   }));
-  const cuts = cutsAfter(state.cuts, rounds, nowMs);
+  // A peer check waits for partition threads, so it also fails on an intact link to a slow or stalled member.
+  const busy = judged.filter(isSlowOrStalled).map(({ instance }) => instance.instanceId);
+  const cuts = cutsAfter(state.cuts, rounds, nowMs).filter(
+    ({ via, to }) => !busy.includes(via) && !busy.includes(to),
+  );
   const isEachFilling = areMostFilling(judged, nowMs);
   const context = { ...begun, ...members, policy, observation, cuts, isEachFilling };
   const { nodes, memory } = nameNodes(judged, context, state, inventory);
@@ -105,6 +109,11 @@ const judge = (
     },
   };
 };
+
+const isSlowOrStalled = ({ memory, verdict }: Judged): boolean =>
+  verdict.verdict === 'works'
+    ? memory.late !== undefined
+    : verdict.verdict === 'fails' && verdict.evidence === 'stuck';
 
 /** What each node is, and what is remembered of it from now on. */
 const nameNodes = (
@@ -205,7 +214,13 @@ const see = (
   const gapMs = Math.abs(startedAtMs - lastTickMs);
   const isBlindGap = gapMs > policy.blindGapMs;
   const process = processIn(before, observation, { gapMs, isBlindGap });
-  const verdict = verdictOf(instanceId, rounds, judgementFor(nodes[instanceId], process.answered));
+  const as = judgementFor(nodes[instanceId], process.answered);
+  const verdict = verdictOf(
+    instanceId,
+    rounds,
+    as,
+    isReplyDue(policy, nodes[instanceId] ?? {}, observation.nowMs),
+  );
   const { uuidSinceMs } = process;
   const known = { ...before, ...(isBlindGap ? STOPPED_TIMERS : {}), uuidSinceMs };
   return {

@@ -180,12 +180,14 @@ const portOf = ({ observation }: Situation, { instanceId }: Diagnosis): string |
   return findings.every(({ judgement }) => judgement.says === 'unreached') ? 'unreachable' : 'open';
 };
 
-/** The port is closed, another process is there, or the peers have dropped a member that does not merely hang. */
+/** The port is closed, another process is there, or no peer lists a member that does not merely hang. A rebooting host is unreachable. */
 const looksGone = ({ state, cluster }: Situation, node: Diagnosis, port: string): boolean => {
   const memory = activeSide(state).nodes[node.instanceId];
   if (port === 'closed' || memory === undefined || isOtherProcess(memory)) return true;
-  const isDropped = cluster.core.length > 0 && memory.listedSinceMs === null;
-  return isDropped && (port === 'unreachable' || node.suspicion?.evidence === 'fault');
+  if (memory.listedSinceMs !== null) return false;
+  return (
+    port === 'unreachable' || (cluster.core.length > 0 && node.suspicion?.evidence === 'fault')
+  );
 };
 
 /** Boot times of new instances say little about a service that an operator or a deployment restarts, so they never shorten its grace. */

@@ -70,3 +70,17 @@ export const crawlingSuspicion = ({ late }: NodeMemory): Suspicion | null => {
     ? null
     : { evidence: 'stuck', sinceMs: late.crawlingSinceMs, ripeAtMs, cause };
 };
+
+/**
+ * The member's replies have been missing the probe deadline, and the next one can still be expected. Waiting for it is no stall, so a
+ * slow member stays in the cluster's healthy set and counts towards quorum.
+ */
+export const isReplyDue = (
+  { probeDeadlineMs, tickEveryMs }: Policy,
+  { late }: Pick<NodeMemory, 'late'>,
+  nowMs: number,
+): boolean =>
+  late !== undefined &&
+  late.tookMs > probeDeadlineMs &&
+  // One tick passes until the next read is sent, and one until its reply is seen.
+  nowMs - late.seenAtMs <= Math.min(late.tookMs + 2 * tickEveryMs, FORGOTTEN_MS);

@@ -53,17 +53,23 @@ export const LATE_MS = 200;
 export const findingsOf = (instanceId: InstanceId, rounds: readonly Round[]): readonly Finding[] =>
   rounds.filter(isSighted).flatMap(({ findings }) => findings[instanceId] ?? []);
 
-/** @param as which of the findings' judgements counts, where they differ: that of the process that was there, or of another one */
+/**
+ * @param as which of the findings' judgements counts, where they differ: that of the process that was there, or of another one
+ * @param isReplyDue the member is known to reply late, and its next reply is not overdue yet
+ */
 export const verdictOf = (
   instanceId: InstanceId,
   rounds: readonly Round[],
   as?: 'ifNew' | 'ifStuck',
+  isReplyDue = false,
 ): Verdict => {
   const judgementIn = (finding: Finding): Judgement => (as && finding[as]) ?? finding.judgement;
   // One prober may still wait for the kind of reply that another one has just received. The member is then late, not stalled.
-  const isLate = findingsOf(instanceId, rounds).some(
-    (each) => judgementIn(each).says === 'works' && (each.latency?.slowestMs ?? 0) >= LATE_MS,
-  );
+  const isLate =
+    isReplyDue ||
+    findingsOf(instanceId, rounds).some(
+      (each) => judgementIn(each).says === 'works' && (each.latency?.slowestMs ?? 0) >= LATE_MS,
+    );
   const byObserver = rounds
     .filter(isSighted)
     .flatMap(({ observer, findings }): ObserverVerdict[] => {

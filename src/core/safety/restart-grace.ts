@@ -43,14 +43,19 @@ export const graceEndOf = (situation: Situation, node: Diagnosis): number => {
   return (fromMs ?? node.suspicion?.sinceMs ?? observation.nowMs) + restartGraceOf(situation, node);
 };
 
+/** AWS neither takes the instance away nor reports its hardware as failed. */
 const canComeBack = ({ observation }: Situation, { instanceId }: Diagnosis): boolean => {
   const instance = instanceIn(observation, instanceId);
-  return instance?.ec2State === 'running' && !isLeaving(instance);
+  return (
+    instance?.ec2State === 'running' &&
+    !isLeaving(instance) &&
+    instance.impairments.every(({ kind }) => kind !== 'systemStatus')
+  );
 };
 
 /** Quorate is replacing the member gracefully, has fenced it, or has killed it since the last change and the host did not refuse in time. */
 const isRemovedByQuorate = (
-  { state, observation: { nowMs } }: Situation,
+  { state, observation: { nowMs, commands } }: Situation,
   node: Diagnosis,
   { changedAtMs }: Outage,
 ): boolean => {
@@ -59,6 +64,8 @@ const isRemovedByQuorate = (
   if (fences.some(isSame(node))) return true;
   const eviction = evictionsOf(state).find(isSame(node));
   const kill = eviction && rungOf(eviction, 'kill');
-  if (kill === undefined || kill.startedAtMs < changedAtMs) return false;
-  return kill.outcome === 'done' || (kill.outcome !== 'failed' && nowMs >= kill.deadlineMs);
+  if (kill === undefined || kill.deadlineMs < changedAtMs) return false;
+  const status = commands.find(({ commandId }) => commandId === kill.commandId)?.status;
+  if (kill.outcome === 'done' || status === 'succeeded') return true;
+  return kill.outcome !== 'failed' && status !== 'failed' && nowMs >= kill.deadlineMs;
 };

@@ -1,0 +1,44 @@
+/** What `evict` or `failover` would lose. These commands override the gate, so the operator reads this before confirming. */
+import { ExplainReport } from '../../report/explain.ts';
+import { FailoverReport } from '../../report/failover.ts';
+import { printable } from '../../text/printable.ts';
+import { type BackendOptions, openBackend, reportIn } from '../shared/backend.ts';
+import type { Terminal } from '../shared/terminal.ts';
+
+interface Subject {
+  readonly kind: string;
+  readonly instanceId: string | null;
+}
+
+/** @returns `null` for commands that do not override the gate. A failed query never stops the command. */
+export const expectedLoss = async (
+  { kind, instanceId }: Subject,
+  options: BackendOptions & { readonly fleet: string },
+  terminal: Terminal,
+): Promise<string | null> => {
+  if (kind !== 'evict' && kind !== 'failover' && kind !== 'move') return null;
+  const { fleet } = options;
+  const backend = await openBackend(options, terminal);
+  try {
+    if (kind === 'evict') {
+      const query = { kind: 'explain', fleet, instanceId: instanceId ?? undefined } as const;
+      const reply = reportIn(await backend.ask(query), ExplainReport);
+      return printable(
+        reply.ok ? (reply.report.nodes[0]?.expectedLoss ?? 'unknown') : unknown(reply),
+      );
+    }
+    const reply = reportIn(
+      await backend.ask({ kind: 'failover', fleet, order: kind }),
+      FailoverReport,
+    );
+    return printable(
+      reply.ok ? `${reply.report.expected} (${WAYS[reply.report.path]})` : unknown(reply),
+    );
+  } finally {
+    backend.close();
+  }
+};
+
+const WAYS = { move: 'failover to the standby', rebuild: 'rebuild in place' } as const;
+
+const unknown = ({ message }: { readonly message: string }): string => `unknown (${message})`;

@@ -1,0 +1,170 @@
+/** The gate itself: which actions it checks, whoever planned them, and when an old group may go. */
+import { describe, expect, it } from 'vitest';
+import { type Act, acting, type Situation } from '../../../src/core/acts.ts';
+import type { CourierReport } from '../../../src/core/observation.ts';
+import { blocksPlan, mayRetireGroup } from '../../../src/core/safety/gate.ts';
+import { activeSide, type Failover, type Fence, type State } from '../../../src/core/state.ts';
+import { addressOf, idOf, T0 } from '../world.ts';
+import { play, STALLED, type Story } from './cluster.ts';
+import { failoverTo } from './failover.ts';
+
+const situationOf = (story: Story): Situation =>
+  play({ ...story, policy: { mode: 'shadow' } }).situation;
+const target = (n: number) => ({ instanceId: idOf(n), address: addressOf(n) });
+const times = { fence: 7, notAfterMs: 0 };
+const kill = (n: number): Act => ({
+  kind: 'kill',
+  target: target(n),
+  ...times,
+  startedBeforeMs: 0,
+});
+const fence: Act = { kind: 'fence', target: target(3), hosts: [], ...times, untilMs: 0, seats: 3 };
+const replace = (n: number, shrink: boolean): Act => ({
+  kind: 'replace',
+  target: target(n),
+  shrink,
+});
+
+const railsAgainst = (
+  situation: Situation,
+  acts: readonly Act[],
+  planned: Partial<State> = {},
+): readonly string[] =>
+  blocksPlan(
+    situation,
+    acting({ nextCheckAtMs: 0 }, { ...situation.state, ...planned }, acts, ''),
+  ).map(({ rail }) => rail);
+
+describe('a plan against a member that may hold the last copy', () => {
+  const spared = situationOf({ nodes: { 3: { 1: STALLED } }, backups: () => false, untilS: 10 });
+
+  it.each<Act>([
+    kill(3),
+    fence,
+    replace(3, false),
+    replace(3, true),
+    { kind: 'terminate', target: target(3) },
+  ])('is blocked: $kind', (act) => {
+    expect(railsAgainst(spared, [{ kind: 'deregister', target: target(3) }, act])).toEqual(['I13']);
+  });
+
+  it.each<Act>([
+    { kind: 'deregister', target: target(3) },
+    { kind: 'stop', target: target(3), ...times, stopMs: 1 },
+    { kind: 'scale', side: 'green', min: 0, desired: 0 },
+  ])('passes when it loses nothing: $kind', (act) => {
+    expect(railsAgainst(spared, [act])).toEqual([]);
+  });
+
+  it('may renew its own fence, but not begin another one', () => {
+    const standing = (number: number): Situation => {
+      const fences: Fence[] = [
+        { fence: number, ...target(3), isMaster: false, untilMs: 0, hosts: [] },
+      ];
+      return { ...spared, state: { ...spared.state, fences } };
+    };
+    expect([railsAgainst(standing(7), [fence]), railsAgainst(standing(6), [fence])]).toEqual([
+      [],
+      ['I13'],
+    ]);
+  });
+
+  it.each<[string, Partial<Failover>, readonly string[]]>([
+    ["an operator's failover", { isForced: true }, []],
+    ['an automatic failover', {}, ['I13']],
+    [
+      "an operator's failover that has switched to this group",
+      { isForced: true, from: 'green', to: 'blue' },
+      ['I13'],
+    ],
+  ])('within %s', (_, change, rails) => {
+    expect(railsAgainst(spared, [kill(3)], { failover: failoverTo(change) })).toEqual(rails);
+  });
+});
+
+it('a plan destroys at most one responsive member, and any number of silent ones', () => {
+  const healthy = situationOf({ nodes: {}, untilS: 0 });
+  const hung = situationOf({ nodes: { 2: { 1: 'hung' }, 3: { 1: 'hung' } }, untilS: 12 });
+  expect(railsAgainst(healthy, [kill(3), replace(3, false)])).toEqual([]);
+  expect(railsAgainst(healthy, [kill(2), kill(3)])).toEqual(['I13']);
+  expect(railsAgainst(hung, [kill(2), kill(3)])).toEqual([]);
+});
+
+it('a spare that is not running is taken back at once; as a member it would have its grace', () => {
+  const down = situationOf({ nodes: { 3: { 1: 'down' } }, untilS: 10 });
+  expect([railsAgainst(down, [replace(3, true)]), railsAgainst(down, [replace(3, false)])]).toEqual(
+    [[], ['I15']],
+  );
+});
+
+describe('the old group after a failover', () => {
+  const VERIFIED: CourierReport = {
+    job: 1,
+    beat: 9,
+    phase: 'ended',
+    passes: 1,
+    lagMs: 0,
+    moved: 9,
+    expired: 0,
+    unreachable: 0,
+    conflicts: 0,
+    detail: '',
+  };
+  const responsive = situationOf({ nodes: { 2: { 1: 'hung' }, 3: { 1: STALLED } }, untilS: 12 });
+  const silent = situationOf({
+    nodes: { 1: { 1: 'hung' }, 2: { 1: 'hung' }, 3: { 1: 'down' } },
+    untilS: 12,
+  });
+  const mayGo = (
+    report: Partial<CourierReport>,
+    old: Situation | null,
+    change: Partial<Failover> = {},
+    sessions = true,
+  ): boolean => {
+    const courier = { ok: true, value: { ...VERIFIED, ...report } } as const;
+    const move = { other: null, routing: { ok: false, error: '' }, previews: [], courier } as const;
+    const situation = {
+      ...responsive,
+      policy: { ...responsive.policy, sessions },
+      observation: { ...responsive.observation, move },
+    };
+    return mayRetireGroup(
+      situation,
+      failoverTo(change),
+      old && { ...old, memory: activeSide(old.state) },
+    );
+  };
+
+  it('may go after a verified copy', () => {
+    expect([mayGo({}, responsive), mayGo({}, null)]).toEqual([true, true]);
+  });
+
+  it.each<[string, Partial<CourierReport>]>([
+    ['some sessions could not be read', { unreachable: 1 }],
+    ['the copy was behind', { lagMs: 1_000 }],
+    ['the lag is unknown', { lagMs: null }],
+    ['no pass was completed', { passes: 0 }],
+    ['the courier did not end', { phase: 'level' }],
+    ['the report is of another failover', { job: 2 }],
+  ])('stays when %s, unless none of its members responds', (_, report) => {
+    expect([mayGo(report, responsive), mayGo(report, null), mayGo(report, silent)]).toEqual([
+      false,
+      false,
+      true,
+    ]);
+  });
+
+  it('stays when the sessions came from a snapshot', () => {
+    expect(
+      mayGo({}, responsive, { changed: [{ what: 'courier', job: 1, isRestoring: true }] }),
+    ).toBe(false);
+  });
+
+  it('may go when its responsive members started during the failover, and so never had the sessions', () => {
+    expect(mayGo({ passes: 0 }, responsive, { startedAtMs: T0 - 60_000 })).toBe(true);
+  });
+
+  it('may go when the fleets file names no maps to copy', () => {
+    expect(mayGo({ passes: 0 }, responsive, {}, false)).toBe(true);
+  });
+});

@@ -1,0 +1,100 @@
+/** Evictions that cost nothing, and that no safety rule may block. */
+import { describe, expect, it } from 'vitest';
+import { PROFILES } from '../../../src/core/policy.ts';
+import { play, STALLED, type Story } from './cluster.ts';
+
+const drains = (fromS: number) => (s: number, n: number) =>
+  n === 3 && s >= fromS ? { lifecycle: 'Terminating' } : {};
+
+describe('a silent member that its peers drop after 10 s', () => {
+  const nodes = { 3: { 1: 'hung', 10: 'dropped', 21: 'island' } } as const;
+
+  it.each<[string, Partial<Story>, string]>([
+    ['in service', {}, '11 kill 3'],
+    ['while Auto Scaling drains it', { instance: drains(8) }, '11 kill 3'],
+    ['with a tolerance of 30 s', { policy: PROFILES.careful }, '16 kill 3'],
+  ])('is killed before it can merge stale data: %s', (_, more, kill) => {
+    expect(play({ nodes, untilS: 20, ...more }).kills).toEqual([kill]);
+  });
+
+  it.each<[string, Partial<Story>, string]>([
+    ['its service is stopping', { host: () => 'running age=9999 stopping' }, 'is stopping'],
+    [
+      'another member was lost',
+      { size: 5, nodes: { ...nodes, 2: { 9: 'down' } }, backups: (s) => s < 1 },
+      'i-2 has failed or left',
+    ],
+    [
+      'another member was dropped with it',
+      { size: 5, nodes: { ...nodes, 2: { 1: 'hung', 10: 'down' } } },
+      'at the same time',
+    ],
+    [
+      'another member is missing, and backups are unknown',
+      { size: 5, nodes: { ...nodes, 2: { 9: 'down' } }, backups: () => null },
+      'another member is missing',
+    ],
+  ])('is only deregistered, and that is said, when %s', (_, more, why) => {
+    const { acts, blocks, reasons } = play({ nodes, untilS: 20, ...more });
+    expect(acts.filter((each) => each.endsWith(' 3'))).toEqual(['11 deregister 3']);
+    expect(blocks).toContain('I13 i-3');
+    expect(reasons).toContain(why);
+  });
+
+  it('is not killed when the others have no quorum', () => {
+    const { kills, reasons } = play({ nodes: { ...nodes, 2: nodes[3] }, untilS: 20 });
+    expect(kills).toEqual([]);
+    expect(reasons).toContain('no quorum');
+  });
+
+  it('is evicted after its grace when the doubt remains', () => {
+    const story = {
+      nodes: { 3: { 1: 'hung', 10: 'dropped' } },
+      host: () => 'running age=9999 stopping',
+      policy: { startupGraceMs: 40_000 },
+      untilS: 45,
+    } as const;
+    expect(play(story).kills).toEqual(['41 kill 3']);
+  });
+
+  it.each<[string, Partial<Story>]>([
+    ['Quorate is paused', { paused: [0, 99] }],
+    ['it is kept', { instance: () => ({ kept: { reason: 'a heap dump', untilMs: null } }) }],
+    ['another process has taken its place', { nodes: { 3: { 1: 'down', 3: 'dropped' } } }],
+  ])('is left alone when %s', (_, more) => {
+    expect(play({ nodes, untilS: 20, ...more }).kills).toEqual([]);
+  });
+});
+
+it('a member that stalls while scale-in drains it is evicted as any other', () => {
+  expect(play({ nodes: { 3: { 10: STALLED } }, instance: drains(1), untilS: 20 }).kills).toEqual([
+    '15 kill 3',
+  ]);
+});
+
+describe('the rule for fleets of two', () => {
+  const stopped = {
+    nodes: { 2: { 1: 'down' }, 3: { 40: 'hung' } },
+    host: (_: number, n: number) => (n === 2 ? 'inactive' : 'running'),
+    untilS: 60,
+  } as const;
+
+  it('applies when one of three was stopped and backups are in sync without it', () => {
+    expect(play(stopped).acts).toEqual([
+      '6 deregister 2',
+      '50 deregister 3',
+      '50 kill 3',
+      '53 replace 3',
+    ]);
+  });
+
+  it('does not while they are not', () => {
+    expect(play({ ...stopped, backups: (s) => s < 1 }).kills).toEqual([]);
+  });
+
+  it('applies while a third instance boots', () => {
+    expect(
+      play({ size: 2, nodes: { 2: { 10: 'hung' }, 3: { 1: 'down' } }, untilS: 25 }).kills,
+    ).toEqual(['20 kill 2']);
+  });
+});
