@@ -71,7 +71,10 @@ const verified = (change: Change): boolean => {
       inventory: { ok: true, value: w.inventoryOf(instances) },
       rounds: [roundOf('probe-a', change.first), roundOf('probe-b', change.second)],
     },
-    routing: routing === null ? { ok: false, error: 'throttled' } : { ok: true, value: routing },
+    routing:
+      routing === null
+        ? ({ ok: false, error: 'throttled' } as const)
+        : ({ ok: true, value: routing } as const),
     previews: previews.map((answer) => ({ observer: 'probe', answer, detail: '' })),
     courier: { ok: true, value: { ...LEVEL, ...change.report } },
   } as const;
