@@ -77,6 +77,7 @@ functions:
         RESUMER: !GetAtt ResumerRole.Arn
         ACCOUNT: !Ref AWS::AccountId
         STAGE: ${sls:stage}
+        RECORDINGS: !Ref Recordings
       package: { patterns: ['dist/schedule/*'] }
     # The same, woken by alarms and notices of EC2 (infra/entries.yml).
     alarm:

@@ -75,6 +75,16 @@ Resources:
                 Effect: Allow
                 Action: ssm:ListCommandInvocations
                 Resource: '*'
+              # command-output.ts createOutputReader: the evidence that a kill command printed. `*`: no resource level.
+              - Sid: KillEvidence
+                Effect: Allow
+                Action: ssm:GetCommandInvocation
+                Resource: '*'
+              # segment-writer.ts createSegmentWriter.
+              - Sid: Record
+                Effect: Allow
+                Action: s3:PutObject
+                Resource: !Sub '${Recordings.Arn}/*'
               # actuator.ts replace, enterStandby, exitStandby, resize.
               - Sid: Replace
                 Effect: Allow

@@ -15,6 +15,35 @@ Resources:
       TimeToLiveSpecification: { AttributeName: ttl, Enabled: true }
       PointInTimeRecoverySpecification: { PointInTimeRecoveryEnabled: true }
       SSESpecification: { SSEEnabled: true }
+      # The command line finds the bucket by this tag, also after the stack is removed.
+      Tags: [{ Key: 'quorate:recordings', Value: !Ref Recordings }]
+  # The flight recorder. CloudFormation names the bucket, so a retained one never blocks the next deploy.
+  Recordings:
+    Type: AWS::S3::Bucket
+    # Retained as the table is; `quorate remove --state` deletes both.
+    DeletionPolicy: RetainExceptOnCreate
+    UpdateReplacePolicy: Retain
+    Properties:
+      PublicAccessBlockConfiguration:
+        { BlockPublicAcls: true, BlockPublicPolicy: true, IgnorePublicAcls: true, RestrictPublicBuckets: true }
+      BucketEncryption:
+        ServerSideEncryptionConfiguration: [{ ServerSideEncryptionByDefault: { SSEAlgorithm: AES256 } }]
+      # As long as the history keeps an incident.
+      LifecycleConfiguration:
+        Rules: [{ Id: expire, Status: Enabled, ExpirationInDays: 90 }]
+  RecordingsPolicy:
+    Type: AWS::S3::BucketPolicy
+    Properties:
+      Bucket: !Ref Recordings
+      PolicyDocument:
+        Version: '2012-10-17'
+        Statement:
+          - Sid: TlsOnly
+            Effect: Deny
+            Principal: '*'
+            Action: s3:*
+            Resource: [!GetAtt Recordings.Arn, !Sub '${Recordings.Arn}/*']
+            Condition: { Bool: { aws:SecureTransport: false } }
   KillDocument:
     Type: AWS::SSM::Document
     Properties:

@@ -3,7 +3,7 @@ import { reasonOf } from './command.ts';
 import { type ScenarioResult, writeResults } from './measure/result.ts';
 import { type LabOptions, readLabOptions, refusalOf, runOptionsOf } from './options.ts';
 import { createPackages, type Packages } from './packages.ts';
-import { canRehearse, rehearse } from './rehearse.ts';
+import { canRehearse, rehearseWithFiles } from './rehearse.ts';
 import { surplusRights } from './rights.ts';
 import { findScenario, packageOf, SCENARIOS, THEMES, unknownScenario } from './scenarios/all.ts';
 import { serve } from './serve.ts';
@@ -34,8 +34,10 @@ const playOne = async (
 ): Promise<Ending> => {
   try {
     const build = await packages.for({ ...options, ...packageOf(name) });
-    const result = await rehearse(name, { ...runOptionsOf(name, options, run), build });
+    const playing = { ...runOptionsOf(name, options, run), build };
+    const { result, report } = await rehearseWithFiles(name, playing);
     createStory(process.stdout).summary(result);
+    if (report !== null) console.log(`  Report: ${report}`);
     return { scenario: name, result, problems: shortcomings(result) };
   } catch (error) {
     return { scenario: name, result: null, problems: [reasonOf(error)] };

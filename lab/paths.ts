@@ -8,6 +8,8 @@ const WORK = join(dirname(LAB), '.lab');
 export const PATHS = {
   lab: LAB,
   work: WORK,
+  /** The command line, which the lab only runs as a process. */
+  cli: join(dirname(LAB), 'bin/quorate.js'),
   /** The API server on a line of Hazelcast: `member.jar` and `lib/`. */
   member: (line: Line): string => join(WORK, `member-${line}`),
   /** Python with moto. */

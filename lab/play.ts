@@ -10,6 +10,7 @@ import { judge } from './judge.ts';
 import type { ScenarioResult } from './measure/result.ts';
 import { createTally } from './measure/tally.ts';
 import { PLAN } from './parts.ts';
+import { saveRecording } from './recording.ts';
 import type { Outcome, PlayOptions, Run } from './run.ts';
 import type { Scenario } from './scenarios/scenario.ts';
 import { untilBackupsSeen } from './stage/backups.ts';
@@ -17,6 +18,7 @@ import { startController } from './stage/controller.ts';
 import type { TickLine } from './stage/controller-log.ts';
 import { watchNewcomers } from './stage/newcomers.ts';
 import { letGracePass, openStage, type Stage, untilFormed } from './stage/stage.ts';
+import { brief } from './story/brief.ts';
 import { createStory, type Player, type Story } from './story/story.ts';
 import { letPass, strike } from './strike.ts';
 
@@ -36,10 +38,11 @@ const CENSUS_PATIENCE_MS = 10_000;
 export const play = async (scenario: Scenario, options: PlayOptions): Promise<ScenarioResult> => {
   const startedAtMs = Date.now();
   const { perSecond } = scenario.load ?? {};
-  const story = createStory(process.stdout, {
+  const full = createStory(process.stdout, {
     startedAtMs,
     ...(perSecond !== undefined && { fullPerSecond: perSecond }),
   });
+  const story = options.isBrief === true ? brief(full) : full;
   const tally = createTally(startedAtMs);
   const run: Run = { scenario, options, story, startedAtMs, calls: [], ticks: [] };
   const size = scenario.size ?? SIZE;
@@ -76,7 +79,9 @@ export const play = async (scenario: Scenario, options: PlayOptions): Promise<Sc
     const census = await stage.clients.finish(CENSUS_PATIENCE_MS);
     await stopListening();
     await keepNotifications(stage, options.logs);
-    return await judge(stage, run, { ...outcome, census });
+    const result = await judge(stage, run, { ...outcome, census });
+    await saveRecording(stage.region.clients.s3, run, result);
+    return result;
   } finally {
     await stage.close();
   }

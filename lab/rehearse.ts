@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { enter } from './enter.ts';
 import { type ScenarioResult, validate } from './measure/result.ts';
 import { PATHS } from './paths.ts';
+import { RECORDING, writeReport } from './recording.ts';
 import type { PlayOptions } from './run.ts';
 import { describeMissing, setUp } from './tools.ts';
 
@@ -27,16 +28,28 @@ export const canRehearse = (): boolean => {
   return missing.length === 0;
 };
 
+export interface Rehearsed {
+  readonly result: ScenarioResult;
+  /** Paths among the logs of the run. */
+  readonly recording: string;
+  readonly report: string | null;
+}
+
+/** As `rehearseWithFiles`, for callers that only measure. */
+export const rehearse = async (
+  ...args: Parameters<typeof rehearseWithFiles>
+): Promise<ScenarioResult> => (await rehearseWithFiles(...args)).result;
+
 /**
- * Plays a scenario inside.
+ * Plays a scenario inside, and writes its report.
  * @param told where its story goes: `file` is story.txt among the logs of the run.
  * @throws Error when the run came to no result; it names the folder with its logs.
  */
-export const rehearse = async (
+export const rehearseWithFiles = async (
   scenario: string,
   options: RunOptions,
   told: 'terminal' | 'file' = 'terminal',
-): Promise<ScenarioResult> => {
+): Promise<Rehearsed> => {
   await mkdir(PATHS.logs, { recursive: true });
   const logs = await mkdtemp(join(PATHS.logs, `${scenario}-${options.controller}-`));
   const result = join(logs, 'result.json');
@@ -48,7 +61,11 @@ export const rehearse = async (
       signal: AbortSignal.timeout(RUN_DEADLINE_MS + options.offCapMs),
     });
     if (code !== 0) throw new Error(`it ended with code ${code}`);
-    return validate(JSON.parse(await readFile(result, 'utf8')));
+    return {
+      result: validate(JSON.parse(await readFile(result, 'utf8'))),
+      recording: join(logs, RECORDING),
+      report: await writeReport(logs),
+    };
   } catch (error) {
     throw new Error(`the run came to no result; its logs are in ${logs}`, { cause: error });
   } finally {

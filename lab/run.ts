@@ -19,6 +19,8 @@ export interface PlayOptions {
   readonly isRestOff?: boolean;
   /** Members and their units have the settings of tuning.ts. */
   readonly isTuned?: boolean;
+  /** The story tells only turning points. */
+  readonly isBrief?: boolean;
   readonly seed: number;
   /** How long a run without Quorate is watched after the fault. */
   readonly offCapMs: number;

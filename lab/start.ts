@@ -1,7 +1,14 @@
-/** `npm start [-- SCENARIO]`: an incident, first without Quorate, then with it. Exit 0 only when it was cured. */
+/**
+ * `npm start [-- SCENARIO]`: an incident, first without Quorate, then with it. Exits with 0 only when Quorate remediated it.
+ * Where the lab cannot run, it says why and replays a recorded run instead.
+ */
+import { spawnSync } from 'node:child_process';
+import { mkdirSync } from 'node:fs';
+import { join } from 'node:path';
 import { reasonOf } from './command.ts';
 import { createPackages } from './packages.ts';
-import { canRehearse, type RunOptions, rehearse } from './rehearse.ts';
+import { PATHS } from './paths.ts';
+import { canRehearse, type RunOptions, rehearseWithFiles } from './rehearse.ts';
 import { findScenario, heartbeatOf, packageOf, unknownScenario } from './scenarios/all.ts';
 import type { Scenario } from './scenarios/scenario.ts';
 import { createStory } from './story/story.ts';
@@ -10,7 +17,7 @@ import { shortcomings } from './verdict.ts';
 const DEFAULT_SCENARIO = 'hung-member';
 
 const introductionTo = ({ standby }: Scenario): string => `
-The same fault twice: first on its own for 40 s, then with Quorate. Real Hazelcast members, real users' calls and
+The same fault twice: first on its own for 40 s, then with Quorate. Real Hazelcast members, real requests and
 the AWS wire protocol, in namespaces of this machine: nothing here reaches a network or an account.
 It takes ${standby === undefined ? 'two to three' : 'three to four'} minutes.
 `;
@@ -19,8 +26,18 @@ const OPTIONS: Omit<RunOptions, 'controller' | 'heartbeatS' | 'build'> = {
   profile: 'balanced',
   ssmDelayMs: 1_500,
   isRestOff: true,
+  isBrief: true,
   seed: 1,
   offCapMs: 40_000,
+};
+
+/** Runs `quorate demo` with the recording that is closest to the scenario. @returns its exit code */
+const runDemo = ({ standby }: Scenario): number => {
+  console.log('\nThe lab cannot run on this machine, so `npx quorate demo` runs instead.\n');
+  mkdirSync(PATHS.work, { recursive: true });
+  const recorded = standby === undefined ? [] : ['quorum-loss'];
+  const args = [PATHS.cli, 'demo', ...recorded, '--out', join(PATHS.work, 'demo.html')];
+  return spawnSync(process.execPath, args, { stdio: 'inherit' }).status ?? 1;
 };
 
 const main = async (): Promise<number> => {
@@ -30,19 +47,18 @@ const main = async (): Promise<number> => {
     console.error(unknownScenario(name));
     return 2;
   }
-  if (!canRehearse()) return 2;
+  if (!canRehearse()) return runDemo(scenario);
   console.log(introductionTo(scenario));
   const { profile } = OPTIONS;
   const build = await createPackages().for({ controller: 'on', profile, ...packageOf(name) });
   const options = { ...OPTIONS, heartbeatS: heartbeatOf(name) };
-  const off = await rehearse(name, { ...options, controller: 'off', build: null });
-  const on = await rehearse(name, { ...options, controller: 'on', build });
-  createStory(process.stdout).comparison(off, on);
-  console.log(
-    `\n  Logs of both runs: .lab/logs. Other faults: npm run lab -- list, then npm start -- NAME.`,
-  );
-  const problems = shortcomings(on);
+  const off = await rehearseWithFiles(name, { ...options, controller: 'off', build: null });
+  const on = await rehearseWithFiles(name, { ...options, controller: 'on', build });
+  createStory(process.stdout).comparison(off.result, on.result);
+  const problems = shortcomings(on.result);
   for (const problem of problems) console.error(`not cured: ${problem}`);
+  console.log('\n  Other faults: npm run lab -- list, then npm start -- NAME. Logs: .lab/logs.');
+  if (on.report !== null) console.log(`  Report: ${on.report}`);
   return problems.length === 0 ? 0 : 1;
 };
 

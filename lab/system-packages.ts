@@ -10,6 +10,7 @@ const PACKAGES = {
   iproute2: { apt: 'iproute2', dnf: 'iproute' },
   iptables: { apt: 'iptables', dnf: 'iptables-nft' },
   nftables: { apt: 'nftables', dnf: 'nftables' },
+  chromium: { apt: 'chromium', dnf: 'chromium' },
   maven: { apt: 'maven', dnf: 'maven' },
   python: { apt: 'python3 python3-venv', dnf: 'python3', amazon: 'python3.11' },
   jdk: {

@@ -170,6 +170,16 @@ export const missingFilters = (): readonly MissingTool[] =>
       ]
     : [];
 
+/** The path of a Chromium for the tests of the report page. */
+export const findBrowser = (): string | undefined =>
+  process.env['CHROMIUM'] ??
+  ['chromium', 'chromium-browser', 'google-chrome'].map(findProgram).find(Boolean);
+
+export const missingBrowser = (): readonly MissingTool[] =>
+  findBrowser() === undefined
+    ? [{ tool: 'Chromium', why: 'none on the PATH or in CHROMIUM', get: { package: 'chromium' } }]
+    : [];
+
 const packagesOf = (missing: readonly MissingTool[]): readonly Package[] =>
   missing.flatMap(({ get }) => ('package' in get ? [get.package] : []));
 

@@ -9,6 +9,9 @@ import { commandOf, type Options, readOptions, USAGE } from './bench/options.ts'
 import { pageOf } from './bench/page.ts';
 import { keyOf, missingOf, type PlannedRun, planRuns } from './bench/plan.ts';
 import { publish, readPublished } from './bench/published.ts';
+import { measureCalmTicks } from './bench/recorder/calm-ticks.ts';
+import { measureLargeReports } from './bench/recorder/large-reports.ts';
+import { recorderRows, recorderSection } from './bench/recorder/section.ts';
 import {
   type CommandTime,
   merge,
@@ -24,6 +27,21 @@ import { unmet } from './bench/verdict.ts';
 
 const CHECKOUT = resolve(import.meta.dirname, '..');
 
+const measureRecorder = async (): Promise<NonNullable<Report['recorder']>> => ({
+  machine: await describeMachine(),
+  calm: await measureCalmTicks(),
+  reports: [...(await measureLargeReports())],
+});
+
+/** `--recorder`: with `--publish` the figures replace those on the page, and everything else stays. */
+const benchRecorder = async (options: Options, before: readonly Report[]): Promise<number> => {
+  const recorder = await measureRecorder();
+  console.log(recorderSection({ recorder }).join('\n'));
+  const published = before.at(-1);
+  if (options.publish && published) await publish(CHECKOUT, { ...published, recorder });
+  return recorderRows({ recorder }).every(({ isMet }) => isMet) ? 0 : 1;
+};
+
 const measureAll = async (
   options: Options,
   before: readonly Report[],
@@ -33,12 +51,14 @@ const measureAll = async (
   await prepare();
   const build = await packageQuorate({ profile: 'balanced', line: '5.7', hasStandby: false });
   const startup = { machine, ...(await measureStartup(build)) };
+  const isPartial = options.only.length + options.sections.length + options.controllers.length > 0;
+  const recorder = isPartial ? undefined : await measureRecorder();
   const keep = async (
     runs: readonly PlayedRun[],
     commands: readonly CommandTime[],
   ): Promise<Report> => {
     const sessions = [{ command: commandOf(options), machine, runs: [...runs] }];
-    const now: Report = { sessions, startup, commands: [...commands] };
+    const now: Report = { sessions, startup, recorder, commands: [...commands] };
     const report = merge(before, now);
     if (options.json !== undefined) await writeReport(options.json, report);
     if (options.publish) await publish(CHECKOUT, report);
@@ -91,6 +111,7 @@ const main = async (argv: readonly string[]): Promise<number> => {
     console.log(USAGE);
     return 0;
   }
+  if (options.recorder) return await benchRecorder(options, before);
   const plan = planOf(options, before);
   tellPlan(plan);
   if (options.plan) {

@@ -8,7 +8,13 @@ import { constants, setPriority } from 'node:os';
 import { join, resolve } from 'node:path';
 import { reasonOf } from '../lab/command.ts';
 import { prepare } from '../lab/prepare.ts';
-import { describeMissing, missingFilters, missingTools, setUp } from '../lab/tools.ts';
+import {
+  describeMissing,
+  missingBrowser,
+  missingFilters,
+  missingTools,
+  setUp,
+} from '../lab/tools.ts';
 import { checkAll } from './check.ts';
 
 const CHECKOUT = resolve(import.meta.dirname, '..');
@@ -68,9 +74,9 @@ const packaging = async (isShownAtOnce: boolean): Promise<Tally> => {
 
 /** Downloads and builds of the lab, which contract and lab tests need: here, where it can be told. */
 const preparation = async (): Promise<Tally> => {
-  const missing = setUp(() => [...missingTools(), ...missingFilters()]);
+  const missing = setUp(() => [...missingTools(), ...missingFilters(), ...missingBrowser()]);
   if (missing.length > 0) console.log(describeMissing(missing));
-  // Without the packet filters some tests of the fence are skipped, and nothing else.
+  // Without the packet filters or a browser, the tests that need them are skipped, and nothing else.
   const isLabMissing = missingTools().length > 0;
   try {
     if (!isLabMissing) await prepare();

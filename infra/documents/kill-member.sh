@@ -1,5 +1,5 @@
-# Kills the cluster member on this host and proves it. Run by the SSM agent as root, behind order.sh, processes.sh
-# and containers.sh.
+# Kills the cluster member on this host and proves it. Run by the SSM agent as root, behind order.sh, processes.sh,
+# containers.sh, counters.sh and evidence.sh.
 #
 # Its own exit codes:
 #
@@ -58,6 +58,7 @@ options_of() { # pid
 # user's rights, and without the agent's environment. It stands outside of the limits of the service's unit, so no sudo and
 # no other set-uid program gives it more. From a container's folder nothing runs here.
 capture_jvm() { # pid
+  request_thread_dump "$1"
   jcmd= uid=$(id_of "$1" Uid) gid=$(id_of "$1" Gid) as_member=(env -i "PATH=$PATH")
   if [ "/proc/$1/root" -ef / ] && [ -n "$uid" ] && [ -n "$gid" ]; then
     if [ "$uid" = "$EUID" ]; then
@@ -72,21 +73,17 @@ capture_jvm() { # pid
   if [ -n "$jcmd" ]; then
     timeout -s KILL "$limit" "${as_member[@]}" "$jcmd" "$1" Thread.print >"$log-$1-threads.txt" 2>&1 &
     timeout -s KILL "$limit" "${as_member[@]}" "$jcmd" "$1" VM.metaspace >"$log-$1-metaspace.txt" 2>&1 &
-  else
-    # The dump goes to the service's own output, which is in the journal.
-    kill -QUIT "$1"
   fi
 }
 
 # As much as can be had in CaptureMs. Everything runs beside the rest and is cut off: a hung JVM answers none of it.
 capture() {
-  log=$(writable_folder "$root/var/log/quorate" "$root/run/quorate") || return 0
-  log=$log/fence-$fence
   limit=$(printf '%d.%03d' $((10#$SSM_CaptureMs / 1000)) $((10#$SSM_CaptureMs % 1000)))
   # In KiB for each file: a tool that outlives its time keeps its file open, and must not fill the disk.
   ulimit -f 65536
   for pid in $pids; do
     { options_of "$pid"; cat "/proc/$pid/status" "/proc/$pid/limits"; } >"$log-$pid-process.txt"
+    jvm_counters "$pid" >"$log-$pid-counters.txt" &
     # A process that is stopped can give no dump, so the kill does not wait for one.
     case $(stat_field "$pid" 3) in [Tt]) continue ;; esac
     # Attaching sends SIGQUIT, which ends every other program.
@@ -96,9 +93,14 @@ capture() {
   wait
 }
 
+# Sets `log`, the prefix of the evidence files. It stays empty when nothing is captured.
 capture_within() {
+  log=
   [ "$((10#$SSM_CaptureMs))" -gt 0 ] || return 0
-  deadline_ms=$(($(now_ms) + 10#$SSM_CaptureMs))
+  captured_at_ms=$(now_ms)
+  deadline_ms=$((captured_at_ms + 10#$SSM_CaptureMs))
+  folder=$(writable_folder "$root/var/log/quorate" "$root/run/quorate") || return 0
+  log=$folder/fence-$fence
   # Without the lock and without this script's output, so that nothing waits for a straggler.
   capture 9>&- >/dev/null 2>&1 </dev/null &
   while kill -0 $! 2>/dev/null && [ "$(now_ms)" -lt "$deadline_ms" ]; do sleep 0.02; done
@@ -150,4 +152,8 @@ refuse_late
 kill_processes
 prove
 keep_down
-finish 0 "killed pid $told, fence $fence"
+# The result comes before the evidence too, because the controller's status call returns only the first 2,500 characters.
+result="killed pid $told, fence $fence"
+echo "$result"
+summarise_evidence 2>/dev/null 9>&-
+finish 0 "$result"

@@ -51,4 +51,6 @@ mainSteps:
         - ${file(infra/documents/order.sh)}
         - ${file(infra/documents/processes.sh)}
         - ${file(infra/documents/containers.sh)}
+        - ${file(infra/documents/counters.sh)}
+        - ${file(infra/documents/evidence.sh)}
         - ${file(infra/documents/kill-member.sh)}

@@ -32,7 +32,7 @@ import { createInvocations } from './lambda/invocations.ts';
 import { createLambda, type Endpoints, type Lambda, lambdaArn } from './lambda/lambda.ts';
 import { lambdaHandlers } from './lambda/lambda-api.ts';
 import { createAsyncEvents } from './lambda/lambda-events.ts';
-import type { Region, RegionOptions } from './region.ts';
+import type { Region, RegionOptions } from './region-types.ts';
 import { createSleep, type Sleep } from './sleep.ts';
 import { createSsm } from './ssm/ssm.ts';
 import { ssmHandlers } from './ssm/ssm-api.ts';

@@ -29,7 +29,7 @@ import type { Clients } from './gateway/clients.ts';
 import type { Dispatch } from './gateway/dispatch.ts';
 import { createRawCalls } from './gateway/raw-calls.ts';
 import { AWS_PACE, type Pace } from './pace.ts';
-import type { RegionOptions } from './region.ts';
+import type { RegionOptions } from './region-types.ts';
 import type { Sleep } from './sleep.ts';
 
 const PENDING_MS = 2_000;

@@ -116,7 +116,7 @@ const orderedEviction: Scenario = {
   ],
 };
 
-const OTHER_ORDER = /"ok":false.*stands for another order/;
+const OTHER_ORDER = /"ok":false.*was used for another command/;
 const DONE = /"ok":true,"answer":"done"/;
 
 /** What a replacement in good order calls. */

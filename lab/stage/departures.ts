@@ -1,5 +1,4 @@
 /** Who left the others' lists, and when. Pure but for its memory and the clock. */
-import type { Lists } from './truth.ts';
 
 export interface Departures {
   /** @param groups of the hosts that are on, by address: who is not in here is off */
@@ -42,3 +41,6 @@ export const createDepartures = (nowMs: () => number = Date.now): Departures => 
 /** A member that is cut off goes on with its old list, though most members in it have dropped it. */
 const isOutdated = (asked: string, list: readonly string[], lists: Lists): boolean =>
   list.filter((address) => lists.get(address)?.includes(asked) === false).length > list.length / 2;
+
+/** Addresses that a member lists, oldest first; `null` when it did not answer. */
+export type Lists = ReadonlyMap<string, readonly string[] | null>;

@@ -2,17 +2,16 @@
  * The ground truth of the cluster, seen by the lab itself: every member is asked directly, from the
  * router, for its own list of members. The controller's words play no part in it.
  */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import { PLAN } from '../parts.ts';
+import type { Lists } from './departures.ts';
 import { createDepartures } from './departures.ts';
 import { addressesIn } from './member-list.ts';
 
 const LOOK_EVERY_MS = 200;
 /** A healthy member answers in 1-4 ms. */
 const ANSWER_WITHIN_MS = 500;
-
-/** Addresses that a member lists, oldest first; `null` when it did not answer. */
-export type Lists = ReadonlyMap<string, readonly string[] | null>;
 
 export interface Truth {
   /** The last look: lists by address of the member asked. */

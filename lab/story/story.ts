@@ -30,7 +30,7 @@ export interface Story {
   phase(text: string): void;
   note(text: string): void;
   /** Introduces instances, or tells their new roles: later lines name them by id, zone, address and role. */
-  cast(players: readonly Player[]): void;
+  cast(players: readonly Player[], how?: { readonly isSilent: boolean }): void;
   /** What users saw in the last second. */
   users(view: UsersView): void;
   /** What Quorate said in one tick. The same again is counted, not printed; of a sentence that begins like the last, the rest. */
@@ -144,7 +144,7 @@ const createUsersLine = (terminal: Terminal, full: number) => {
   };
   return {
     line,
-    legend: `(each line is one second of users' calls: ${good} served, ${bad} failed)`,
+    legend: `(one second of requests: ${good} served, ${bad} failed)`,
   };
 };
 
@@ -177,10 +177,10 @@ export const createStory = (out: Out, options: StoryOptions = {}): Story => {
       page.heading(text);
     },
     note: (text) => page.tell('note', withShortIds(text), { format: 'dim' }),
-    cast: (introduced) => {
+    cast: (introduced, how) => {
       for (const player of introduced) {
         players.set(player.instanceId, player);
-        page.tell('who', who(player.instanceId));
+        if (how?.isSilent !== true) page.tell('who', who(player.instanceId));
       }
     },
     users: (view) => {

@@ -64,13 +64,13 @@ const quoted = (text: string): string =>
 const property = (name: string, value: number | string): Pick<Rule, 'remedy' | 'flags'> => ({
   remedy: (_, { configured }) =>
     configured.includes(name)
-      ? `set ${name} to ${value} in Hazelcast's configuration on every member, and restart them one after the other`
+      ? `set ${name} to ${value} in Hazelcast's configuration on every member, and restart them one at a time`
       : ONE_BY_ONE,
   flags: ({ configured }) => (configured.includes(name) ? [] : [`-D${name}=${value}`]),
 });
 
 const ONE_BY_ONE =
-  'add this to the flags of the JVM, in the launch template or image too, and restart the members one after the other';
+  'add this to the JVM flags, in the launch template or image too, and restart the members one at a time';
 
 export const RULES: readonly Rule[] = [
   {
@@ -82,7 +82,7 @@ export const RULES: readonly Rule[] = [
   {
     name: 'shadow mode',
     of: 'acts',
-    remedy: 'write mode: act in the fleets file and deploy, once its decisions have convinced you',
+    remedy: 'set mode: act in the fleets file and deploy, once you trust its decisions',
     source: 'docs/runbook.md, I5',
   },
   {
@@ -236,7 +236,7 @@ export const RULES: readonly Rule[] = [
       check: slownessOf(check) > slownessOf(CHECK) ? quicker(check) : check,
     }),
     remedy: ({ check }) =>
-      `set the target group's health check to every ${check.intervalS} s, a time-out of ${check.timeoutS} s, unhealthy after ${check.failures} failures, healthy after ${check.successes} good answers`,
+      `set the target group's health check to every ${check.intervalS} s, a timeout of ${check.timeoutS} s, unhealthy after ${check.failures} failures, healthy after ${check.successes} good answers`,
     commands: ({ check }, { checked }) => [
       `aws elbv2 modify-target-group --target-group-arn ${checked} --health-check-interval-seconds ${check.intervalS} --health-check-timeout-seconds ${check.timeoutS} --unhealthy-threshold-count ${check.failures} --healthy-threshold-count ${check.successes}`,
     ],
@@ -248,7 +248,7 @@ export const RULES: readonly Rule[] = [
     right: ({ deregistrationS }) => ({
       deregistrationS: Math.min(deregistrationS, DEREGISTRATION_S),
     }),
-    remedy: `set deregistration_delay.timeout_seconds of the target group to ${DEREGISTRATION_S}, or to your longest call`,
+    remedy: `set deregistration_delay.timeout_seconds of the target group to ${DEREGISTRATION_S}, or to your longest request`,
     commands: ({ deregistrationS }, { draining }) => [
       setAttributes(draining, `Key=deregistration_delay.timeout_seconds,Value=${deregistrationS}`),
     ],

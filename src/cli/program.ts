@@ -5,6 +5,7 @@ import { followAwsCli } from '../config/settings.ts';
 import { HOME, versionOf } from '../deploy/home.ts';
 import { ConfigInvalid, QuorateError, StateUnreadable, StoreUnavailable } from '../loop/errors.ts';
 import { type Refusal, refusal } from '../requests/reply.ts';
+import { addIncidents } from './incidents/commands.ts';
 import { history } from './inspect/history.ts';
 import { explain, plan, probe } from './inspect/look.ts';
 import { status } from './inspect/status.ts';
@@ -54,21 +55,21 @@ const createProgram = (about: Omit<Run, 'optionsOf'>): Command => {
   const { terminal, setExit } = about;
   const program = new Command('quorate')
     .description('Keeps a stateful cluster on EC2 quorate.')
-    .option('--fleet <name>', 'the fleet that is meant; not needed when there is only one')
+    .option('--fleet <name>', 'fleet name; optional when there is only one')
     .option('--fleets <file>', `fleets file (default: ${DEFAULT_FLEETS})`)
-    .option('--stage <name>', 'which deployment (default: as in the fleets file, or prod)')
+    .option('--stage <name>', 'deployment stage (default: as in the fleets file, or prod)')
     .option('--region <name>', 'AWS region (default: as in the fleets file, or as for the AWS CLI)')
     .option(
       '--store <where>',
       'file:PATH or dynamodb:TABLE (default: dynamodb:quorate-STAGE-state)',
     )
-    .option('--profile <name>', 'of AWS, as the AWS CLI takes it')
-    .option('--json', 'answer in JSON')
-    .version(versionOf(HOME), '--version', 'say which version this is')
+    .option('--profile <name>', 'AWS profile, as for the AWS CLI')
+    .option('--json', 'print the result as JSON')
+    .version(versionOf(HOME), '--version', 'print the version')
     .addHelpText('afterAll', EXITS)
     // Each command says itself what it takes.
     .configureHelp({ showGlobalOptions: true, subcommandTerm: (command) => command.name() })
-    .showHelpAfterError('(--help says what there is)')
+    .showHelpAfterError('(run with --help for usage)')
     .exitOverride()
     .configureOutput({
       writeOut: (text) => text.trimEnd().split('\n').forEach(terminal.out),
@@ -82,34 +83,33 @@ const createProgram = (about: Omit<Run, 'optionsOf'>): Command => {
   addBeginning(program, running);
   addDeploying(program, running);
   addNotify(program, running);
-  program.commandsGroup('Look, and change nothing:');
+  program.commandsGroup('Inspect (read-only):');
   addLooks(program, running);
-  program.commandsGroup('Stop it:');
+  addIncidents(program, running);
+  program.commandsGroup('Pause and resume:');
   addPauses(program, running);
   addKeep(program, running);
-  program.commandsGroup('Have it act:');
+  program.commandsGroup('Take action:');
   addOrders(program, running);
-  program.commandsGroup('More:').helpCommand('help [command]', 'say what a command takes');
+  program.commandsGroup('More:').helpCommand('help [command]', 'show help for a command');
   program
     .command('rehearse')
-    .description('have a member of a staging fleet hang, and time the cure')
-    .addArgument(new Argument('<what>', 'what happens').choices(['hung-member']))
-    .argument('[node]', 'instance id; one that works otherwise')
-    .option('--for <duration>', 'then it goes on by itself', '3m')
-    .option('--yes', 'do not ask again')
+    .description('hang a member of a staging fleet and time the recovery')
+    .addArgument(new Argument('<what>', 'fault to inject').choices(['hung-member']))
+    .argument('[node]', 'instance id (default: a healthy member)')
+    .option('--for <duration>', 'time until the member resumes', '3m')
+    .option('--yes', 'skip the confirmation')
     .action(async (_: string, node: string | undefined, own: { for: string; yes?: boolean }) => {
       const { rehearse } = await import('./operate/rehearse.ts');
       setExit(await rehearse({ ...optionsOf(), ...own, node }, terminal));
     });
   program
     .command('watch')
-    .description('run the loop as a process, without Lambda')
-    .option('--event-bus <name>', 'where it tells (default: quorate-STAGE)')
-    .option(
-      '--documents <name>',
-      'what the names of the SSM documents begin with (default: quorate-STAGE)',
-    )
-    .action(async (own: { eventBus?: string; documents?: string }) => {
+    .description('run the controller as a process, without Lambda')
+    .option('--event-bus <name>', 'event bus to publish to (default: quorate-STAGE)')
+    .option('--documents <name>', 'name prefix of the SSM documents (default: quorate-STAGE)')
+    .option('--recordings <folder>', 'for incident recordings (default: .quorate-recordings)')
+    .action(async (own: { eventBus?: string; documents?: string; recordings?: string }) => {
       const { watch } = await import('./operate/watch.ts');
       const options = optionsOf();
       const names = { eventBus: `quorate-${options.stage}`, documents: `quorate-${options.stage}` };
@@ -123,9 +123,9 @@ const addBeginning = (program: Command, { terminal, setExit }: Run): void => {
   // Sub-commands inherit exitOverride and output when they are made by `command`.
   program
     .command('init')
-    .description('write a first fleets file, in a repository of your own')
-    .argument('[folder]', 'new or not', '.')
-    .option('--no-aws', 'ask AWS for nothing: no groups, subnets and load balancers are offered')
+    .description('create a first fleets file in your own repository')
+    .argument('[folder]', 'target folder, created if missing', '.')
+    .option('--no-aws', 'do not look up groups, subnets and load balancers in AWS')
     .action(async (folder: string, { aws }: { aws: boolean }) => {
       const { init } = await import('./setup/init.ts');
       const { profile, region } = program.opts<GivenOptions>();
@@ -134,11 +134,11 @@ const addBeginning = (program: Command, { terminal, setExit }: Run): void => {
     });
   program
     .command('check')
-    .description('whether a fleets file is right, every problem at once')
-    .argument('[file]', 'fleets file; --fleets otherwise')
+    .description('validate a fleets file and list every problem')
+    .argument('[file]', 'fleets file (default: --fleets)')
     .option('--cost', 'show the monthly cost of each fleet, in --region or eu-central-1')
-    .option('--template <file>', 'with --cost: as packaging leaves it', packagedTemplate())
-    .option('--nodes <count>', 'with --cost: in each fleet', '3')
+    .option('--template <file>', 'with --cost: the packaged template', packagedTemplate())
+    .option('--nodes <count>', 'with --cost: nodes per fleet', '3')
     .action((file: string | undefined, own: Omit<CostOptions, 'region'> & { cost?: boolean }) => {
       const { fleets = DEFAULT_FLEETS, region = 'eu-central-1' } = program.opts<GivenOptions>();
       setExit(
@@ -154,11 +154,11 @@ const addLooks = (program: Command, running: Run): void => {
   const { terminal, setExit, optionsOf } = running;
   program
     .command('status')
-    .description('how each fleet is, what Quorate does, what is left for you')
+    .description('show fleet health, current actions and next steps')
     .action(async () => setExit(await status(optionsOf(), terminal)));
   program
     .command('history')
-    .description('what happened, who or what acted, whether users felt it')
+    .description('list past incidents, their impact and who acted')
     .option('--since <when>', '12h, 7d or a time such as 2026-11-23T20:00Z', '24h')
     .action(async (own: { since: string }) =>
       setExit(await history({ ...optionsOf(), ...own }, terminal)),
@@ -166,7 +166,7 @@ const addLooks = (program: Command, running: Run): void => {
   addRounds(program, running);
   program
     .command('audit')
-    .description('what your settings cost in seconds and sessions')
+    .description('find settings that slow recovery or lose sessions')
     .action(async () => {
       const { audit } = await import('./inspect/audit.ts');
       setExit(await audit(optionsOf(), terminal));
@@ -178,21 +178,21 @@ const addRounds = (program: Command, { terminal, setExit, optionsOf }: Run): voi
   const optionsWith = (own: { local?: boolean }): BackendOptions => ({ ...optionsOf(), ...own });
   program
     .command('probe')
-    .description('one round of probes, as each observer sees it')
-    .argument('[node]', 'instance id; all nodes otherwise')
+    .description("run one round of probes and show each prober's results")
+    .argument('[node]', 'instance id (default: all nodes)')
     .option(...LOCAL)
     .action(async (node: string | undefined, own: { local?: boolean }) =>
       setExit(await probe(optionsWith(own), terminal, node)),
     );
   program
     .command('plan')
-    .description('what would be done now, and which rails hold what')
+    .description('show planned actions and the rules that block them')
     .option(...LOCAL)
     .action(async (own: { local?: boolean }) => setExit(await plan(optionsWith(own), terminal)));
   program
     .command('explain')
-    .description('why a node is what it is, and what happens next')
-    .argument('[node]', 'instance id; all nodes otherwise')
+    .description("explain a node's condition and what happens next")
+    .argument('[node]', 'instance id (default: all nodes)')
     .option(...LOCAL)
     .action(async (node: string | undefined, own: { local?: boolean }) =>
       setExit(await explain(optionsWith(own), terminal, node)),

@@ -3,6 +3,8 @@ import { createActuator } from '../adapters/aws/actions/actuator.ts';
 import { createMoveReader } from '../adapters/aws/actions/move-reader.ts';
 import { createInventory } from '../adapters/aws/inventory/inventory.ts';
 import { lambdaObserver } from '../adapters/aws/lambda/lambda-observer.ts';
+import { createOutputReader } from '../adapters/aws/recording/command-output.ts';
+import { createSegmentWriter } from '../adapters/aws/recording/segment-writer.ts';
 import { type AwsClients, createClients } from '../adapters/aws/sdk/clients.ts';
 import { createDynamoStore } from '../adapters/aws/store/dynamo-store.ts';
 import { createReporter } from '../adapters/aws/telemetry/reporter.ts';
@@ -11,7 +13,9 @@ import { createLog, type Log } from '../adapters/system/log.ts';
 import { bundledFleets } from '../config/bundled-fleets.ts';
 import type { Fleet, Settings } from '../config/fleet.ts';
 import { readSettings } from '../config/settings.ts';
-import type { Deps, StateStore } from '../loop/ports.ts';
+import { isFrugal } from '../cost/cost.ts';
+import type { Clock, Deps, Recorder, StateStore } from '../loop/ports.ts';
+import { createRecorder, type RecorderParts } from '../recording/recorder.ts';
 
 export interface ComposedFleet extends Fleet {
   readonly deps: Deps;
@@ -31,9 +35,9 @@ export const composeDeps = (
   {
     log = createLog(),
     store = createDynamoStore({ table: settings.table, clients }),
-  }: { readonly log?: Log; readonly store?: StateStore } = {},
+    clock = systemClock,
+  }: { readonly log?: Log; readonly store?: StateStore; readonly clock?: Clock } = {},
 ): Deps => {
-  const clock = systemClock;
   const { history } = store;
   return {
     clock,
@@ -43,5 +47,26 @@ export const composeDeps = (
     actuator: createActuator({ fleet, settings, clients, clock }),
     store,
     reporter: createReporter({ fleet, settings, clients, clock, log, history }),
+    ...(settings.recordings !== undefined && {
+      recorder: composeRecorder(fleet, clients, log, {
+        writer: createSegmentWriter(settings.recordings, clients),
+        // A write a minute would add a quarter to the cost of a fleet that ticks once a minute.
+        calmTicks: isFrugal(fleet) ? 'lead-up' : 'all',
+      }),
+    }),
   };
 };
+
+export const composeRecorder = (
+  { name }: Fleet,
+  clients: AwsClients,
+  log: Log,
+  storage: Pick<RecorderParts, 'writer' | 'calmTicks'>,
+): Recorder =>
+  createRecorder({
+    ...storage,
+    fleet: name,
+    clock: systemClock,
+    readOutput: createOutputReader(clients.once.ssm),
+    warn: (message) => log.warn(message, { fleet: name }),
+  });

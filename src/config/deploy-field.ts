@@ -17,7 +17,7 @@ export const deployField = v.pipe(
       ),
       account: v.pipe(
         v.exactOptional(text(/^\d{12}$/, 'an account id of 12 digits')),
-        v.description('AWS account. With credentials of another one nothing is deployed.'),
+        v.description('AWS account. Credentials of another account are refused.'),
       ),
       stage: v.pipe(
         v.exactOptional(text(/^[A-Za-z0-9-]{1,32}$/, 'letters, digits and dashes, such as prod')),
@@ -40,18 +40,18 @@ export const deployField = v.pipe(
       ),
       watchers: v.pipe(
         v.exactOptional(v.array(text(ARN, 'the ARN of a role or user'), allowed('a list of ARNs'))),
-        v.description('Roles and users that run `quorate watch`, or order with --local.'),
+        v.description('Roles and users that run `quorate watch`, or commands with --local.'),
       ),
       slack: v.pipe(
         v.exactOptional(secretName),
         v.description(
-          'A secret of Secrets Manager: what follows https://hooks.slack.com/services/ in the address of an incoming webhook. People are told there, too.',
+          'A secret of Secrets Manager: what follows https://hooks.slack.com/services/ in the address of an incoming webhook. Notifications are also posted there.',
         ),
       ),
       pagerduty: v.pipe(
         v.exactOptional(secretName),
         v.description(
-          'A secret of Secrets Manager: the key of an integration with the Events API v2. People are paged for what needs one.',
+          'A secret of Secrets Manager: the key of an integration with the Events API v2. Incidents that need a person page there.',
         ),
       ),
       pagerdutyRegion: v.pipe(

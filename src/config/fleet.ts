@@ -116,4 +116,6 @@ export interface Settings {
   readonly resumer: string;
   /** The deployment that notifications name. */
   readonly target?: Target;
+  /** The bucket of the flight recorder. Absent: nothing is recorded in S3. */
+  readonly recordings?: string;
 }

@@ -40,7 +40,7 @@ const leastTtl = durationOr({
   standardMs: 5_000,
   minMs: 0,
   maxMs: 3_600_000,
-  help: 'An entry that ends sooner is not carried.',
+  help: 'Entries that expire sooner are not copied.',
 });
 
 /** Where a fleet can move to, how users are routed there, and which sessions go along. */
@@ -67,17 +67,19 @@ const sideFields = {
         maps: v.pipe(
           v.array(mapName, allowed('a list of map names such as [sessions]')),
           v.minLength(1, 'found an empty list; allowed: at least one map'),
-          v.description('Maps whose entries are carried to the new cluster.'),
+          v.description('Maps that are copied to the new cluster.'),
         ),
         entriesPerS: v.pipe(
           v.optional(wholeNumber(1, 1_000_000, 'a whole number from 1 to 1000000'), 15_000),
-          v.description('At most so many entries a second. Default 15000.'),
+          v.description('Rate limit, in entries per second. Default 15000.'),
         ),
         leastTtl,
         vault: vaultField,
       }),
     ),
-    v.description('What is carried to the standby. Needs standby and Hazelcast 4.x or 5.x.'),
+    v.description(
+      'Session replication to the standby group. Needs standby and Hazelcast 4.x or 5.x.',
+    ),
   ),
 };
 
@@ -92,7 +94,7 @@ const network = v.pipe(
 export const fleetSchema = block({
   mode: v.pipe(
     v.optional(words(['shadow', 'act']), 'shadow'),
-    v.description('shadow: decide and tell, act on nothing. act: evict and replace.'),
+    v.description('shadow: decide and notify, take no action. act: evict and replace.'),
   ),
   kind: v.pipe(v.optional(words(['hazelcast']), 'hazelcast'), v.description('Kind of cluster.')),
   group: v.pipe(
@@ -103,7 +105,7 @@ export const fleetSchema = block({
     v.array(network, allowed('a list of IPv4 blocks such as [10.77.0.0/16]')),
     v.minLength(1, 'found an empty list; allowed: at least one IPv4 block'),
     v.description(
-      'IPv4 blocks that hold the instances: observers connect to nothing else, but for the load balancer.',
+      'IPv4 CIDR blocks of the instances. Probers connect only to these and to the load balancer.',
     ),
   ),
   member: v.pipe(
@@ -118,7 +120,7 @@ export const fleetSchema = block({
       ),
       version: v.pipe(
         v.optional(words(['2.x', '3.x', '4.x', '5.x']), '5.x'),
-        v.description('Line of Hazelcast. Default 5.x.'),
+        v.description('Hazelcast major version. Default 5.x.'),
       ),
       cluster: v.pipe(
         v.optional(clusterName, 'dev'),
@@ -135,11 +137,13 @@ export const fleetSchema = block({
         path: text(/^\/[!-~]{0,511}$/, 'a path that begins with / and has no spaces'),
         https: v.pipe(
           v.exactOptional(v.boolean(allowed('true or false'))),
-          v.description('It speaks HTTPS only. Any certificate will do. Default false.'),
+          v.description('Use HTTPS. The certificate is not verified. Default false.'),
         ),
       }),
     ),
-    v.description('What users call; a 2xx answer is good. A symptom, never a verdict on a member.'),
+    v.description(
+      'Health endpoint of the application; 2xx is healthy. A failure is a symptom, not a verdict on a member.',
+    ),
   ),
   memory: v.pipe(
     v.optional(
@@ -150,7 +154,7 @@ export const fleetSchema = block({
       }),
     ),
     v.description(
-      "Where the JVM's memory is told: Prometheus text (default path /metrics), Spring Boot Actuator (/actuator/metrics) or Jolokia (/jolokia).",
+      'JVM memory metrics: Prometheus text (default path /metrics), Spring Boot Actuator (/actuator/metrics) or Jolokia (/jolokia).',
     ),
   ),
   ...sideFields,
@@ -168,34 +172,34 @@ export const fleetSchema = block({
         secret: v.pipe(
           secretName,
           v.description(
-            'Secret of Secrets Manager: what the header x-quorate-key says. Never the key itself.',
+            'Secret of Secrets Manager: the value of the header x-quorate-key. Never the key itself.',
           ),
         ),
       }),
     ),
-    v.description('A webhook that is told when users are moved to another cluster.'),
+    v.description('A webhook that is notified when traffic moves to another cluster.'),
   ),
   profile: v.pipe(
     v.optional(words(['careful', 'balanced', 'eager']), 'balanced'),
     v.description(
-      'How long a member may misbehave: careful 30s/15s, balanced 10s/5s, eager 4s/3s.',
+      'How long a member may be unresponsive / faulty: careful 30s/15s, balanced 10s/5s, eager 4s/3s.',
     ),
   ),
   prefer: v.pipe(
     v.optional(words(['data', 'mitigation']), 'mitigation'),
     v.description(
-      'When copies are not made again in time after a loss: data waits with the next kill for as long as it takes, mitigation goes on.',
+      'When backups are not back in sync in time after a loss: data delays the next kill until they are, mitigation proceeds.',
     ),
   ),
   failover: v.pipe(
     v.optional(words(['tell', 'act']), 'tell'),
     v.description(
-      'When the majority is lost: tell decides and tells, and begins when a person orders it; act begins by itself. Default tell.',
+      'On quorum loss: tell notifies and waits for your command; act fails over automatically. Default tell.',
     ),
   ),
   policy: v.pipe(
     v.optional(block(policyFields), {}),
-    v.description('Overrides of single numbers. Rarely needed.'),
+    v.description('Overrides of single timeouts and limits. Rarely needed.'),
   ),
 });
 
@@ -211,7 +215,7 @@ export const fleetsSchema = block({
       ({ input }) =>
         `found ${Object.keys(input).length} fleets; allowed: at most ${FLEETS_MAX} in a file, others in a deployment of their own`,
     ),
-    v.description('What is watched as one, by name.'),
+    v.description('The clusters that Quorate monitors, by name.'),
   ),
   deploy: deployField,
 });

@@ -54,7 +54,7 @@ export const policyProblems = (policy: Policy): readonly PolicyProblem[] => {
   needs(
     policy.fenceMs <= FENCE_MAX_MS,
     ['fenceMs'],
-    (a) => `${a} must not exceed 10 minutes: hosts refuse to shut an address out for longer`,
+    (a) => `${a} must not exceed 10 minutes: hosts refuse longer fences`,
   );
   needs(
     policy.fenceMs >= 4 * policy.fenceDeadlineMs,

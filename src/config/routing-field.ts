@@ -69,7 +69,7 @@ export const routingField = v.pipe(
       ),
     }),
   ),
-  v.description('What leads users to one of the two groups.'),
+  v.description('What routes traffic to the active group.'),
 );
 
 export type RoutingEntry = NonNullable<v.InferOutput<typeof routingField>>;

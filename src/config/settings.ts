@@ -21,6 +21,7 @@ const schema = v.object({
   DOCUMENTS: name('what the names of the SSM documents begin with'),
   COURIER: v.optional(v.pipe(v.string(), v.regex(/^[\w.:/-]*$/)), ''),
   RESUMER: v.optional(v.pipe(v.string(), v.regex(/^[\w.:/+=,@-]*$/)), ''),
+  RECORDINGS: v.optional(name('the name of the S3 bucket for recordings')),
   PROBERS: v.pipe(
     v.string('is not set; it needs the names of the prober functions, with commas between them'),
     v.transform((list) => list.split(',').map((prober) => prober.trim())),
@@ -36,7 +37,7 @@ export const readSettings = (environment: Environment = process.env): Settings =
       parsed.issues.map(({ path, message }) => problemOf(String(path?.[0].key), message)),
     );
   }
-  const { TABLE, EVENT_BUS, DOCUMENTS, PROBERS, COURIER, RESUMER } = parsed.output;
+  const { TABLE, EVENT_BUS, DOCUMENTS, PROBERS, COURIER, RESUMER, RECORDINGS } = parsed.output;
   const { ACCOUNT, AWS_REGION, STAGE } = environment;
   return {
     table: TABLE,
@@ -48,6 +49,7 @@ export const readSettings = (environment: Environment = process.env): Settings =
     ...(STAGE !== undefined && {
       target: { account: ACCOUNT ?? null, region: AWS_REGION ?? null, stage: STAGE },
     }),
+    ...(RECORDINGS !== undefined && { recordings: RECORDINGS }),
   };
 };
 

@@ -12,22 +12,22 @@ export const sideProblems = (name: string, entry: FleetEntry): readonly Unplaced
     [
       standby !== undefined && routing === undefined,
       ['standby'],
-      'found no routing beside it; required: the listener, rule, load balancer or record that leads users to one of the two groups',
+      'found no routing beside it; required: the listener, rule, load balancer or record that routes traffic to the active group',
     ],
     [
       standby !== undefined && entry.application === undefined,
       ['standby'],
-      'found no application beside it; required: what is called to verify the new side before users go there',
+      'found no application beside it; required: the endpoint that verifies the new cluster before traffic is switched',
     ],
     [
       routing !== undefined && standby === undefined,
       ['routing'],
-      'found no standby beside it; required: the group that users can be led to',
+      'found no standby beside it; required: the group that traffic can be routed to',
     ],
     [
       sessions !== undefined && standby === undefined,
       ['sessions'],
-      'found no standby beside it; required: the group whose cluster the sessions are carried to',
+      'found no standby beside it; required: the group whose cluster the sessions are copied to',
     ],
     [
       standby?.group === entry.group,
@@ -37,17 +37,17 @@ export const sideProblems = (name: string, entry: FleetEntry): readonly Unplaced
     [
       standby?.cluster === member.cluster,
       ['standby', 'cluster'],
-      `found "${member.cluster}", which is the cluster name in member; allowed: another one, so that the two sides never join each other`,
+      `found "${member.cluster}", which is the cluster name in member; allowed: another one, so that the two clusters never merge`,
     ],
     [
       sessions !== undefined && (member.version === '2.x' || member.version === '3.x'),
       ['sessions'],
-      `found member version ${member.version}; allowed: 4.x or 5.x, of which sessions can be carried`,
+      `found member version ${member.version}; allowed: 4.x or 5.x, whose sessions can be copied`,
     ],
     [
       (sessions?.vault?.maxAge ?? Infinity) < VAULT_AGES * (sessions?.vault?.every ?? 0),
       ['sessions', 'vault', 'maxAge'],
-      `found less than ${VAULT_AGES} x every; allowed: more, so that one generation may fail`,
+      `found less than ${VAULT_AGES} x every; allowed: more, so that one snapshot may fail`,
     ],
   ];
   return [...rules, ...routingRules(entry)]

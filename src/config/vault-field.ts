@@ -20,19 +20,19 @@ const fields = {
     standardMs: 300_000,
     minMs: 60_000,
     maxMs: 3_600_000,
-    help: 'How often a generation is taken: later writes and log-outs are not in it.',
+    help: 'Snapshot interval. Later writes and logouts are not in a snapshot.',
   }),
   maxAge: durationOr({
     standardMs: 3_600_000,
     minMs: 120_000,
     maxMs: 86_400_000,
-    help: 'An older generation is not used.',
+    help: 'Older snapshots are not restored.',
   }),
 };
 
 export const vaultField = v.pipe(
   v.optional(block(fields)),
   v.description(
-    'Generations of the maps outside of the cluster, for a total loss. Its promise is weaker: docs/deploy.md.',
+    'Session snapshots in S3, restored after a total loss. Later writes are lost: see docs/deploy.md.',
   ),
 );

@@ -3,6 +3,7 @@
  * minute of ticks every second is a few hundred more probes.
  */
 import type { Fleet } from '../config/fleet.ts';
+import { RETENTION_DAYS } from '../recording/segments.ts';
 import {
   FRUGAL_LOADS,
   FRUGAL_METRIC_CALLS_A_MINUTE,
@@ -17,6 +18,7 @@ import {
   METRICS,
   MINUTES_A_MONTH,
   RENEWALS_A_MINUTE,
+  recordedBytes,
   roundMs,
   rowBytes,
   WATCH_S,
@@ -47,6 +49,33 @@ export const fleetCost = (about: Fleetwise): readonly CostLine[] => [
   ...proberCost(about),
   ...storeCost(about),
   ...tellingCost(about),
+  // A frugal fleet stores only its incidents.
+  ...(isFrugal(about.fleet)
+    ? []
+    : recordingCost(1, ticksAMinute(about.fleet) * recordedBytes(about.nodes), about.prices)),
+];
+
+/** The stored amount is that of a bucket in which as much expires as is added. */
+export const recordingCost = (
+  writesPerMinute: number,
+  bytesPerMinute: number,
+  prices: Prices,
+): readonly CostLine[] => [
+  line(
+    'recordings, writes',
+    [[MINUTES_A_MONTH, 'minutes'], [writesPerMinute]],
+    prices.s3PutPer1000,
+    THOUSAND,
+  ),
+  line(
+    'recordings, storage',
+    [
+      [RETENTION_DAYS * 24 * 60, 'minutes'],
+      [bytesPerMinute, 'bytes'],
+    ],
+    prices.s3PerGb,
+    GB,
+  ),
 ];
 
 /** What is there once, however many fleets there are. */

@@ -20,6 +20,9 @@ export interface Prices {
   /** Written. Kept for 30 days it costs less than a cent. */
   readonly logsPerGb: number;
   readonly schedulePerMillion: number;
+  /** S3 Standard: a thousand PUT requests, and a GB for a month. */
+  readonly s3PutPer1000: number;
+  readonly s3PerGb: number;
 }
 
 const US_EAST_1: Prices = {
@@ -33,6 +36,8 @@ const US_EAST_1: Prices = {
   dashboard: 3,
   logsPerGb: 0.5,
   schedulePerMillion: 1,
+  s3PutPer1000: 0.005,
+  s3PerGb: 0.023,
 };
 
 export const PRICES: Readonly<Record<string, Prices>> = {
@@ -42,6 +47,8 @@ export const PRICES: Readonly<Record<string, Prices>> = {
     dynamoPerMillionWrites: 0.7625,
     dynamoPerMillionReads: 0.1525,
     logsPerGb: 0.63,
+    s3PutPer1000: 0.0054,
+    s3PerGb: 0.0245,
   },
 };
 

@@ -44,7 +44,7 @@ export const checkRoles = async (templateFile: string): Promise<void> => {
     );
     if (chars > ROLE_CHARS_MAX) {
       throw new Error(
-        `too many fleets for one deployment: ${name} would have ${chars} characters of rights, and IAM takes ${ROLE_CHARS_MAX}. Give some fleets a file and a deployment of their own`,
+        `too many fleets for one deployment: ${name} would have ${chars} characters of IAM permissions, and the limit is ${ROLE_CHARS_MAX}. Give some fleets a file and a deployment of their own`,
       );
     }
   }

@@ -9,6 +9,7 @@ import { seconds } from '../core/seconds.ts';
 import type { NodeCondition } from '../core/side.ts';
 import { activeSide, evictionsOf, type State } from '../core/state.ts';
 import type { Advice, Message, Report } from '../loop/ports.ts';
+import { isoSecond } from '../postmortem/units.ts';
 import { printable } from '../text/printable.ts';
 import { describeLoss, IMPACT_WORDS, lossHeadline } from './impact-words.ts';
 import { TOLD_ONCE } from './notifications.ts';
@@ -31,7 +32,7 @@ export interface Written {
 
 type Told = Pick<
   Report,
-  'fleet' | 'atMs' | 'mode' | 'cluster' | 'nodes' | 'symptoms' | 'isScaledToZero'
+  'fleet' | 'atMs' | 'mode' | 'cluster' | 'nodes' | 'symptoms' | 'isScaledToZero' | 'incident'
 >;
 
 interface Words {
@@ -52,7 +53,12 @@ export const writeMessage = (told: Told, message: Message, flags: string): Writt
   const lines = topic === 'over' ? overLines(told, message, flags) : linesOf(told, message, flags);
   const title = topic === 'over' ? overTitle(message) : WORDS[topic](told, message).title;
   const subject = `${fleet}${CALLS[moment]}: ${title}${mode === 'shadow' ? ' (shadow mode)' : ''}`;
-  return writeAdvice({ subject, lines, command: 'status' }, flags);
+  const { incident } = told;
+  const isReported = topic === 'over' && incident !== undefined;
+  const report = isReported
+    ? [`Report: npx quorate report ${isoSecond(incident.sinceMs)} ${flags}`]
+    : [];
+  return writeAdvice({ subject, lines: [...lines, ...report], command: 'status' }, flags);
 };
 
 export const writeAdvice = ({ subject, lines, command }: Advice, flags: string): Written => ({

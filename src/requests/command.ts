@@ -82,14 +82,15 @@ export const carryOut = async (
 const RETIRE = { kind: 'replace', instanceId: RETAINED_GROUP } as const;
 
 const ON_ITS_WAY =
-  'a test message is on its way: by mail, and to Slack and PagerDuty where they are set up. It takes a minute at most';
+  'a test notification was sent by email, and to Slack and PagerDuty if configured. It arrives within a minute';
 
 const notify = async (
   { deps: { reporter } }: Watchable,
   { by, requestId }: { readonly by: string; readonly requestId: string },
 ): Promise<CommandReply> => {
   try {
-    if (reporter.notify === undefined) return refusal('refused', 'nobody is told from here');
+    if (reporter.notify === undefined)
+      return refusal('refused', 'notifications are not available here');
     await reporter.notify(by);
     return { ok: true, answer: 'done', requestId, message: ON_ITS_WAY };
   } catch (error) {
@@ -146,7 +147,7 @@ const knownAs = ({ orders, state }: Row, order: Order): 'new' | 'same' | 'other'
 };
 
 const takenId = ({ id }: Order): Refusal =>
-  refusal('refused', `request id ${id} stands for another order: take a new one`);
+  refusal('refused', `request id ${id} was used for another command: choose a new one`);
 
 /** Ids come from AWS (I12): one that is neither in the group now nor was detached from it is never handed on. */
 const refusalOfForeign = async (

@@ -117,7 +117,7 @@ const isUnderWay = (row: Row | null, { id, status, instanceId }: OrderRecord): b
 
 const replyOf = ({ id }: Order, decided: OrderRecord | null): CommandReply => {
   if (decided === null) {
-    return refusal('unknown', `not decided in time: ask again with the same request id, ${id}`);
+    return refusal('unknown', `not decided in time: retry with the same request id, ${id}`);
   }
   const { status, detail } = decided;
   return status === 'refused'

@@ -110,7 +110,7 @@ export const pause = async (
     const isChecked = state?.summary?.hasElbHealthChecks === true;
     const next = withPause(known, { by, reason, atMs, untilMs });
     return next === 'tooMany'
-      ? refusal('refused', `resume one first: fleet ${fleet} has as many pauses as there can be`)
+      ? refusal('refused', `resume one first: fleet ${fleet} has the maximum number of pauses`)
       : {
           ok: true,
           message: `fleet ${fleet} is paused`,
@@ -172,5 +172,5 @@ const change = async (
     const written = await store.setPause(fleet, reply.pause, signal, version);
     if (written !== 'conflict') return reply;
   }
-  throw new StoreUnavailable('the row is written all the time: ask again');
+  throw new StoreUnavailable('too many concurrent writes to the state table: try again');
 };

@@ -25,6 +25,7 @@ export interface Host {
 export interface Ran {
   readonly exitCode: number;
   readonly lastLine: string;
+  readonly stdout: string;
   readonly stderr: string;
 }
 
@@ -103,6 +104,7 @@ const runScript = async (
       resolveRan({
         exitCode: typeof code === 'number' ? code : -1,
         lastLine: lines.at(-1) ?? '',
+        stdout,
         stderr,
       });
     });

@@ -66,7 +66,7 @@ it('an order whose answer is lost may stand, and can be asked for again', async 
   const { exit, error } = await quorate(...EVICT, '--request-id', 'r-1');
 
   expect(exit).toBe(3);
-  expect(error).toMatch(/it may have been ordered: ask again with --request-id r-1$/);
+  expect(error).toMatch(/the command may have been accepted: retry with --request-id r-1$/);
 });
 
 describe('a function that does not answer', () => {
@@ -75,9 +75,9 @@ describe('a function that does not answer', () => {
   });
 
   it.each([
-    [['plan'], /^cannot tell: function quorate-prod-query gave no answer in time: ask again; /],
+    [['plan'], /^cannot tell: function quorate-prod-query gave no answer in time: try again; /],
     [['notify', '--test'], /quorate-prod-command gave no answer in time; it may have been sent$/],
-    [EVICT, /gave no answer in time; it may have been ordered: ask again with --request-id /],
+    [EVICT, /gave no answer in time; the command may have been accepted: retry with --request-id /],
   ] as const)('is given up: %s', async (args, words) => {
     const asked = await startFunctions(() => 'silent');
     vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });

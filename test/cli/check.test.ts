@@ -11,22 +11,22 @@ describe('quorate check', () => {
       [
         'fleets.example.yml is fine: 1 fleet',
         '',
-        'api  shadow: decides and tells, acts on nothing',
+        'api  shadow: decides and notifies, takes no action',
         '  group        api-servers, tag quorate:fleet=api',
         '  networks     10.77.0.0/16',
         '  member       port 5701, api-server.service, Hazelcast 5.x',
         '  canary       map quorate-canary, as a client of cluster api',
         '  application  port 8080, /health',
         '  tolerances   silence 10s, wrong answers 5s',
-        '  grace        5m to start, until five boots have shown how long it takes here',
-        '  lost         rebuilt in place, when a person orders it (failover: tell)',
+        '  grace        5m for startup, until five boots have been measured',
+        '  lost         rebuilt in place, on your command (failover: tell)',
         '  sessions     not carried: there is no standby',
         '  vault        none',
         '  webhook      none',
         '  at most      1 per seat in 10m, 3 in 1h',
         '',
         'deploy  stage prod, eu-central-1',
-        '  network      still to be written: your subnets and securityGroup, without which deploying is refused',
+        '  network      missing: set subnets and securityGroup before you deploy',
       ].join('\n'),
     );
   });
@@ -92,7 +92,7 @@ describe('quorate check', () => {
 
     expect(out.split('\n')).toEqual(
       expect.arrayContaining([
-        '  grace        12m to start, until five boots have shown how long it takes here',
+        '  grace        12m for startup, until five boots have been measured',
         '  sessions     carried: sessions, carts',
         '  vault        b-1, every 5m, used until 1h old',
         '  webhook      https://hooks.example.com/quorate, with the secret quorate/webhook',

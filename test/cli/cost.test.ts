@@ -67,7 +67,9 @@ describe('quorate check --cost', () => {
         '  metrics, calls             0.48  = 43,800 minutes x 1.1 x $0.01 a thousand',
         '  alarms                     0.20  = 2 x $0.1',
         '  log                        0.11  = 525,600 lines x 468 bytes x $0.5 a GB',
-        '  together                   8.23',
+        '  recordings, writes         0.22  = 43,800 minutes x 1 x $0.005 a thousand',
+        '  recordings, storage        0.02  = 129,600 minutes x 5,844 bytes x $0.023 a GB',
+        '  together                   8.47',
         '',
         'slow  frugal',
         '  schedule                   0.04  = 43,800 x $1 a million',
@@ -88,7 +90,7 @@ describe('quorate check --cost', () => {
         '  alarms of the deployment   0.10  = 1 x $0.1',
         '  together                   0.10',
         '',
-        'in all                       9.27',
+        'in all                       9.51',
       ].join('\n'),
     );
   });
@@ -109,11 +111,11 @@ describe('quorate check --cost', () => {
       pricesAsOf: '2026-11',
       nodes: 3,
       fleets: [
-        { fleet: 'tiny', kind: 'watchful', usd: expect.closeTo(8.228, 2) },
+        { fleet: 'tiny', kind: 'watchful', usd: expect.closeTo(8.463, 2) },
         { fleet: 'slow', kind: 'frugal', usd: expect.closeTo(0.94, 2) },
       ],
       deployment: { usd: expect.closeTo(0.1, 6) },
-      usd: expect.closeTo(9.268, 2),
+      usd: expect.closeTo(9.503, 2),
     });
   });
 

@@ -80,15 +80,15 @@ describe('quorate failover --dry-run', () => {
     expect(exit).toBe(0);
     expect(out.split('\n')).toEqual([
       'api  Quorate: all seats are held',
-      'an order   would be accepted:',
+      'command    would be accepted:',
       '           npx quorate failover --fleet api \\',
       `           --fleets ${FLEETS} --reason "..."`,
       '',
-      'way        a move to the other side',
+      'way        failover to the standby group',
       'would do   launch: 3 instances on the green side',
       '           switch: all users go to the green side',
       'lost       no session that can be read',
-      'not moved  every map but sessions',
+      'not copied every map but sessions',
     ]);
   });
 
@@ -116,7 +116,7 @@ describe('quorate failover', () => {
     expect(asked[0]?.event).not.toHaveProperty('instanceId');
     expect([exit, out]).toEqual([0, 'done: done']);
     expect(error.split('\n')).toEqual([
-      `asking fleet api (${TARGET}) to move to the other side, request id r-1`,
+      `asking fleet api (${TARGET}) to switch over to the standby group, request id r-1`,
       'accepted: move begun',
       'failover 4: waits for the sessions to be carried once',
       'failover 4: lets the old side answer the calls that it has',
@@ -194,7 +194,7 @@ it('npx quorate status tells a failover under way', async () => {
       'failover   4 from blue to green, 1m 35s',
       '           form for 40s: waits for the newcomers to find each other',
       '           two of three hang',
-      '           expected to be lost: about 33 % of the sessions',
+      '           expected session loss: about 33 % of the sessions',
     ].join('\n'),
   );
 });

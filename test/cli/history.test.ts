@@ -69,13 +69,13 @@ describe('quorate history', () => {
 
     expect(exit).toBe(0);
     expect(out.split('\n')).toEqual([
-      'api  2 incidents since 2026-11-22 12:00:00 UTC, felt by users for 14s',
+      'api  2 incidents since 2026-11-22 12:00:00 UTC, requests affected for 14s',
       '',
-      '2026-11-22 22:00:00  lasted 1m 40s, felt by users for 14s',
+      '2026-11-22 22:00:00  lasted 1m 40s, requests affected for 14s',
       '                     i-0a1b2c3d4e5f60002 Zombie, does not answer, yet the core',
       '                     lists it: evicted by Quorate after 11s',
       '',
-      '2026-11-23 10:00:00  lasted 1h 00m, not felt by users',
+      '2026-11-23 10:00:00  lasted 1h 00m, no request impact',
       '                     i-0a1b2c3d4e5f60001 Healthy, works and is listed by the',
       '                     core: evicted after 11s, asked for by ana@desk: new kernel',
     ]);
@@ -92,7 +92,7 @@ describe('quorate history', () => {
       0,
       'api  nothing happened since 2026-11-16 12:00:00 UTC',
     ]);
-    expect(unwatched.out).toContain('not watched for 1h 00m: what happened then is not known');
+    expect(unwatched.out).toContain('not watched for 1h 00m: incidents in that time are unknown');
   });
 
   it('has the one that goes on as the last tick knew it', async () => {
@@ -104,8 +104,8 @@ describe('quorate history', () => {
 
     const { out } = await quorate('history', '--store', store);
 
-    expect(out).toContain('goes on, 1m 00s so far, felt by users for 1m 00s');
-    expect(out).toContain('still sick');
+    expect(out).toContain('goes on, 1m 00s so far, requests affected for 1m 00s');
+    expect(out).toContain('still unhealthy');
     expect(out).toContain('1 incident since');
   });
 
@@ -187,8 +187,9 @@ describe('the score of shadow mode', () => {
 
     expect(out).toContain(
       [
-        'shadow     in 30 days it would have evicted 5 members: 1 recovered alone within',
-        '           10 min, 2 stayed sick, 1 replaced by others, 1 sick now',
+        'shadow     in 30 days it would have evicted 5 members: 1 recovered unaided',
+        '           within 10 min, 2 stayed unhealthy, 1 replaced by others, 1 unhealthy',
+        '           now',
       ].join('\n'),
     );
     expect(JSON.parse(json.out)).toMatchObject({

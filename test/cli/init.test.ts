@@ -51,7 +51,9 @@ describe('quorate init', () => {
     expect(readFleetsFile(join(folder, 'fleets.yml'))).toMatchObject([
       { name: 'api', policy: { mode: 'shadow', failover: 'tell' } },
     ]);
-    expect(readFileSync(join(folder, '.gitignore'), 'utf8')).toBe('node_modules/\n.quorate/\n');
+    expect(readFileSync(join(folder, '.gitignore'), 'utf8')).toBe(
+      'node_modules/\n.quorate/\n.quorate-recordings/\n',
+    );
     const { devDependencies } = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8')) as {
       devDependencies: { quorate: string };
     };
@@ -131,7 +133,7 @@ describe('quorate init', () => {
     expect(readFileSync(join(folder, 'fleets.yml'), 'utf8')).toBe(fleets);
     expect(readFileSync(join(folder, 'package.json'), 'utf8')).toBe('{}');
     expect(readFileSync(join(folder, '.gitignore'), 'utf8')).toBe(
-      'dist/\n.quorate/\nnode_modules/\n',
+      'dist/\n.quorate/\nnode_modules/\n.quorate-recordings/\n',
     );
   });
 });

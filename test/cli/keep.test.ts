@@ -76,8 +76,8 @@ describe('quorate keep', () => {
 
 describe('what is not kept', () => {
   it.each([
-    [[ID], 2, '--reason is needed: others see a sick member that nothing is done about'],
-    [[ID, '--reason', ' '], 2, /^--reason is needed/],
+    [[ID], 2, '--reason is required: it tells your team why an unhealthy member is left alone'],
+    [[ID, '--reason', ' '], 2, /^--reason is required/],
     [[ID, '--reason', 'x', '--for', 'soon'], 2, '--for is a duration such as 30m or 2h, not soon'],
     [[ID, '--reason', 'x', '--for', '169h'], 2, /^--for is at most 168h, not 169h/],
     [['api-1', '--reason', 'x'], 2, /^it takes an instance id such as .*, not "api-1"$/],
@@ -93,9 +93,9 @@ describe('what is not kept', () => {
   });
 
   it.each([
-    [ec2Xml('DescribeInstances', '<reservationSet/>'), 1, 'is no instance of this account'],
-    [instance({ 'quorate:fleet': 'web' }), 1, 'is of fleet web, not api'],
-    [instance({}), 1, 'is of no fleet (no tag quorate:fleet): Quorate never touches it'],
+    [ec2Xml('DescribeInstances', '<reservationSet/>'), 1, 'is not an instance in this account'],
+    [instance({ 'quorate:fleet': 'web' }), 1, 'belongs to fleet web, not api'],
+    [instance({}), 1, 'belongs to no fleet (no tag quorate:fleet): Quorate never touches it'],
     [instance({ 'quorate:fleet': 'api' }, 'terminated'), 1, 'is terminated'],
     [ec2Error('UnauthorizedOperation', 'no', 403), 3, 'AWS denied ec2:DescribeInstances'],
   ])('is told why, case %#', async (found, code, words) => {

@@ -40,7 +40,7 @@ describe('quorate plan', () => {
       [
         'api  Quorate: 2 of 3 seats work together',
         'would do   nothing: no step is due',
-        'next look  in 1s',
+        'next probe in 1s',
         '',
         'i-3  10.0.0.3  Healthy, suspected: silent for 4 s of 10 s',
         'because    does not answer, yet the core lists it',
@@ -81,7 +81,7 @@ describe('quorate plan', () => {
         'would do   deregister i-3 (10.0.0.3)',
         '           kill i-3 (10.0.0.3)',
         'because    evict: it does not answer, yet the core lists it',
-        'before     one more look: if it works again, nothing is done',
+        'before     a final check: if the member is healthy again, no action is taken',
       ].join('\n'),
     );
     expect(act.out).toContain(
@@ -90,7 +90,7 @@ describe('quorate plan', () => {
     expect(held.out).toContain(
       [
         'would do   nothing',
-        'held by    I5: the fleet is in shadow mode',
+        'blocked by I5: the fleet is in shadow mode',
         'act mode   deregister i-3 (10.0.0.3)',
         '           kill i-3 (10.0.0.3)',
       ].join('\n'),
@@ -131,15 +131,15 @@ describe('quorate explain', () => {
       'listed by  i-1, i-2',
       'AWS        EC2 running, Auto Scaling InService, load balancer healthy, agent',
       '           online',
-      'held by    no rail',
+      'blocked by no safety rule',
     ]);
   });
 });
 
 describe('quorate evict --dry-run', () => {
   it.each([
-    ['i-3', 0, 'would be accepted\ngiven by   npx quorate evict i-3 --fleet api'],
-    ['i-1', 1, 'would be refused\nheld by    I3: 1 sound member in 3 seats would be left'],
+    ['i-3', 0, 'would be accepted\nto run it  npx quorate evict i-3 --fleet api'],
+    ['i-1', 1, 'would be refused\nblocked by I3: 1 sound member in 3 seats would be left'],
   ])('says what would be said to an order to evict %s', async (id, code, words) => {
     const asked = await startFunctions(() => replyOf('explain', explain(SICK, id)));
 
@@ -147,7 +147,7 @@ describe('quorate evict --dry-run', () => {
 
     expect(asked.map(({ event }) => event['kind'])).toEqual(['explain']);
     expect(exit).toBe(code);
-    expect(out).toContain(`\nan order   ${words}`);
+    expect(out).toContain(`\ncommand    ${words}`);
   });
 });
 
@@ -193,7 +193,7 @@ describe('a look that fails', () => {
     'the function is of another version': [
       { returns: { ok: true, kind: 'plan', report: { hello: 1 } } },
       3,
-      /its answer makes no sense here: is the deployed version another one/,
+      /unexpected response: does the deployed version differ/,
     ],
     'the store is down': [
       { returns: { ok: false, why: 'unknown', message: 'the state store cannot be used' } },

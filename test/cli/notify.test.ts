@@ -36,6 +36,6 @@ it('without --test tells nobody, and says so', async () => {
 
   expect([exit, error]).toEqual([
     2,
-    'nobody was told: messages about incidents go by themselves, and --test sends one to try',
+    'nobody was told: incidents are notified automatically; use --test to send a test',
   ]);
 });

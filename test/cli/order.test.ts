@@ -81,7 +81,7 @@ describe('quorate evict', () => {
       'eviction 8: kill pending',
       'eviction 8: kill done',
       'eviction 8: replace pending',
-      'eviction 8: gone from every list',
+      'eviction 8: removed from all member lists',
       'done: eviction 8 is over',
     ]);
     expect(asked[0]).toEqual({
@@ -156,7 +156,7 @@ describe('quorate evict', () => {
 
     expect([exit, error.split('\n').at(-1)]).toEqual([
       3,
-      'cannot tell: the fleet is no longer watched: npx quorate status says since when',
+      'cannot tell: the fleet is no longer monitored: see npx quorate status',
     ]);
   });
 
@@ -167,7 +167,7 @@ describe('quorate evict', () => {
 
     expect([exit, error.split('\n').at(-1)]).toEqual([
       3,
-      'cannot tell: nothing of it is under way any more: npx quorate explain says how it stands',
+      'cannot tell: the action is no longer in progress: see npx quorate explain',
     ]);
   });
 
@@ -229,7 +229,7 @@ describe('confirmation', () => {
 
     expect([exit, error]).toEqual([
       2,
-      `--yes is needed without a terminal to ask on: this would evict ${VICTIM} of fleet api (${TARGET})`,
+      `--yes is required when there is no terminal: this would evict ${VICTIM} of fleet api (${TARGET})`,
     ]);
     expect(asked).toEqual([]);
   });
@@ -237,7 +237,7 @@ describe('confirmation', () => {
 
 describe('an order that is written wrong', () => {
   const cases: Readonly<Record<string, readonly [readonly string[], RegExp]>> = {
-    'without a reason': [['evict', VICTIM, '--yes'], /--reason is needed unless/],
+    'without a reason': [['evict', VICTIM, '--yes'], /--reason is required unless/],
     'with an empty reason': [['evict', VICTIM, '--yes', '--reason', ' '], /needs a reason/],
     'with shell characters for an id': [
       ['evict', 'i-1;reboot', '--yes', '--reason', 'x'],

@@ -275,7 +275,7 @@ describe('a pause that failed', () => {
   it.each([
     [['--for', 'soon'], 2, 'NOT PAUSED: --for is a duration such as 30m or 2h, not soon'],
     [['--resaon', 'x'], 2, "NOT PAUSED: unknown option '--resaon'"],
-    [['--all', '--fleet', 'api'], 2, 'NOT PAUSED: take --fleet or --all, not both'],
+    [['--all', '--fleet', 'api'], 2, 'NOT PAUSED: use --fleet or --all, not both'],
   ])('says so first: %j', async (args, code, words) => {
     const store = await watched();
 

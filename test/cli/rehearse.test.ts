@@ -68,7 +68,7 @@ describe('a rehearsal', () => {
 
     expect([exit, out.replaceAll('\n', ' ')]).toEqual([
       0,
-      `cured: users felt it for 14s. ${VICTIM} was out after 12s, and another one had its place after 1m 30s`,
+      `cured: users felt it for 14s. ${VICTIM} was evicted after 12s, and replaced after 1m 30s`,
     ]);
     expect(inputsOf('SendCommand')).toMatchObject([
       {
@@ -95,7 +95,7 @@ describe('a rehearsal', () => {
     ]);
 
     expect(exit).toBe(1);
-    expect(error).toContain('NOT CURED: it went on by itself');
+    expect(error).toContain('NOT CURED: the member resumed');
   });
 });
 
@@ -112,7 +112,7 @@ describe('nothing is begun', () => {
   const summary = { ...SUMMARY, mode: 'shadow', suspects: [] };
   it.each([
     ['in shadow mode', { summary }, {}, 'shadow mode'],
-    ['while nothing watches', {}, { lastTickMs: NOW_MS - 900_000 }, 'nothing watches'],
+    ['while nothing watches', {}, { lastTickMs: NOW_MS - 900_000 }, 'is not monitored'],
     ['in a cluster that is not whole', {}, { cluster: 'Degraded' }, 'is Degraded'],
     ['with two members', {}, { seats: [{ seat: 0, instanceId: VICTIM }] }, 'three members'],
   ] as const)('%s', async (_, changes, side, words) => {

@@ -241,7 +241,7 @@ describe('quorate status cannot tell', () => {
     );
 
     expect(exit).toBe(3);
-    expect(out).toContain('Not watched for 5m 00s: what follows is that old.');
+    expect(out).toContain('Not watched for 5m 00s: this status is out of date.');
   });
 
   it.each(['Blind', 'Unknown'] as const)('when the cluster is %s', async (cluster) => {

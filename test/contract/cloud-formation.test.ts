@@ -11,11 +11,13 @@ import {
 } from '@aws-sdk/client-ec2';
 import { InvokeCommand } from '@aws-sdk/client-lambda';
 import { CreateBucketCommand, PutObjectCommand } from '@aws-sdk/client-s3';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { asRecord, record, records } from '../../lab/cloud/gateway/parameters.ts';
 import { createRawCalls, type RawCalls } from '../../lab/cloud/gateway/raw-calls.ts';
 import { run } from '../../lab/command.ts';
+import { openBuckets } from '../../src/adapters/aws/recording/bucket.ts';
 import { PLAIN_FOLDER } from '../../src/deploy/plain-template.ts';
+import { awsEnvironment } from '../adapters/listen.ts';
 import { FLEETS } from '../package/fleets.ts';
 import { packageInto } from '../package/template.ts';
 import { type Bench, clientsOf, skipWithoutMoto, startBench, until } from './cloud-bench.ts';
@@ -192,6 +194,27 @@ describe.skipIf(skipWithoutMoto)('a stack in the lab', () => {
 
     const { exit, output } = await osls('deploy', ...network);
     expect([exit, output]).toEqual([1, expect.stringContaining('ResourceExistenceCheck')]);
+  });
+
+  it('keeps its recordings too, and the command line finds, reads and deletes them', async () => {
+    for (const [name, value] of Object.entries(awsEnvironment(bench.endpoint)))
+      vi.stubEnv(name, value);
+    vi.stubEnv('AWS_ACCESS_KEY_ID', 'person');
+    const buckets = openBuckets();
+    try {
+      const Bucket = (await buckets.find(TABLE)) ?? '';
+      await aws.s3.send(new PutObjectCommand({ Bucket, Key: 'api/day/segment', Body: 'ticks' }));
+      const reader = buckets.reader(Bucket);
+      expect(await reader.list('api/day')).toEqual(['api/day/segment']);
+      expect(Buffer.from(await reader.get('api/day/segment')).toString()).toBe('ticks');
+
+      await buckets.remove(Bucket);
+      await expect(reader.list('api/day')).rejects.toThrow(/NoSuchBucket/);
+      await expect(buckets.remove(Bucket)).resolves.toBeUndefined();
+    } finally {
+      buckets.close();
+      vi.unstubAllEnvs();
+    }
   });
 
   it('is made of the plain template and a bucket alone, as other tools have it', async () => {

@@ -89,7 +89,7 @@ describe('quorate pause', () => {
     expect(out.filter((line) => line.startsWith('fleet '))).toEqual(
       ['api', 'web'].map((fleet) => expect.stringContaining(`fleet ${fleet} is paused`)),
     );
-    expect(error.join()).toMatch(/^written to the row itself: /);
+    expect(error.join()).toMatch(/^written directly to the state table: /);
     expect((await store.load('web')).pause).toMatchObject({ untilMs: null });
   });
 });

@@ -15,6 +15,7 @@ import { mustRun, run } from '../../lab/command.ts';
 import { missingTools } from '../../lab/tools.ts';
 import { isThorough } from '../versions/selection.ts';
 import { endRegion, startRegion, type Told, userEnvironment } from './region.ts';
+import { sameAsSourceCases } from './same-as-source.ts';
 
 const PORT = 5_611;
 const STEP_MS = 240_000;
@@ -65,30 +66,41 @@ const memberOf = ({ pid: ancestor = 0 }: ChildProcess): number => {
   return member;
 };
 
+const base = mkdtempSync(join(tmpdir(), 'quorate-installed-'));
+const folder = join(base, 'our-quorate');
+const environment = userEnvironment();
+
+const typed = async (program: string, ...args: readonly string[]) => {
+  const signal = AbortSignal.timeout(STEP_MS);
+  const ended = await run(program, args, { cwd: folder, environment, signal });
+  return { exitCode: ended.exitCode, output: `${ended.stdout}${ended.stderr}` };
+};
+const quorate = async (...args: readonly string[]) => await typed('npx', 'quorate', ...args);
+/** What it said stands in the failure. */
+const fine = { exitCode: 0, output: expect.any(String) as string };
+
+const install = async (): Promise<void> => {
+  mkdirSync(folder);
+  expect(await typed('npm', 'install', '--save-dev', await packageIn(base))).toEqual(fine);
+};
+
+beforeAll(install, 2 * STEP_MS);
+
+afterAll(() => {
+  // npm's twelve thousand files: nothing has to wait until they are gone.
+  spawn('rm', ['-rf', base], { detached: true, stdio: 'ignore' }).unref();
+});
+
+describe(`The package from ${source}`, () => {
+  sameAsSourceCases(folder);
+});
+
 describe.skipIf(missingTools().length > 0)('Quorate in a repository of its own', () => {
-  const base = mkdtempSync(join(tmpdir(), 'quorate-installed-'));
-  const folder = join(base, 'our-quorate');
-  const environment = userEnvironment();
   let region: ChildProcess;
   let told: Told;
 
-  const typed = async (program: string, ...args: readonly string[]) => {
-    const signal = AbortSignal.timeout(STEP_MS);
-    const ended = await run(program, args, { cwd: folder, environment, signal });
-    return { exitCode: ended.exitCode, output: `${ended.stdout}${ended.stderr}` };
-  };
-  const quorate = async (...args: readonly string[]) => await typed('npx', 'quorate', ...args);
-  /** What it said stands in the failure. */
-  const fine = { exitCode: 0, output: expect.any(String) as string };
-
-  const install = async (): Promise<void> => {
-    mkdirSync(folder);
-    expect(await typed('npm', 'install', '--save-dev', await packageIn(base))).toEqual(fine);
-  };
-
   beforeAll(async () => {
-    // Members wait most of the time while they boot.
-    [{ region, told }] = await Promise.all([startRegion(PORT), install()]);
+    ({ region, told } = await startRegion(PORT));
     environment['AWS_ENDPOINT_URL'] = told['AWS_ENDPOINT_URL'] ?? '';
     environment['AWS_REGION'] = told['AWS_REGION'] ?? '';
     await shortenDrain();
@@ -96,8 +108,6 @@ describe.skipIf(missingTools().length > 0)('Quorate in a repository of its own',
 
   afterAll(async () => {
     await endRegion(region);
-    // npm's twelve thousand files: nothing has to wait until they are gone.
-    spawn('rm', ['-rf', base], { detached: true, stdio: 'ignore' }).unref();
   }, STEP_MS);
 
   const person = () => ({
@@ -145,6 +155,8 @@ describe.skipIf(missingTools().length > 0)('Quorate in a repository of its own',
     };
     await expect.poll(replaced, CURED).toEqual([3, 2]);
     await expect.poll(isFine, CURED).toBe(0);
+    expect((await quorate('report')).output).toContain('The process was suspended');
+    expect(await quorate('replay', 'latest')).toEqual(fine);
   };
 
   it(
@@ -152,6 +164,7 @@ describe.skipIf(missingTools().length > 0)('Quorate in a repository of its own',
     async () => {
       expect(readdirSync(join(folder, 'node_modules/.bin'))).not.toContain('node');
 
+      expect((await quorate('demo')).output).toContain('The JVM ran out of Metaspace');
       expect(await quorate('init')).toEqual(fine);
       const fleets = join(folder, 'fleets.yml');
       const first = readFileSync(fleets, 'utf8');

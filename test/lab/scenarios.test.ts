@@ -3,10 +3,13 @@
  * Two scenarios show that all parts fit together: one member is sick, and a majority is. That a member is spared which only pauses is
  * shown in test/contract/ladder.test.ts; `npm run lab -- all` plays the others.
  */
+import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
+import { mustRun } from '../../lab/command.ts';
 import type { ScenarioResult } from '../../lab/measure/result.ts';
 import { createPackages } from '../../lab/packages.ts';
-import { type RunOptions, rehearse } from '../../lab/rehearse.ts';
+import { PATHS } from '../../lab/paths.ts';
+import { type RunOptions, rehearseWithFiles } from '../../lab/rehearse.ts';
 import { packageOf } from '../../lab/scenarios/all.ts';
 import { describeMissing, missingTools } from '../../lab/tools.ts';
 import { shortcomings } from '../../lab/verdict.ts';
@@ -34,8 +37,17 @@ describe.skipIf(missing.length > 0)('scenario with the controller on', () => {
   const packages = createPackages();
   const played = async (scenario: string): Promise<ScenarioResult> => {
     const build = await packages.for({ ...OPTIONS, ...packageOf(scenario) });
-    const result = await rehearse(scenario, { ...OPTIONS, build }, 'file');
+    const { result, recording, report } = await rehearseWithFiles(
+      scenario,
+      { ...OPTIONS, build },
+      'file',
+    );
     expect(shortcomings(result)).toEqual([]);
+    // Both scenarios suspend members, which only the evidence from their hosts can tell.
+    expect(readFileSync(report!, 'utf8')).toContain('The process was suspended');
+    expect(await mustRun(process.execPath, [PATHS.cli, 'replay', recording])).toContain(
+      'No difference',
+    );
     return result;
   };
 

@@ -19,7 +19,7 @@ const page = (): string => readFileSync(PAGE, 'utf8');
 
 describe('the page on deploying', () => {
   it.each([
-    ['watchful', 'example', 13, 13],
+    ['watchful', 'example', 13, 13.5],
     ['frugal', 'frugal', 1.2, 1.3],
   ] as const)(
     'shows what a %s fleet costs, which is within its goal',
@@ -74,7 +74,7 @@ describe('the page on deploying', () => {
   it('has the prices that are reckoned with', () => {
     const rows = page()
       .split('\n')
-      .filter((row) => /^\| (Lambda|DynamoDB|CloudWatch|EventBridge)/.test(row))
+      .filter((row) => /^\| (Lambda|DynamoDB|CloudWatch|EventBridge|S3)/.test(row))
       .map((row) => row.split('|').slice(2, 4).map(Number));
     expect(rows.map(([first]) => first)).toEqual(Object.values(PRICES['us-east-1'] ?? {}));
     expect(rows.map(([, second]) => second)).toEqual(Object.values(PRICES['eu-central-1'] ?? {}));

@@ -47,9 +47,9 @@ describe('the template', () => {
       // Alarms, topics, and a rule each.
       'AWS::Lambda::Permission': 5,
       'AWS::Logs::LogGroup': 8,
-      // The bucket that deployments go through.
-      'AWS::S3::Bucket': 1,
-      'AWS::S3::BucketPolicy': 1,
+      // The bucket that deployments go through, and the one for recordings.
+      'AWS::S3::Bucket': 2,
+      'AWS::S3::BucketPolicy': 2,
       'AWS::SNS::Topic': 2,
       'AWS::SNS::TopicPolicy': 2,
       'AWS::SQS::Queue': 1,
@@ -143,6 +143,7 @@ describe('the template', () => {
       'DOCUMENTS',
       'EVENT_BUS',
       'PROBERS',
+      'RECORDINGS',
       'RESUMER',
       'STAGE',
       'TABLE',

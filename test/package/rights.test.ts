@@ -49,6 +49,7 @@ describe('rights', () => {
       '**/{state-table,keep-tags,identity}.ts',
       '**/courier-{row,journal}.ts',
       '**/vault-store.ts',
+      '**/recording/bucket.ts',
       '**/{network,classic,record}-routing.ts',
     ];
     const files = globSync('src/adapters/aws/*/*.ts', { exclude });
@@ -93,7 +94,10 @@ describe('rights', () => {
 
   it('of the query are what the watcher reads, no less and no more', () => {
     const reading = /:(Describe|List|Get)\w+$/;
-    const watched = actionsOf(template.statementsOf('ScheduleRole'));
+    // Only the recorder reads the evidence of a kill.
+    const watched = actionsOf(
+      template.statementsOf('ScheduleRole').filter(({ Sid }) => Sid !== 'KillEvidence'),
+    );
     const asked = template.statementsOf('QueryRole').filter(({ Sid }) => Sid !== 'Log');
 
     expect(new Set(actionsOf(asked))).toEqual(
@@ -132,6 +136,7 @@ describe('rights', () => {
     expect(unbounded).toEqual([
       'ScheduleRole See',
       'ScheduleRole KillOutcome',
+      'ScheduleRole KillEvidence',
       'ScheduleRole Measure',
       'ScheduleRole SeeRouting',
       'QueryRole See',

@@ -115,7 +115,7 @@ describe('an order', () => {
     expect(reply).toEqual({
       ok: false,
       why: 'refused',
-      message: 'request id request-1 stands for another order: take a new one',
+      message: 'request id request-1 was used for another command: choose a new one',
     });
     expect(ordersIn(set)).toHaveLength(1);
   });
@@ -135,7 +135,7 @@ describe('an order', () => {
     expect(ordersIn(set)).toHaveLength(1);
     expect(new Set([one, other].map(({ ok }) => ok))).toEqual(new Set([false, true]));
     expect([one, other]).toContainEqual(
-      expect.objectContaining({ message: expect.stringContaining('stands for another order') }),
+      expect.objectContaining({ message: expect.stringContaining('was used for another command') }),
     );
   });
 
@@ -148,7 +148,7 @@ describe('an order', () => {
     expect(reply).toEqual({
       ok: false,
       why: 'unknown',
-      message: 'not decided in time: ask again with the same request id, request-1',
+      message: 'not decided in time: retry with the same request id, request-1',
     });
     expect(set.clock.nowMs()).toBeGreaterThanOrEqual(T0 + 26_000);
     expect(ordersIn(set)).toHaveLength(1);

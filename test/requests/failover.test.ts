@@ -143,7 +143,7 @@ describe('an order about the whole fleet', () => {
     expect(await set.command({ ...ORDER, kind: 'failover' })).toMatchObject({
       ok: false,
       why: 'refused',
-      message: expect.stringContaining('stands for another order'),
+      message: expect.stringContaining('was used for another command'),
     });
   });
 

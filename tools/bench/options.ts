@@ -16,6 +16,7 @@ A whole benchmark writes docs/benchmarks.md and the README's figures; a part of 
   --json FILE       write all that was measured
   --from FILE       take the runs of such a file, newest last; play only what is named
   --missing         play only what --publish or --from has no result of
+  --recorder        measure only the recorder and reports; needs no lab
   --start, --test   also time npm start, npm test`;
 
 export interface Options {
@@ -26,6 +27,7 @@ export interface Options {
   readonly only: readonly string[];
   readonly sections: readonly Section[];
   readonly controllers: readonly Controller[];
+  readonly recorder: boolean;
   readonly start: boolean;
   readonly test: boolean;
   /** Play only what none of the earlier reports has a result of. */
@@ -49,6 +51,7 @@ export const readOptions = (argv: readonly string[]): Options => {
       section: { type: 'string', multiple: true, default: [] },
       controller: { type: 'string', multiple: true, default: [] },
       missing: { type: 'boolean', default: false },
+      recorder: { type: 'boolean', default: false },
       start: { type: 'boolean', default: false },
       test: { type: 'boolean', default: false },
       plan: { type: 'boolean', default: false },

@@ -4,6 +4,7 @@ import { eagerSection, failureSection, goalSection } from './cure-sections.ts';
 import { glanceSection } from './headline.ts';
 import { disturbedSection, doorsSection, quorumSection, sparedSection } from './other-sections.ts';
 import { keyOf, planRuns } from './plan.ts';
+import { recorderSection } from './recorder/section.ts';
 import { type Machine, type Report, runsOf } from './report.ts';
 import { startupSection } from './startup-section.ts';
 
@@ -20,6 +21,7 @@ export const pageOf = (report: Report): string => {
     sparedSection(report),
     failureSection(report),
     startupSection(report),
+    recorderSection(report),
     unplayedSection(report),
   ];
   return `${sections

@@ -43,6 +43,21 @@ const reportSchema = v.object({
     /** The prober's import time in each fresh process. Reports before 0.2.0 have none. */
     proberImportMs: v.optional(v.array(v.number()), []),
   }),
+  /** Absent in reports from before the recorder. */
+  recorder: v.optional(
+    v.object({
+      machine: machineSchema,
+      calm: v.object({
+        tickCpuMs: v.number(),
+        recorderCpuMs: v.number(),
+        writesPerMinute: v.number(),
+        bytesPerMinute: v.number(),
+      }),
+      reports: v.array(
+        v.object({ minutes: v.number(), ticks: v.number(), wallMs: v.number(), bytes: v.number() }),
+      ),
+    }),
+  ),
   /** Whole commands of the README, from start to end. */
   commands: v.array(
     v.object({ command: v.string(), goalMs: v.number(), wallMs: v.number(), exitCode: v.number() }),
@@ -86,7 +101,13 @@ export const merge = (before: readonly Report[], now: Report): Report => {
   const commands = new Map(
     reports.flatMap((each) => each.commands).map((timed) => [timed.command, timed]),
   );
-  return { sessions, startup: now.startup, commands: [...commands.values()] };
+  const recorder = reports.findLast((each) => each.recorder !== undefined)?.recorder;
+  return {
+    sessions,
+    startup: now.startup,
+    ...(recorder && { recorder }),
+    commands: [...commands.values()],
+  };
 };
 
 export const runsOf = ({ sessions }: Pick<Report, 'sessions'>): readonly PlayedRun[] =>

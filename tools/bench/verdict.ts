@@ -1,4 +1,5 @@
 /** What the goals are, and whether they were met. Pure. */
+
 import type { Controller } from '../../lab/controllers.ts';
 import { median } from '../../lab/measure/measure.ts';
 import type { ScenarioResult } from '../../lab/measure/result.ts';
@@ -6,6 +7,7 @@ import { findScenario } from '../../lab/scenarios/all.ts';
 import { shortcomings } from '../../lab/verdict.ts';
 import { medianSinceFaultMs, total } from './figures.ts';
 import { EAGER_SCENARIOS } from './plan.ts';
+import { recorderRows } from './recorder/section.ts';
 import { type CommandTime, type PlayedRun, type Report, runsOf, type Startup } from './report.ts';
 
 /** A function needs headroom for larger fleets than the lab's three members. */
@@ -109,6 +111,7 @@ export const unmet = (report: Report): readonly string[] => {
       .filter((each) => !hasHeadroom(each))
       .map(({ name }) => `memory of ${name}`),
     ...(isQuick(startup) ? [] : ['import time']),
+    ...recorderRows(report).flatMap(({ what, isMet }) => (isMet ? [] : [what])),
     ...commands.filter((each) => !isInTime(each)).map(({ command }) => command),
   ];
 };

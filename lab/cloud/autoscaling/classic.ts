@@ -10,12 +10,7 @@ import { members } from '../gateway/xml.ts';
 import { type AutoScaling, findGroup } from './auto-scaling.ts';
 import type { Group } from './group.ts';
 import { activeRefresh } from './refresh.ts';
-
-export interface Classic {
-  /** @throws when there is no such load balancer */
-  register: (balancer: string, instanceIds: readonly string[]) => Promise<void>;
-  deregister: (balancer: string, instanceIds: readonly string[]) => Promise<void>;
-}
+import type { Classic } from './registration.ts';
 
 const VERSION = '2012-06-01';
 

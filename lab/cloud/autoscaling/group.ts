@@ -1,6 +1,6 @@
 /** An Auto Scaling group and its members, as stored by the lab. moto's groups act by themselves, and wrongly. */
 import type { Zone } from '../../parts.ts';
-import type { Refresh } from './refresh.ts';
+import type { Refresh } from './refresh-state.ts';
 
 export type LifecycleState =
   | 'Pending'

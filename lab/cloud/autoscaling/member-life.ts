@@ -7,11 +7,11 @@ import type { Targets } from '../elb/targets.ts';
 import type { EmitEvent } from '../eventbridge/emit.ts';
 import type { Clients } from '../gateway/clients.ts';
 import type { Activities, Activity } from './activities.ts';
-import type { Classic } from './classic.ts';
 import type { Group, GroupMember, Subnet } from './group.ts';
 import { isShunned } from './group-choice.ts';
 import type { Hooks } from './hooks.ts';
 import { launch } from './launch.ts';
+import type { Classic } from './registration.ts';
 import { createRegistration } from './registration.ts';
 
 export interface MemberLifeParts {

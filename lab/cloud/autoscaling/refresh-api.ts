@@ -8,13 +8,8 @@ import { reply } from '../gateway/wire.ts';
 import { members } from '../gateway/xml.ts';
 import { type AutoScaling, findGroup } from './auto-scaling.ts';
 import type { Group } from './group.ts';
-import {
-  activeRefresh,
-  beginRefresh,
-  percentOf,
-  type Refresh,
-  type RefreshPreferences,
-} from './refresh.ts';
+import { activeRefresh, beginRefresh, percentOf } from './refresh.ts';
+import type { Refresh, RefreshPreferences } from './refresh-state.ts';
 
 /** The API's defaults, in the order of the reference. */
 const MIN_HEALTHY_PERCENTAGE = 90;

@@ -2,6 +2,7 @@
  * Instance refresh: replaces a group's instances one after the other (EC2 Auto Scaling user guide, "How an instance
  * refresh works"). With a maximum healthy percentage above 100 the newcomer is launched first.
  */
+
 import { randomUUID } from 'node:crypto';
 import type { EmitEvent } from '../eventbridge/emit.ts';
 import {
@@ -14,34 +15,7 @@ import {
 } from './group.ts';
 import { fullestFirst } from './group-choice.ts';
 import { type MemberLife, now } from './member-life.ts';
-
-export interface RefreshPreferences {
-  readonly minHealthyPercentage: number;
-  readonly maxHealthyPercentage: number;
-  /** How long a newcomer has to be in service before it counts. */
-  readonly warmupMs: number;
-  /** Shares of replaced instances, ascending, at which it rests. */
-  readonly checkpoints: readonly number[];
-  readonly checkpointDelayMs: number;
-}
-
-export interface Refresh {
-  readonly id: string;
-  readonly preferences: RefreshPreferences;
-  /** In service when it began, and not replaced yet. */
-  readonly old: Set<string>;
-  readonly total: number;
-  readonly startedAtMs: number;
-  endedAtMs: number | null;
-  status: 'Pending' | 'InProgress' | 'Cancelling' | 'Cancelled' | 'Successful';
-  reason: string | null;
-  /** The instance that is on its way out; `null` between two, and while a newcomer is launched first. */
-  leaving: string | null;
-  isLaunching: boolean;
-  /** Rests at a checkpoint until then. */
-  restsUntilMs: number;
-  checkpointsPassed: number;
-}
+import type { Refresh, RefreshPreferences } from './refresh-state.ts';
 
 export const beginRefresh = (group: Group, preferences: RefreshPreferences): Refresh => {
   const old = new Set(counted(group).map((member) => member.instanceId));

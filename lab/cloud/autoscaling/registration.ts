@@ -2,7 +2,6 @@
 
 import type { PortOf } from '../elb/target-health.ts';
 import type { Targets } from '../elb/targets.ts';
-import type { Classic } from './classic.ts';
 import type { Group, GroupMember } from './group.ts';
 
 export const createRegistration = ({
@@ -39,4 +38,10 @@ export interface Registration {
   addToLoadBalancer: (group: Group, member: GroupMember) => Promise<void>;
   /** Resolves when the targets are drained. */
   removeFromLoadBalancer: (group: Group, member: GroupMember) => Promise<void>;
+}
+
+export interface Classic {
+  /** @throws when there is no such load balancer */
+  register: (balancer: string, instanceIds: readonly string[]) => Promise<void>;
+  deregister: (balancer: string, instanceIds: readonly string[]) => Promise<void>;
 }

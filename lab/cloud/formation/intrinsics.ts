@@ -118,7 +118,9 @@ export const createResolver = (
     const given = resource.properties[NAME_PROPERTY[resource.type] ?? ''];
     if (given !== undefined) return String(resolve(given));
     const name = `${stack.name}-${resource.id}`;
-    return resource.type === 'AWS::S3::Bucket' ? name.toLowerCase() : name;
+    // A bucket can outlive its stack, so its name differs from stack to stack, as on AWS.
+    const stackId = stack.arn.split('/').at(-1)?.slice(0, 8);
+    return resource.type === 'AWS::S3::Bucket' ? `${name}-${stackId}`.toLowerCase() : name;
   };
   const arnOf = (resource: Resource): string =>
     ARN[resource.type]?.(nameOf(resource)) ?? arn('unknown', resource.id);

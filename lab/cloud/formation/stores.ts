@@ -73,12 +73,19 @@ const succeeds = async (call: Promise<unknown>): Promise<boolean> =>
     () => false,
   );
 
-const tables = ({ raw }: StoresParts, { nameOf }: Names): Kind => {
+const tables = ({ raw }: StoresParts, { nameOf, arnOf }: Names): Kind => {
   const call = async (action: string, parameters: object): Promise<Parameters> =>
     await raw.json('dynamodb', `DynamoDB_20120810.${action}`, parameters);
+  const tag: Kind['create'] = async (resource, properties) => {
+    const Tags = records(properties, 'Tags');
+    if (Tags.length > 0) await call('TagResource', { ResourceArn: arnOf(resource), Tags });
+  };
   return {
-    create: async (resource, properties) => await createTable(call, nameOf(resource), properties),
-    update: UNCHANGED,
+    create: async (resource, properties) => {
+      await createTable(call, nameOf(resource), properties);
+      await tag(resource, properties);
+    },
+    update: tag,
     remove: async (resource) => void (await call('DeleteTable', { TableName: nameOf(resource) })),
     exists: async (resource) =>
       await succeeds(call('DescribeTable', { TableName: nameOf(resource) })),

@@ -8,7 +8,8 @@ import { EventBridgeClient } from '@aws-sdk/client-eventbridge';
 import { S3Client } from '@aws-sdk/client-s3';
 import { SSMClient } from '@aws-sdk/client-ssm';
 import { PLAN } from '../../parts.ts';
-import type { HttpRequest, Reply } from './wire.ts';
+import type { HttpRequest } from './http-request.ts';
+import type { Reply } from './wire.ts';
 
 export type Send = (request: HttpRequest) => Promise<Reply>;
 

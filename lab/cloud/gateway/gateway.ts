@@ -1,7 +1,7 @@
 /** The lab's AWS endpoint: an HTTP server in front of `dispatch`. */
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { Dispatch } from './dispatch.ts';
-import type { HttpRequest } from './wire.ts';
+import type { HttpRequest } from './http-request.ts';
 
 export interface Gateway {
   /** What clients set as `AWS_ENDPOINT_URL`. */

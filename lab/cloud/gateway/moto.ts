@@ -6,7 +6,8 @@ import { createServer } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { AS_A_MACHINE } from '../../as-a-machine.ts';
 import { createQueue } from '../queue.ts';
-import type { HttpRequest, Reply } from './wire.ts';
+import type { HttpRequest } from './http-request.ts';
+import type { Reply } from './wire.ts';
 
 /** moto's own command line serves with threads, and loses updates: conditional writes are not atomic then. */
 const PROGRAM = `

@@ -1,8 +1,9 @@
 /** Calls to services that the project has no SDK client for, in their wire protocol. */
 import { PLAN } from '../../parts.ts';
 import { LAB_KEY, type Send } from './clients.ts';
+import type { HttpRequest } from './http-request.ts';
 import { asRecord, type Parameters } from './parameters.ts';
-import { errorCode, type HttpRequest } from './wire.ts';
+import { errorCode } from './wire.ts';
 import { parseXml } from './xml.ts';
 
 export interface RawCalls {

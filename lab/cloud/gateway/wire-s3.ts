@@ -1,7 +1,7 @@
 /** Which call of S3 a request is: by method, path and query, with the bucket in the path as clients write it for an IP address. */
 import { AwsError } from './aws-error.ts';
+import type { HttpRequest } from './http-request.ts';
 import { asRecord, type Parameters, text } from './parameters.ts';
-import type { HttpRequest } from './wire.ts';
 import { parseXml } from './xml.ts';
 
 interface ObjectCall {

@@ -1,19 +1,12 @@
 /** AWS's wire protocols, server side: what a request asks for, and how results and errors are written. */
+
 import { randomUUID } from 'node:crypto';
 import { gunzipSync } from 'node:zlib';
 import { AwsError } from './aws-error.ts';
+import type { HttpRequest } from './http-request.ts';
 import { asRecord, type Parameters, unflatten } from './parameters.ts';
 import { readObjectCall } from './wire-s3.ts';
 import { buildXml } from './xml.ts';
-
-export interface HttpRequest {
-  readonly method: string;
-  /** Path and query. */
-  readonly path: string;
-  /** Names in lower case. */
-  readonly headers: Readonly<Record<string, string>>;
-  readonly body: Buffer;
-}
 
 export interface Reply {
   readonly status: number;

@@ -11,8 +11,9 @@ import {
   texts,
 } from '../gateway/parameters.ts';
 import { reply } from '../gateway/wire.ts';
-import { type Invocation, newCommandId } from './ssm.ts';
+import { newCommandId } from './ssm.ts';
 import { agentHandlers, type SsmApiParts } from './ssm-agents-api.ts';
+import type { Invocation } from './ssm-command.ts';
 import { checkValues, scriptsOf } from './ssm-document.ts';
 
 const TIMEOUT_S_DEFAULT = 3600;

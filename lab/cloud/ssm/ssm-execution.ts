@@ -1,6 +1,6 @@
 /** One command on one host, from its dispatch to its report. */
 import type { Hypervisor } from '../../parts.ts';
-import type { CommandState, Invocation, Order, SsmSettings } from './ssm.ts';
+import type { CommandState, Invocation, Order, SsmSettings } from './ssm-command.ts';
 import type { SsmScript } from './ssm-document.ts';
 
 /** `GetCommandInvocation` cuts longer output. */

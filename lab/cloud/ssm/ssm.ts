@@ -1,43 +1,13 @@
 /** SSM Run Command: delivers documents to the hosts, as late and as lossy as AWS may. */
+
 import { randomUUID } from 'node:crypto';
 import type { Hypervisor } from '../../parts.ts';
-import { documentsOfAws, type SsmDocument, type SsmScript } from './ssm-document.ts';
+import type { Invocation, Order, SsmSettings } from './ssm-command.ts';
+import { documentsOfAws, type SsmDocument } from './ssm-document.ts';
 import { createExecution, finish } from './ssm-execution.ts';
 import { createMarks } from './ssm-marks.ts';
 
-export type CommandState =
-  | 'Pending'
-  | 'InProgress'
-  | 'Success'
-  | 'Failed'
-  | 'TimedOut'
-  | 'Cancelled';
-
-export interface Invocation {
-  readonly commandId: string;
-  readonly instanceId: string;
-  readonly document: string;
-  readonly comment: string;
-  readonly requestedAtMs: number;
-  readonly abort: AbortController;
-  state: CommandState;
-  /** Finer than the state: `DeliveryTimedOut`, `ExecutionTimedOut`. */
-  details: string;
-  startedAtMs: number | null;
-  endedAtMs: number | null;
-  exitCode: number;
-  stdout: string;
-  stderr: string;
-}
-
-export interface SsmSettings {
-  /** From `SendCommand` to the start of the script. */
-  dispatchMs: number;
-  /** From the end of the script to the moment the result can be read. */
-  reportMs: number;
-  /** How long `GetCommandInvocation` does not know a new command. */
-  unknownMs: number;
-}
+export type { Invocation };
 
 export interface Ssm {
   readonly documents: Map<string, SsmDocument>;
@@ -52,16 +22,6 @@ export interface Ssm {
   /** Every command for it, as when its agent is not connected. */
   isHeld: (instanceId: string) => boolean;
   stop: () => void;
-}
-
-export interface Order {
-  readonly commandId: string;
-  readonly instanceId: string;
-  readonly document: string;
-  readonly comment: string;
-  readonly scripts: readonly SsmScript[];
-  /** After this long without delivery it never runs. */
-  readonly deliveryMs: number;
 }
 
 export interface SsmParts {

@@ -12,7 +12,7 @@ import {
 } from '@aws-sdk/client-elastic-load-balancing-v2';
 import { PLAN, ZONES } from '../../parts.ts';
 import type { Clients } from '../gateway/clients.ts';
-import type { Net, WorldOptions } from './world.ts';
+import type { Net, WorldOptions } from './world-options.ts';
 
 export const FLEET = 'api';
 

@@ -1,4 +1,5 @@
 /** The world that every scenario starts in: a VPC over three zones, a load balancer, an Auto Scaling group, and a second one where it is asked for. */
+
 import { CreateAutoScalingGroupCommand } from '@aws-sdk/client-auto-scaling';
 import {
   CreateLaunchTemplateCommand,
@@ -18,28 +19,10 @@ import {
   FLEET,
   type Means,
 } from './world-balancing.ts';
-import { createSecurityGroups, type SecurityGroups } from './world-security.ts';
+import type { Net, WorldOptions } from './world-options.ts';
+import { createSecurityGroups } from './world-security.ts';
 
-export interface WorldOptions {
-  /** Desired, minimum; the maximum is twice that. Default 3. */
-  readonly size?: number;
-  /** Default: AWS's 300. */
-  readonly deregistrationDelayS?: number;
-  /** `EC2` (default) or `ELB`. */
-  readonly healthCheckType?: string;
-  readonly gracePeriodS?: number;
-  /** What the load balancer asks of a target; default `/health` on the application's port. */
-  readonly healthCheck?: { readonly port: number; readonly path: string };
-  /** Cookie stickiness of the target groups; default off. */
-  readonly stickinessS?: number;
-  /** A bucket for the sessions; default none. */
-  readonly hasVault?: boolean;
-  /** An empty second group, which no listener leads to; absent: there is none. */
-  readonly standby?: {
-    /** Beside its own cluster's name and its own instances, or in their place (lab/member, Settings.java). */
-    readonly userData?: UserData;
-  };
-}
+export type { WorldOptions };
 
 /** Where a fleet lives, or may move to. */
 export interface Side {
@@ -48,14 +31,6 @@ export interface Side {
   /** Of the admin port, behind a load balancer of its own: users must never be sent there. `null`: there is one side only. */
   readonly adminGroupArn: string | null;
   readonly launchTemplateId: string;
-}
-
-export interface Net {
-  readonly vpcId: string;
-  readonly subnets: Readonly<Record<Zone, string>>;
-  /** The load balancer's own. */
-  readonly balancerSubnets: Readonly<Record<Zone, string>>;
-  readonly securityGroups: SecurityGroups;
 }
 
 export interface World extends Net, Side {

@@ -17,25 +17,27 @@ export const auditLines = (report: AuditReport, terminal: Terminal): readonly st
     ...findings.flatMap((finding) => ['', ...findingLines(finding, terminal)]),
     ...restartLines(findings),
     ...(isKnown ? ['', ...caseLines(cases, terminal)] : []),
-    ...(findings.length > 1 ? labelled('begin with', first?.name ?? '') : []),
-    ...(unread.length === 0
-      ? []
-      : ['', isKnown ? 'not read, and taken for well set:' : 'not read:']),
+    ...(findings.length > 1 ? labelled('begin with', titleOf(first?.name ?? '')) : []),
+    ...(unread.length === 0 ? [] : ['', isKnown ? 'not checked (assumed OK):' : 'not checked:']),
     ...unread.flatMap(({ what, why }) => labelled('', `${what}: ${why}`, 2)),
   ];
 };
 
 const caseLines = (cases: readonly Case[], terminal: Terminal): readonly string[] => [
-  paint(terminal, 'dim', rowOf('in the worst case', 'noticed', 'relief', 'whole', 'alone')),
+  paint(
+    terminal,
+    'dim',
+    rowOf('in the worst case', 'detected', 'mitigated', 'recovered', 'unaided'),
+  ),
   ...cases.map((each) =>
     rowOf(each.fault, ...[each.noticedS, each.relievedS, each.wholeS, each.aloneS].map(timeOf)),
   ),
-  ...labelled('alone', 'relief while Quorate cannot act'),
+  ...labelled('unaided', 'time to mitigation when Quorate cannot act'),
   ...weakestLines(cases),
 ];
 
 const rowOf = (fault: string, ...times: readonly string[]): string =>
-  `${fault.padEnd(34)}${times.map((time) => time.padStart(9)).join('')}`;
+  `${fault.padEnd(34)}${times.map((time) => time.padStart(10)).join('')}`;
 
 const timeOf = (seconds: number | null): string =>
   seconds === null ? 'never' : span(seconds * 1000);
@@ -44,13 +46,26 @@ const timeOf = (seconds: number | null): string =>
 const weakestLines = (cases: readonly Case[]): readonly string[] => {
   const endless = cases.find(({ relievedS }) => relievedS === null);
   if (endless !== undefined) {
-    return labelled('weakest', `nothing ends it when ${endless.fault}`);
+    return labelled('weakest', `no recovery when ${endless.fault}`);
   }
   const [worst] = cases.toSorted((a, b) => (b.relievedS ?? 0) - (a.relievedS ?? 0));
   if (worst === undefined || worst.weakest === null) return [];
   const { what, s } = worst.weakest;
   return labelled('weakest', `${what}: ${timeOf(s)} of ${timeOf(worst.relievedS)}`);
 };
+
+/** A finding's name is its stable id in JSON. Where that is not clear to a reader, this is shown instead. */
+const TITLES: Readonly<Record<string, string>> = {
+  'heart-beat time-out': 'long heartbeat timeout',
+  'copies in one zone': 'backups in the same availability zone',
+  'no limit of Metaspace': 'no Metaspace limit',
+  'lives on without memory': 'JVM does not exit on OutOfMemoryError',
+  'no way to refuse a peer': 'no packet filter for fencing',
+  'check that asks the cluster': 'health check depends on other members',
+  'slow check': 'slow load balancer health check',
+};
+
+const titleOf = (name: string): string => TITLES[name] ?? name;
 
 const COLOURS: Readonly<Record<Finding['severity'], Colour>> = {
   high: 'red',
@@ -62,7 +77,7 @@ const findingLines = (
   { name, severity, read, costs, remedy, commands, flags, source }: Finding,
   terminal: Terminal,
 ): readonly string[] => [
-  `${paint(terminal, COLOURS[severity], severity.padEnd(9))}  ${paint(terminal, 'bold', name)}`,
+  `${paint(terminal, COLOURS[severity], severity.padEnd(9))}  ${paint(terminal, 'bold', titleOf(name))}`,
   ...labelled('read', read),
   ...costs.flatMap((cost, index) => labelled(index === 0 ? 'costs' : '', costWords(cost, span))),
   ...labelled('remedy', remedy),
@@ -77,11 +92,7 @@ const restartLines = (findings: readonly Finding[]): readonly string[] => {
   const asking = findings.filter(({ flags }) => flags.length > 0);
   if (asking.length < 2) return [];
   const flags = [...new Set(asking.flatMap((finding) => finding.flags))];
-  return [
-    '',
-    'all flags of the JVM together, so that each member restarts once:',
-    ...flags.map(indented),
-  ];
+  return ['', 'all JVM flags together, so that each member restarts once:', ...flags.map(indented)];
 };
 
 const indented = (text: string): string => `${' '.repeat(11)}${text}`;

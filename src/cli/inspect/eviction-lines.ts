@@ -32,14 +32,14 @@ export const evictionLines = (
   ...headLines(head, terminal),
   ...nodes.flatMap(({ instanceId, condition, because, suspected, holds, next, expectedLoss }) => [
     ...labelled(
-      'an order',
+      'command',
       holds.length === 0
         ? paint(terminal, 'green', 'would be accepted')
         : paint(terminal, 'yellow', 'would be refused'),
     ),
     ...(holds.length === 0
-      ? labelled('given by', `npx quorate evict ${instanceId} ${flags} --reason "..."`)
-      : heldLines('held by', holds, atMs)),
+      ? labelled('to run it', `npx quorate evict ${instanceId} ${flags} --reason "..."`)
+      : heldLines('blocked by', holds, atMs)),
     ...labelled('by itself', next),
     ...labelled('would do', `kill the member of ${instanceId}, and replace its instance`),
     ...labelled('would lose', expectedLoss ?? 'unknown'),

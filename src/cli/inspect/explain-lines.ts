@@ -17,7 +17,7 @@ export const explainLines = (
 ): readonly string[] => [
   ...headLines(report, terminal),
   ...(LOST.includes(report.cluster.condition)
-    ? labelled('you', `npx quorate failover --dry-run ${flags}: to evict a member does not help`)
+    ? labelled('you', `npx quorate failover --dry-run ${flags}: evicting a member does not help`)
     : []),
   ...report.nodes.flatMap((node, index) => [
     ...(index === 0 ? [] : ['']),
@@ -39,13 +39,13 @@ const nodeLines = (node: NodeReport, nowMs: number, terminal: Terminal): readonl
     ...labelled('means', meaning),
     ...node.evidence.flatMap(evidenceLines),
     ...streaks.flatMap((streak) => labelled('tolerance', streakWords(streak, nowMs))),
-    ...labelled('lists', lists === null ? 'no list that counts' : lists.join(', ')),
+    ...labelled('lists', lists === null ? 'no usable member list' : lists.join(', ')),
     ...labelled(
       'listed by',
       node.listedBy.length === 0 ? 'no other member' : node.listedBy.join(', '),
     ),
     ...labelled('AWS', node.aws.join(', ')),
-    ...(isQuiet ? [] : heldLines('held by', node.holds, nowMs)),
+    ...(isQuiet ? [] : heldLines('blocked by', node.holds, nowMs)),
   ];
 };
 
@@ -60,7 +60,7 @@ const streakWords = (
   nowMs: number,
 ): string => {
   const left = leftMs > 0 ? `${span(leftMs)} left` : 'over';
-  const quiet = quietSinceMs === null ? '' : `, content again for ${span(nowMs - quietSinceMs)}`;
-  const way = reached ? '' : ', never got through to its host';
+  const quiet = quietSinceMs === null ? '' : `, healthy again for ${span(nowMs - quietSinceMs)}`;
+  const way = reached ? '' : ', host never reached';
   return `${observer}: ${evidence} for ${span(nowMs - sinceMs)}, ${left}${quiet}${way}`;
 };

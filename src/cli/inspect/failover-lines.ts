@@ -9,7 +9,7 @@ import { caveatLines, headLines, heldLines } from './report-lines.ts';
 const ASKED = 'asked for';
 
 const PATHS: Readonly<Record<FailoverReport['path'], string>> = {
-  move: 'a move to the other side',
+  move: 'failover to the standby group',
   rebuild: 'rebuilt in place',
 };
 
@@ -40,7 +40,7 @@ export const failoverLines = (
   const { atMs, path, because, expected, steps, against, caveats } = report;
   return [
     ...headLines(report, terminal),
-    ...labelled('an order', answerWords(report, terminal, flags)),
+    ...labelled('command', answerWords(report, terminal, flags)),
     '',
     ...labelled('way', PATHS[path]),
     ...(because === ASKED ? [] : labelled('because', because)),
@@ -48,7 +48,7 @@ export const failoverLines = (
     ...listed('would do', steps),
     ...labelled('lost', expected),
     ...(report.vault === null ? [] : labelled('vault', report.vault)),
-    ...listed('not moved', report.notCarried),
+    ...listed('not copied', report.notCarried),
     ...caveatLines(caveats, terminal),
   ];
 };

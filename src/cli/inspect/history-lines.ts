@@ -23,7 +23,7 @@ export const historyLines = (past: Past, nowMs: number, terminal: Terminal): rea
   const unknown =
     unwatchedSinceMs === null
       ? []
-      : [`not watched for ${span(nowMs - unwatchedSinceMs)}: what happened then is not known`];
+      : [`not watched for ${span(nowMs - unwatchedSinceMs)}: incidents in that time are unknown`];
   return [
     ...wrapped(
       incidents.length === 0
@@ -64,7 +64,7 @@ const incidentLines = (
       : line(`a failover failed: ${failoverFailure}`)),
     ...(loss === undefined ? [] : line(describeLoss(loss))),
     ...(members.length + others.length === 0 && failover === undefined && !isLost
-      ? line("users' calls failed, and no member was to blame")
+      ? line('requests failed, but all members were healthy')
       : []),
   ];
 };
@@ -72,14 +72,14 @@ const incidentLines = (
 const LOST: readonly string[] = ['Down', 'QuorumLost', 'Split'];
 
 const feltWords = (feltMs: number): string =>
-  feltMs < 500 ? 'not felt by users' : `felt by users for ${span(feltMs)}`;
+  feltMs < 500 ? 'no request impact' : `requests affected for ${span(feltMs)}`;
 
 const memberWords = (member: Affected): string => {
   const { instanceId, condition, because, sinceMs, dueAtMs } = member;
   const due =
     dueAtMs === undefined
       ? ''
-      : `; not in shadow mode it would have been evicted after ${span(dueAtMs - sinceMs)}`;
+      : `; in act mode it would have been evicted after ${span(dueAtMs - sinceMs)}`;
   return `${instanceId} ${condition}, ${because}: ${fateWords(member)}${due}`;
 };
 
@@ -93,14 +93,14 @@ const fateWords = ({ fate, fateAtMs, sinceMs, askedBy }: Affected): string => {
         ? `evicted by Quorate ${after}`
         : `evicted ${after}, asked for by ${askedBy}`;
     case 'taken':
-      return `taken by others ${after}: Auto Scaling, a person or a program`;
+      return `removed externally ${after}: Auto Scaling, a person or a program`;
     default:
-      return 'still sick';
+      return 'still unhealthy';
   }
 };
 
 const failoverWords = ({ path, to, because, end }: NonNullable<Incident['failover']>): string => {
-  const what = path === 'move' ? `moved users to ${to}` : 'rebuilt in place';
+  const what = path === 'move' ? `failed over to ${to}` : 'rebuilt in place';
   return `Quorate ${what} (${because}): ${end}`;
 };
 

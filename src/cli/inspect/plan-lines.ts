@@ -12,7 +12,7 @@ export const planLines = (report: PlanReport, terminal: Terminal): readonly stri
     ...headLines(report, terminal),
     ...stepLines(next, atMs),
     ...(unheld === null ? [] : unheldLines(unheld, mode, atMs)),
-    ...labelled('next look', `in ${span(nextCheckAtMs - atMs)}`),
+    ...labelled('next probe', `in ${span(nextCheckAtMs - atMs)}`),
     ...(vault === null ? [] : labelled('vault', vault)),
     ...troubles.flatMap((trouble) => ['', ...troubleLines(trouble, report, terminal)]),
     ...caveatLines(caveats, terminal),
@@ -33,13 +33,13 @@ const troubleLines = (
     ...labelled('because', because),
     ...(more.length === 0 || NEVER_EVICTED.includes(condition)
       ? []
-      : heldLines('held by', more, atMs)),
+      : heldLines('blocked by', more, atMs)),
   ];
 };
 
 const stepLines = ({ acts, reason, lastLook, holds }: Step, nowMs: number): readonly string[] => {
   if (acts.length === 0) {
-    const held = holds.length === 0 ? [] : heldLines('held by', holds, nowMs);
+    const held = holds.length === 0 ? [] : heldLines('blocked by', holds, nowMs);
     return [
       ...labelled('would do', holds.length === 0 ? `nothing: ${reason}` : 'nothing'),
       ...held,
@@ -48,7 +48,9 @@ const stepLines = ({ acts, reason, lastLook, holds }: Step, nowMs: number): read
   return [
     ...listed('would do', acts.map(stepWords)),
     ...labelled('because', reason),
-    ...(lastLook ? labelled('before', 'one more look: if it works again, nothing is done') : []),
+    ...(lastLook
+      ? labelled('before', 'a final check: if the member is healthy again, no action is taken')
+      : []),
   ];
 };
 

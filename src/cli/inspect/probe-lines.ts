@@ -49,5 +49,5 @@ const ASKED: Readonly<Record<string, string>> = {
   canary: 'canary: one read',
   application: 'application: HTTP',
   memory: 'metrics: memory',
-  safe: 'all copies made',
+  safe: 'backups in sync',
 };

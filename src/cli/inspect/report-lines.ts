@@ -30,7 +30,7 @@ export const heldLines = (
     const left = untilMs !== null && untilMs > nowMs ? `, ${span(untilMs - nowMs)} more` : '';
     return `${rail}: ${reason}${left}`;
   });
-  if (words.length === 0) return labelled(label, 'no rail');
+  if (words.length === 0) return labelled(label, 'no safety rule');
   // What holds several nodes in the same way is told once.
   return listed(label, [...new Set(words)]);
 };

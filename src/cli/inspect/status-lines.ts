@@ -94,7 +94,7 @@ const firstLines = (
   return [
     `${paint(terminal, 'bold', fleet)}  ${paintCondition(terminal, activeSide(state).cluster)}${lasting(told)}${mode}`,
     ...(isStale(told)
-      ? [paint(terminal, 'red', `Not watched for ${age}: what follows is that old.`)]
+      ? [paint(terminal, 'red', `Not watched for ${age}: this status is out of date.`)]
       : labelled('now', situation.now)),
     ...labelled('you', adviceWords(situation, flags)),
   ];
@@ -114,7 +114,7 @@ const reasonLines = (state: State, nowMs: number): readonly string[] => {
     ...labelled('because', summary?.because ?? `${held} of ${seats.length} seats are held`),
     ...(summary === undefined || summary.holds.length === 0
       ? []
-      : heldLines('held by', summary.holds, nowMs)),
+      : heldLines('blocked by', summary.holds, nowMs)),
   ];
 };
 
@@ -167,7 +167,7 @@ const nodeLines = (state: State, nowMs: number, terminal: Terminal): readonly st
 const flightLines = (evictions: readonly Eviction[], nowMs: number): readonly string[] => {
   if (evictions.length === 0) return ['in flight  nothing'];
   return evictions.flatMap(({ fence, instanceId, condition, startedAtMs, evictedAtMs, rungs }) => {
-    const proof = evictedAtMs === null ? '' : ', gone from every list';
+    const proof = evictedAtMs === null ? '' : ', removed from all member lists';
     return [
       `in flight  eviction ${fence} of ${instanceId} (${condition}), ${span(nowMs - startedAtMs)}${proof}`,
       ...rungs.flatMap((rung) => labelled('', rungText(rung, nowMs))),
@@ -192,7 +192,7 @@ const failoverLines = (failover: Failover | null, nowMs: number): readonly strin
     ...labelled('failover', `${fence} ${way}, ${span(nowMs - startedAtMs)}`),
     ...labelled('', `${phase} for ${span(nowMs - phaseSinceMs)}: ${FAILOVER_WORDS[phase]}`),
     ...labelled('', reasonToUndo(failover) ?? failover.because),
-    ...labelled('', `expected to be lost: ${failover.expected}`),
+    ...labelled('', `expected session loss: ${failover.expected}`),
   ];
 };
 
@@ -227,7 +227,7 @@ const shadowLines = (score: Told['shadow']): readonly string[] => {
   const count = recovered + stayedSick + replaced + sickNow;
   if (count === 0) return labelled('shadow', 'in 30 days it would have evicted no member');
   const members = count === 1 ? '1 member' : `${count} members`;
-  const fates = `${recovered} recovered alone within 10 min, ${stayedSick} stayed sick, ${replaced} replaced by others${sickNow === 0 ? '' : `, ${sickNow} sick now`}`;
+  const fates = `${recovered} recovered unaided within 10 min, ${stayedSick} stayed unhealthy, ${replaced} replaced by others${sickNow === 0 ? '' : `, ${sickNow} unhealthy now`}`;
   return labelled('shadow', `in 30 days it would have evicted ${members}: ${fates}`);
 };
 

@@ -51,7 +51,7 @@ export const follow = async (
     if (!reply.ok && failures >= FAILURES_MAX) return reply;
     await sleep(POLL_MS, undefined, { signal }).catch(() => undefined);
   }
-  return refusal('unknown', 'not waited for: it goes on, and npx quorate status shows how');
+  return refusal('unknown', 'stopped waiting: the action continues, see npx quorate status');
 };
 
 /** A function of an earlier version names the newest eviction only. */
@@ -75,7 +75,7 @@ const flightLines = ({ fence, isOut, rungs }: Flight): readonly string[] => [
     const words = detail === '' ? outcome : `${outcome}: ${detail}`;
     return `eviction ${fence}: ${rung} ${words}`;
   }),
-  ...(isOut ? [`eviction ${fence}: gone from every list`] : []),
+  ...(isOut ? [`eviction ${fence}: removed from all member lists`] : []),
 ];
 
 const endOf = (report: OrdersReport, requestId: string, nowMs: number): Ended | null => {
@@ -89,7 +89,7 @@ const endOf = (report: OrdersReport, requestId: string, nowMs: number): Ended | 
   }
   if (order.status === 'refused') return refusal('refused', order.detail);
   if (lastTickMs !== null && nowMs - lastTickMs > STALE_MS) {
-    return refusal('unknown', 'the fleet is no longer watched: npx quorate status says since when');
+    return refusal('unknown', 'the fleet is no longer monitored: see npx quorate status');
   }
   const isUnderWay =
     order.instanceId === null
@@ -97,8 +97,5 @@ const endOf = (report: OrdersReport, requestId: string, nowMs: number): Ended | 
       : [...evictionsIn(report), retirement].some((each) => each?.instanceId === order.instanceId);
   return order.status === 'waiting' || order.instanceId === RETAINED_GROUP || isUnderWay
     ? null
-    : refusal(
-        'unknown',
-        'nothing of it is under way any more: npx quorate explain says how it stands',
-      );
+    : refusal('unknown', 'the action is no longer in progress: see npx quorate explain');
 };

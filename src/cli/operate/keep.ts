@@ -74,7 +74,9 @@ const refuse = (reply: Refusal, lead: string, terminal: Terminal): Exit =>
 /** @throws WrongUsage */
 const wantedBy = ({ for: text, reason = '' }: KeepOptions, { nowMs }: Terminal): Wanted => {
   if (reason.trim() === '') {
-    throw new WrongUsage('--reason is needed: others see a sick member that nothing is done about');
+    throw new WrongUsage(
+      '--reason is required: it tells your team why an unhealthy member is left alone',
+    );
   }
   const forMs = parseDuration(text);
   if (forMs === null || forMs === 0) {
@@ -82,7 +84,7 @@ const wantedBy = ({ for: text, reason = '' }: KeepOptions, { nowMs }: Terminal):
   }
   if (forMs > (parseDuration(LONGEST) ?? 0)) {
     throw new WrongUsage(
-      `--for is at most ${LONGEST}, not ${text}: keep it again when that is over`,
+      `--for is at most ${LONGEST}, not ${text}: run keep again when it expires`,
     );
   }
   const told = `${caller()}: ${reasonOf(reason)}`;
@@ -114,13 +116,13 @@ const change = async (
 };
 
 const againstIt = (found: Found | null, fleet: string | undefined): string | null => {
-  if (found === null) return 'is no instance of this account and region';
+  if (found === null) return 'is not an instance in this account and region';
   if (found.state === 'terminated' || found.state === 'shutting-down') return `is ${found.state}`;
   if (found.fleet === null)
-    return 'is of no fleet (no tag quorate:fleet): Quorate never touches it';
+    return 'belongs to no fleet (no tag quorate:fleet): Quorate never touches it';
   return fleet === undefined || fleet === found.fleet
     ? null
-    : `is of fleet ${found.fleet}, not ${fleet}`;
+    : `belongs to fleet ${found.fleet}, not ${fleet}`;
 };
 
 const wordsOf = (

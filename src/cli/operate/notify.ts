@@ -13,18 +13,18 @@ import { LOCAL, type Run } from './order-commands.ts';
 /** As long as a function has for its answer. */
 const ANSWER_MS = 25_000;
 
-const MISSING = 'Nothing came? docs/deploy.md, "Who is told", has what to look at.';
+const MISSING = 'Nothing came? docs/deploy.md, "Who is told", lists what to check.';
 
 export const addNotify = (program: Command, { terminal, setExit, optionsOf }: Run): void => {
   program
     .command('notify')
-    .description('send people a test message, to see whether it arrives')
-    .option('--test', 'needed: real ones are sent without being asked for')
+    .description('send a test notification to every channel')
+    .option('--test', 'required; real notifications are sent automatically')
     .option(...LOCAL)
     .action(async ({ test, ...own }: { test?: boolean; local?: boolean }) => {
       if (test !== true) {
         throw new WrongUsage(
-          'nobody was told: messages about incidents go by themselves, and --test sends one to try',
+          'nobody was told: incidents are notified automatically; use --test to send a test',
         );
       }
       setExit(await notify({ ...optionsOf(), ...own }, terminal));

@@ -7,7 +7,7 @@ import { type Asked, type OrderOptions, order } from './order.ts';
 
 export const LOCAL = [
   '--local',
-  'ask from this machine, which reaches the nodes, without Lambda',
+  'run on this machine instead of in Lambda; it must reach the nodes',
 ] as const;
 
 export interface Run {
@@ -22,13 +22,16 @@ const orderCommand = (program: Command, name: string, description: string): Comm
   program
     .command(name)
     .description(description)
-    .option('--request-id <id>', 'the same one again is the same order, not another one')
-    .option('--yes', 'do not ask again')
-    .option('--no-wait', 'do not follow it until it is over')
+    .option('--request-id <id>', 'idempotency key: repeating it does not repeat the action')
+    .option('--yes', 'skip the confirmation')
+    .option('--no-wait', 'return once accepted, without waiting for completion')
     .option(...LOCAL);
 
-const REASON = ['--reason <text>', 'for the others'] as const;
-const REASON_UNLESS_DRY = [REASON[0], 'for the others; needed unless it is a dry run'] as const;
+const REASON = ['--reason <text>', 'reason, shown to your team'] as const;
+const REASON_UNLESS_DRY = [
+  REASON[0],
+  'reason, shown to your team; required unless --dry-run',
+] as const;
 
 type Own = Omit<OrderOptions, keyof GlobalOptions | 'reason'> & { readonly reason?: string };
 
@@ -40,33 +43,34 @@ interface Dry extends Own {
 export const addOrders = (program: Command, { terminal, setExit, optionsOf }: Run): void => {
   /** @throws WrongUsage */
   const place = async (asked: Asked, { reason, ...own }: Own): Promise<void> => {
-    if (reason === undefined) throw new WrongUsage('--reason is needed unless it is a --dry-run');
+    if (reason === undefined)
+      throw new WrongUsage('--reason is required unless --dry-run is given');
     setExit(await order(asked, { ...optionsOf(), ...own, reason }, terminal));
   };
-  orderCommand(program, 'evict', 'kill a member and replace its instance, if no rail holds it')
+  orderCommand(program, 'evict', 'kill a member and replace its instance, if that is safe')
     .argument('<node>', 'instance id')
-    .option('--dry-run', 'say whether a rail would hold it; do nothing')
+    .option('--dry-run', 'show whether a safety rule would block it; change nothing')
     .option(...REASON_UNLESS_DRY)
     .action(async (instanceId: string, { dryRun, ...own }: Dry) => {
       if (dryRun !== true) return await place({ kind: 'evict', instanceId }, own);
       setExit(await eviction({ ...optionsOf(), ...own }, terminal, instanceId));
     });
-  orderCommand(program, 'replace', 'replace an instance in good order, with a spare first')
+  orderCommand(program, 'replace', 'replace an instance gracefully, launching a spare first')
     .argument('<node>', 'instance id')
     .requiredOption(...REASON)
     .action(
       async (instanceId: string, own: Own) => await place({ kind: 'replace', instanceId }, own),
     );
   orderCommand(program, 'failover', FAILOVER)
-    .option('--dry-run', 'say which, step by step, and what would be lost; do nothing')
-    .option('--planned', 'of a cluster that works: users are moved, and no member is isolated')
+    .option('--dry-run', 'show the steps and the expected session loss; change nothing')
+    .option('--planned', 'switchover of a healthy cluster: no member is isolated')
     .option(...REASON_UNLESS_DRY)
     .action(async ({ dryRun, planned, ...own }: Dry) => {
       const kind = planned === true ? 'move' : 'failover';
       if (dryRun !== true) return await place({ kind, instanceId: null }, own);
       setExit(await failover({ ...optionsOf(), ...own }, terminal, kind));
     });
-  orderCommand(program, 'abort', 'undo the failover that is under way')
+  orderCommand(program, 'abort', 'roll back the failover in progress')
     .requiredOption(...REASON)
     .action(async (own: Own) => await place({ kind: 'abort', instanceId: null }, own));
   orderCommand(program, 'retire', 'terminate the group that was kept running after a failover')
@@ -74,4 +78,4 @@ export const addOrders = (program: Command, { terminal, setExit, optionsOf }: Ru
     .action(async (own: Own) => await place({ kind: 'retire', instanceId: null }, own));
 };
 
-const FAILOVER = 'move to the standby or rebuild in place, if no rail holds it';
+const FAILOVER = 'fail over to the standby group, or rebuild in place';

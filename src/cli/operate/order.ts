@@ -33,10 +33,10 @@ export type Asked =
 
 const MEANS: Readonly<Record<Asked['kind'], string>> = {
   evict: 'kills its member and replaces its instance, whatever its health',
-  replace: 'takes it out in good order once a spare has taken its place',
-  failover: 'moves all users to a new cluster, or rebuilds it in place; --dry-run says which',
-  move: 'moves all users to a new cluster on the other side, and retires this one',
-  abort: 'undoes the failover that is under way',
+  replace: 'removes it gracefully once a spare has joined the cluster',
+  failover: 'routes all traffic to a new cluster, or rebuilds it in place; --dry-run shows which',
+  move: 'routes all traffic to a new cluster in the standby group, and retires this one',
+  abort: 'rolls back the failover in progress',
   retire:
     'terminates the group that was kept running after the last failover. Sessions that only its members hold are lost',
 };
@@ -46,8 +46,8 @@ const verbOf = ({ kind, instanceId }: Asked): string =>
 
 const WORDS: Readonly<Record<'failover' | 'move' | 'abort' | 'retire', string>> = {
   failover: 'fail over',
-  move: 'move to the other side',
-  abort: 'abort the failover under way',
+  move: 'switch over to the standby group',
+  abort: 'abort the failover in progress',
   retire: 'retire the previous group',
 };
 
@@ -88,7 +88,7 @@ export const order = async (
     if (answer === 'done' || !options.wait) {
       const exit = tellEnd({ ok: true, answer, requestId, message }, terminal);
       if (answer === 'accepted')
-        terminal.error(`how it goes: npx quorate status ${flagsOf(fleet, options)}`);
+        terminal.error(`progress: npx quorate status ${flagsOf(fleet, options)}`);
       return exit;
     }
     terminal.error(`accepted: ${message}`);
@@ -130,10 +130,10 @@ export const confirm = async (
 ): Promise<boolean> => {
   if (options.yes === true) return true;
   if (terminal.ask === null) {
-    throw new WrongUsage(`--yes is needed without a terminal to ask on: this would ${what}`);
+    throw new WrongUsage(`--yes is required when there is no terminal: this would ${what}`);
   }
   terminal.error(`${what}: this ${means}.`);
-  const typed = await terminal.ask(`Type ${name} to go on: `, terminal.signal);
+  const typed = await terminal.ask(`Type ${name} to continue: `, terminal.signal);
   return typed.trim() === name;
 };
 

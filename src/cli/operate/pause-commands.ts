@@ -18,9 +18,9 @@ export const addPauses = (program: Command, run: Run): void => {
   const { terminal, setExit, optionsOf } = run;
   program
     .command('pause')
-    .description('stop every act, also between two rungs; watching goes on')
-    .option('--reason <text>', 'for the others', NO_REASON)
-    .option('--for <duration>', 'ends by itself, for example 2h')
+    .description('stop all actions, even mid-eviction; monitoring continues')
+    .option('--reason <text>', 'reason, shown to your team', NO_REASON)
+    .option('--for <duration>', 'expires after this time, for example 2h')
     .option(...ALL)
     .configureOutput(beginningWith('NOT PAUSED'))
     .action(async (own: Omit<PauseOptions, keyof GlobalOptions>) =>
@@ -28,9 +28,9 @@ export const addPauses = (program: Command, run: Run): void => {
     );
   program
     .command('resume')
-    .description("lift your pause; it asks before it lifts other people's")
-    .option('--reason <text>', 'of the pause that is meant, where there are several')
-    .option('--yes', 'do not ask: lift them all')
+    .description("lift your pause; asks before lifting other people's")
+    .option('--reason <text>', 'lift only the pause with this reason')
+    .option('--yes', 'lift all pauses without confirmation')
     .option(...ALL)
     .action(async (own: Omit<ResumeOptions, keyof GlobalOptions>) =>
       setExit(await resume({ ...optionsOf(), ...own }, terminal)),
@@ -40,11 +40,11 @@ export const addPauses = (program: Command, run: Run): void => {
 export const addKeep = (program: Command, { terminal, setExit, optionsOf }: Run): void => {
   program
     .command('keep')
-    .description('leave one instance alone for a time, whatever it does')
+    .description('protect one instance from eviction for a time')
     .argument('<node>', 'instance id')
-    .option('--for <duration>', 'ends by itself', '2h')
-    .option('--reason <text>', 'for the others')
-    .option('--end', 'no longer')
+    .option('--for <duration>', 'expires after this time', '2h')
+    .option('--reason <text>', 'reason, shown to your team')
+    .option('--end', 'end the protection now')
     .configureOutput(beginningWith('NOT KEPT'))
     .action(async (node: string, own: Omit<KeepOptions, keyof GlobalOptions>) => {
       // Loading the client of EC2 takes half a second, which other commands need not wait for.

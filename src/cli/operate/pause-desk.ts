@@ -58,7 +58,9 @@ export const createPauseDesk = (options: GlobalOptions, terminal: Terminal): Pau
     const isSame = reply.message.endsWith(detour ?? '');
     return {
       ...reply,
-      message: isSame ? (detour ?? '') : `${detour}; and the row: ${reply.message}`,
+      message: isSame
+        ? (detour ?? '')
+        : `${detour}; writing to the state table also failed: ${reply.message}`,
     };
   };
   return {
@@ -74,7 +76,7 @@ export const createPauseDesk = (options: GlobalOptions, terminal: Terminal): Pau
   };
 };
 
-const NONSENSE = refusal('unknown', 'its answer makes no sense here');
+const NONSENSE = refusal('unknown', 'unexpected response from the function');
 
 /** `unknown` whatever is wrong with it: the row may be written all the same. */
 const askFunction = async (name: string, event: PauseEvent): Promise<PauseReply> => {

@@ -56,7 +56,7 @@ export const pause = async (
     }
     const detour = desk.detour();
     if (detour !== null && exits.includes(EXIT.fine)) {
-      terminal.error(`written to the row itself: ${detour}`);
+      terminal.error(`written directly to the state table: ${detour}`);
     }
     return worst(exits);
   } catch (error) {

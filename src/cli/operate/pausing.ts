@@ -22,7 +22,7 @@ export const fleetsOf = async (options: Which, desk: PauseDesk): Promise<Fleets 
   if (options.all !== true) {
     return { ok: true, fleets: [options.fleet ?? chooseFleet(options).name] };
   }
-  if (options.fleet !== undefined) throw new WrongUsage('take --fleet or --all, not both');
+  if (options.fleet !== undefined) throw new WrongUsage('use --fleet or --all, not both');
   const known = await desk.fleets();
   return known.ok && known.fleets.length === 0
     ? refusal('refused', 'deploy it first: no fleet has ever been watched')

@@ -79,7 +79,7 @@ interface Cured {
 }
 
 const endWords = ({ instanceId, evictedAfterMs, wholeAfterMs, feltMs }: Cured): string =>
-  `cured: users felt it for ${span(feltMs)}. ${instanceId} was out after ${span(evictedAfterMs)}, and another one had its place after ${span(wholeAfterMs)}`;
+  `cured: users felt it for ${span(feltMs)}. ${instanceId} was evicted after ${span(evictedAfterMs)}, and replaced after ${span(wholeAfterMs)}`;
 
 const play = async (stand: Stand, seconds: number): Promise<Cured | Refusal> => {
   const { fleet, store, options, terminal } = stand;
@@ -129,15 +129,16 @@ const play = async (stand: Stand, seconds: number): Promise<Cured | Refusal> => 
 const whyNot = (status: Status): string | null => {
   const { state, pause } = status;
   if (state === null || isStale(status))
-    return 'nothing watches the fleet, so nothing would cure it';
-  if (state.summary?.mode !== 'act') return 'the fleet is in shadow mode, so nothing would cure it';
+    return 'the fleet is not monitored, so nothing would remediate the fault';
+  if (state.summary?.mode !== 'act')
+    return 'the fleet is in shadow mode, so nothing would remediate the fault';
   if (pause !== null) return 'the fleet is paused: npx quorate resume';
   const { cluster } = activeSide(state);
   if (cluster !== 'Quorate') return `the cluster is ${cluster}, and must be Quorate`;
   if (state.incident !== undefined) {
     return 'the last incident was over less than 5 min ago: try again in 5 min';
   }
-  return activeSide(state).seats.length < 3 ? 'it takes three members or more' : null;
+  return activeSide(state).seats.length < 3 ? 'at least three members are required' : null;
 };
 
 /** Members that AWS lists as well. */
@@ -156,7 +157,7 @@ const follow = async (stand: Stand, instanceId: InstanceId): Promise<Cured | Ref
     if (words !== told) terminal.error(`${span(terminal.nowMs() - beganMs).padEnd(8)}${words}`);
     told = words;
   };
-  tell(`${instanceId} hangs, and goes on by itself when the time is over`);
+  tell(`${instanceId} is hung, and resumes when the time is over`);
   while (!signal.aborted && terminal.nowMs() - beganMs < PATIENCE_MS) {
     const incident = await incidentOf(stand);
     const member = incident?.members.find((each) => each.instanceId === instanceId);
@@ -164,10 +165,14 @@ const follow = async (stand: Stand, instanceId: InstanceId): Promise<Cured | Ref
       const { fate, fateAtMs, sinceMs } = member;
       const { quietSinceMs, feltMs } = incident;
       if (fate === 'recovered') {
-        const why = 'it went on by itself before Quorate had it out; npx quorate history says more';
+        const why = 'the member resumed before Quorate evicted it; see npx quorate history';
         return refusal('refused', `NOT CURED: ${why}`);
       }
-      tell(fate === 'evicted' ? `${instanceId} is out; its place is empty` : 'Quorate has noticed');
+      tell(
+        fate === 'evicted'
+          ? `${instanceId} is evicted; waiting for its replacement`
+          : 'Quorate has detected the fault',
+      );
       if (fate === 'evicted' && quietSinceMs !== null) {
         const [evictedAfterMs, wholeAfterMs] = [fateAtMs - sinceMs, quietSinceMs - sinceMs];
         return { ok: true, fleet: fleet.name, instanceId, evictedAfterMs, wholeAfterMs, feltMs };

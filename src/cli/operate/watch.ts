@@ -3,16 +3,26 @@ import { isAbsent, isKeptOut } from '../../adapters/aws/sdk/call.ts';
 import { createClients } from '../../adapters/aws/sdk/clients.ts';
 import { whyNoAws } from '../../adapters/aws/sdk/connections.ts';
 import { createLog } from '../../adapters/system/log.ts';
+import { createRecordingFolder } from '../../adapters/system/recording-folder.ts';
+import { composeRecorder } from '../../compose/controller.ts';
 import { watch as watchFleet } from '../../loop/watch.ts';
 import { refusal } from '../../requests/reply.ts';
 import { deployedParts, localDeps, watcherId } from '../shared/local.ts';
-import { chooseFleet, type GlobalOptions, openStore, troubleWith } from '../shared/options.ts';
+import {
+  chooseFleet,
+  type GlobalOptions,
+  openStore,
+  recordingsFolder,
+  troubleWith,
+} from '../shared/options.ts';
 import { tellRefusal } from '../shared/refusal.ts';
 import { EXIT, type Exit, type Session } from '../shared/terminal.ts';
 
 interface WatchOptions extends GlobalOptions {
   readonly eventBus: string;
   readonly documents: string;
+  /** The folder of the flight recorder. */
+  readonly recordings?: string;
 }
 
 const NOT_WATCHING = 'not watching: ';
@@ -37,7 +47,11 @@ export const watch = async (options: WatchOptions, terminal: Session): Promise<E
     const { eventBus, documents } = options;
     const log = createLog();
     const names = { eventBus, documents, ...(await deployedParts(options)) };
-    const deps = await localDeps(fleet, { store, clients, log, ...names });
+    const writer = createRecordingFolder(options.recordings ?? recordingsFolder(options));
+    const deps = {
+      ...(await localDeps(fleet, { store, clients, log, ...names })),
+      recorder: composeRecorder(fleet, clients, log, { writer, calmTicks: 'lead-up' }),
+    };
     const id = watcherId();
     terminal.error(`watching fleet ${fleet.name} in mode ${fleet.policy.mode} as ${id}`);
     while (!signal.aborted) {

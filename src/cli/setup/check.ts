@@ -45,7 +45,7 @@ const fleetsLines = (
 const fleetLines = (fleet: Fleet, terminal: Terminal): readonly string[] => {
   const { name, group, member, application, networks, policy, standby, routing } = fleet;
   const place = standby === null ? 'rebuilt in place' : `moved to ${standby.group}`;
-  const how = policy.failover === 'act' ? 'by itself' : 'when a person orders it';
+  const how = policy.failover === 'act' ? 'by itself' : 'on your command';
   return [
     `${paint(terminal, 'bold', name)}  ${actsWords(policy)}`,
     `  group        ${group}, tag quorate:fleet=${name}`,
@@ -54,7 +54,7 @@ const fleetLines = (fleet: Fleet, terminal: Terminal): readonly string[] => {
     `  canary       ${canaryWords(member)}`,
     `  application  ${application === null ? 'none' : `port ${application.port}, ${application.path}${application.https === true ? ', HTTPS' : ''}`}`,
     `  tolerances   silence ${formatDuration(policy.silenceToleranceMs)}, wrong answers ${formatDuration(policy.faultToleranceMs)}`,
-    `  grace        ${formatDuration(policy.startupGraceMs)} to start, until five boots have shown how long it takes here`,
+    `  grace        ${formatDuration(policy.startupGraceMs)} for startup, until five boots have been measured`,
     `  lost         ${place}, ${how} (failover: ${policy.failover})`,
     ...(routing === null ? [] : [`  led by       ${ledBy(routing)}`]),
     ...besideWords(fleet),
@@ -74,12 +74,12 @@ const deployLines = (deploy: Deployment, terminal: Terminal): readonly string[] 
   return [
     '',
     `${paint(terminal, 'bold', 'deploy')}  stage ${stage}, ${region ?? 'in the region of the AWS CLI'}`,
-    `  network      ${isOwn ? network.join(', ') : 'still to be written: your subnets and securityGroup, without which deploying is refused'}`,
+    `  network      ${isOwn ? network.join(', ') : 'missing: set subnets and securityGroup before you deploy'}`,
   ];
 };
 
 const actsWords = ({ mode, fleetKillsMax, seatKillsMax }: Policy): string => {
-  if (mode === 'shadow') return 'shadow: decides and tells, acts on nothing';
+  if (mode === 'shadow') return 'shadow: decides and notifies, takes no action';
   const none = fleetKillsMax === 0 ? 'fleetKillsMax' : seatKillsMax === 0 ? 'seatKillsMax' : null;
   return none === null ? 'acts' : `never evicts a member: mode is act, but policy.${none} is 0`;
 };

@@ -31,13 +31,13 @@ const readParam = (pair: string, before: readonly string[] = []): readonly strin
 
 const withPackage = (command: Command): Command =>
   command
-    .option('--out <folder>', 'where the package is', FOLDER)
+    .option('--out <folder>', 'output folder', FOLDER)
     .option(
       '--param <name=value>',
-      'in place of what the fleets file says, such as subnetA=subnet-...; may be repeated',
+      'override a setting, such as subnetA=subnet-...; repeatable',
       readParam,
     )
-    .option('--verbose', 'show what the Serverless Framework says');
+    .option('--verbose', 'show the output of the Serverless Framework');
 
 export const addDeploying = (program: Command, { terminal, setExit, optionsOf }: Run): void => {
   type Doing = 'packageFleets' | 'deploy' | 'remove';
@@ -57,14 +57,14 @@ export const addDeploying = (program: Command, { terminal, setExit, optionsOf }:
       }
     };
   withPackage(program.command('package'))
-    .description('make what is deployed, offline and without credentials')
+    .description('build the deployment package, offline and without credentials')
     .action(begin('packageFleets', 'nothing was packaged'));
   withPackage(program.command('deploy'))
-    .description('package, and deploy to AWS; the same again changes nothing')
+    .description('package and deploy to AWS; safe to repeat')
     .action(begin('deploy', 'nothing was deployed'));
   withPackage(program.command('remove'))
-    .description('take Quorate away; the table with what it remembers stays')
-    .option('--state', 'delete the table, too')
-    .option('--yes', 'do not ask again')
+    .description('remove the deployment; the state table is kept')
+    .option('--state', 'also delete the state table and the recordings')
+    .option('--yes', 'skip the confirmation')
     .action(begin('remove', 'not removed'));
 };

@@ -1,5 +1,6 @@
 /** `quorate package`, `deploy` and `remove`. */
 import { join, resolve } from 'node:path';
+import { openBuckets } from '../../adapters/aws/recording/bucket.ts';
 import { isAbsent } from '../../adapters/aws/sdk/call.ts';
 import { createTableClients, whyNoAws } from '../../adapters/aws/sdk/connections.ts';
 import { deleteTable } from '../../adapters/aws/store/state-table.ts';
@@ -117,7 +118,7 @@ export const remove = async (options: RemoveOptions, terminal: Session): Promise
     const remedy = `wait until ${commandLine('status', options)} shows none, then run ${commandLine('pause --all', options)}`;
     return tellRefusal(refusal('refused', `${underWay}: ${remedy}`), terminal);
   }
-  const means = `leaves its fleets without a watcher${options.state === true ? ', and deletes what it remembers' : ''}`;
+  const means = `leaves its fleets unmonitored${options.state === true ? ', and deletes the state table' : ''}`;
   const where = inTarget(await identifyTarget(options));
   if (!(await confirm(`remove ${name}${where}`, means, { name, options, terminal }))) {
     return tellRefusal(refusal('refused', 'not confirmed'), terminal);
@@ -133,21 +134,34 @@ export const remove = async (options: RemoveOptions, terminal: Session): Promise
     if (!isGone || options.state !== true) throw error;
   }
   const table = `${name}-state`;
-  if (options.state === true) {
-    const { retried, destroy } = createTableClients();
-    await deleteTable(table, retried.dynamo);
-    destroy();
-  }
+  if (options.state === true) await deleteState(table);
   const kept = options.state === true ? null : table;
   tellAnswer({ ok: true, stage: options.stage, kept }, terminal, () => [
     `${paint(terminal, 'green', 'removed')}  ${name}`,
     ...(kept === null
       ? []
       : [
-          `kept     table ${kept}, with what Quorate remembers: delete it before stage ${options.stage} is deployed again (${commandLine('remove --state', options)})`,
+          `kept     table ${kept}, with Quorate's state, and the recordings: delete the table before stage ${options.stage} is deployed again (${commandLine('remove --state', options)})`,
         ]),
   ]);
   return EXIT.fine;
+};
+
+/** The bucket goes first, because only the table knows its name. */
+const deleteState = async (table: string): Promise<void> => {
+  const buckets = openBuckets();
+  const { retried, destroy } = createTableClients();
+  try {
+    const bucket = await buckets.find(table).catch((error: unknown) => {
+      if (isAbsent(error)) return null;
+      throw error;
+    });
+    if (bucket !== null) await buckets.remove(bucket);
+    await deleteTable(table, retried.dynamo);
+  } finally {
+    buckets.close();
+    destroy();
+  }
 };
 
 /** The first act that is under way, in words; `null`: none, or there is no table any more. */

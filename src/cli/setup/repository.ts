@@ -66,7 +66,7 @@ const writeNew = (file: string, content: () => string): readonly string[] => {
   return [file];
 };
 
-const IGNORED = ['node_modules/', '.quorate/'];
+const IGNORED = ['node_modules/', '.quorate/', '.quorate-recordings/'];
 
 const writeIgnored = (folder: string): readonly string[] => {
   const file = join(folder, '.gitignore');

@@ -28,8 +28,7 @@ export const openBackend = async (
   };
 };
 
-const NONSENSE =
-  'its answer makes no sense here: is the deployed version another one than this command?';
+const NONSENSE = 'unexpected response: does the deployed version differ from this CLI?';
 
 /** The report in a reply, or why there is none. A function of another version is not believed. */
 export const reportIn = <T>(

@@ -34,7 +34,9 @@ export const deployed = async (stage: string): Promise<Backend> => {
         return await callers.look.invoke(query, asked);
       } catch (error) {
         const told = unreached(query, error);
-        const remedy = isSilent(error) ? ': ask again; npx quorate status asks no function' : '';
+        const remedy = isSilent(error)
+          ? ': try again; npx quorate status works without Lambda'
+          : '';
         return { ...told, message: `${told.message}${remedy}` };
       }
     },
@@ -75,6 +77,6 @@ const unordered = (told: Refusal, error: unknown, command: Command): Refusal => 
     ? { ...told, message: `nothing was begun: ${message}` }
     : {
         ...told,
-        message: `${message}; it may have been ordered: ask again with --request-id ${command.requestId}`,
+        message: `${message}; the command may have been accepted: retry with --request-id ${command.requestId}`,
       };
 };

@@ -63,6 +63,10 @@ export const openStore = async (text: string, mayCreate: boolean): Promise<OpenS
   throw new WrongUsage(`--store is file:PATH or dynamodb:TABLE, not ${text}`);
 };
 
+/** Where `quorate watch` records by default: beside a local state file, or in the working directory. */
+export const recordingsFolder = ({ store }: Pick<GlobalOptions, 'store'>): string =>
+  store.startsWith('file:') ? `${store.slice('file:'.length)}.recordings` : '.quorate-recordings';
+
 /** Why the row of a fleet cannot be read; `null`: it can be. */
 export const troubleWith = async (
   { store }: Pick<OpenStore, 'store'>,

@@ -6,6 +6,7 @@ import {
 } from '@aws-sdk/client-ssm';
 import type { CommandResult, CommandStatus, InstanceId } from '../../../core/observation.ts';
 import type { AskedHosts } from '../../../loop/ports.ts';
+import { EVIDENCE_MARK } from '../../../recording/evidence.ts';
 import { quoted } from '../../../text/printable.ts';
 import { CallFailed, pagesOf, within } from '../sdk/call.ts';
 
@@ -88,10 +89,13 @@ const exitCodeOf = ({ CommandPlugins }: CommandInvocation): { readonly exitCode?
 /** The agent puts what the script wrote to stderr behind this line. */
 const ERROR_MARK = '----------ERROR-------';
 
-/** The documents end with one line for people on stdout. */
+/** The documents print their result as the last line on stdout. The kill command prints it before its evidence too. */
 const lastLineOf = ({ CommandPlugins, StatusDetails, Status }: CommandInvocation): string => {
   const lines = (CommandPlugins ?? [])
-    .flatMap(({ Output }) => (Output ?? '').split(ERROR_MARK)[0]?.split('\n') ?? [])
+    .flatMap(
+      ({ Output }) =>
+        (Output ?? '').split(ERROR_MARK)[0]?.split(EVIDENCE_MARK)[0]?.split('\n') ?? [],
+    )
     .map((line) => line.trim())
     .filter((line) => line !== '');
   return quoted(lines.at(-1) ?? StatusDetails ?? Status ?? 'no output');

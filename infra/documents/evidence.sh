@@ -1,0 +1,97 @@
+# The evidence summary that the kill command prints, so that it outlives the instance. src/recording/evidence.ts reads it.
+#
+# Only numbers, JVM keywords and stack frames are printed. Thread names, lock owners, arguments and properties can hold secrets or
+# session keys, and never leave the host.
+
+# The JVM keeps its counters in a file that needs no answer from the JVM. The header gives the offset of the first entry at byte 24.
+# An entry holds its length, the offset of its name, and at byte 16 the offset of its value. Both supported architectures are
+# little-endian.
+jvm_counters() { # pid
+  file=$(counters_of "$1") || return 0
+  timeout -s KILL "$limit" od -An -v -tu1 -w1024 -N 131072 "$file" | awk '
+    function number(at, size,    value) { value = 0; while (size-- > 0) value = value * 256 + bytes[at + size]; return value }
+    function text(at,    value) { value = ""; while (bytes[at] > 0) value = value sprintf("%c", bytes[at++] + 0); return value }
+    { for (field = 1; field <= NF; field++) bytes[count++] = $field + 0 }
+    END {
+      for (at = number(24, 4); at < count && number(at, 4) > 0; at += number(at, 4)) {
+        name = text(at + number(at + 4, 4))
+        data = at + number(at + 16, 4)
+        if (name ~ /^(sun\.gc\.(metaspace\.(used|capacity)|collector\.[01]\.(invocations|time)|generation\.[12]\.space\.0\.(used|maxCapacity))|sun\.os\.hrt\.(frequency|ticks)|java\.cls\.loadedClasses)$/) {
+          printf "%s %.0f\n", name, number(data, 8)
+        } else if (name == "sun.gc.lastCause" && text(data) ~ /^[A-Za-z0-9 ._()]+$/) {
+          print name, substr(text(data), 1, 60)
+        } else if (name == "java.rt.vmArgs") {
+          for (word = split(text(data), words, " "); word > 0; word--) {
+            if (words[word] !~ /^-XX:MaxMetaspaceSize=[0-9]+[kKmMgG]?$/) continue
+            size = tolower(substr(words[word], 22))
+            printf "MaxMetaspaceSize %.0f\n", (size + 0) * 1024 ^ index("kmg", substr(size, length(size)))
+            break
+          }
+        }
+      }
+    }'
+}
+
+# Reads a thread dump, and prints the stacks of the partition threads, identical ones once. Hazelcast 2.x has one service thread instead.
+partition_stacks() {
+  awk '
+    function end_thread() {
+      if (frames != "" && !(threads[state frames]++)) order[++stacks] = state frames
+      frames = ""; depth = 0; is_wanted = 0
+    }
+    /^Full thread dump/ && dumps++ { exit }
+    /^Found one Java-level deadlock/ { deadlocks++ }
+    /^"/ || /^$/ { end_thread() }
+    /^"hz\.[^"]*(partition-operation\.thread-[0-9]+|\.operation\.thread-[0-9]+|ServiceThread)" .*tid=/ { is_wanted = 1; state = "UNKNOWN" }
+    is_wanted && $1 == "java.lang.Thread.State:" && $2 ~ /^[A-Z_]+$/ { state = $2 }
+    is_wanted && /^\tat [A-Za-z0-9_.$<>\/]+\([A-Za-z0-9_.$:@\/ +-]+\)$/ && depth++ < 20 {
+      frame = substr($0, 2)
+      sub(/\(.*\//, "(", frame)
+      frames = frames "\n" substr(frame, 1, 200)
+    }
+    END {
+      end_thread()
+      if (dumps) print "deadlocks", deadlocks + 0
+      # The most common stacks come first. Five of them take at most 20,200 characters of the 24,000 that SSM returns.
+      for (printed = 0; printed < 5 && printed < stacks; printed++) {
+        most = order[1]
+        for (stack = 2; stack <= stacks; stack++) if (threads[order[stack]] > threads[most]) most = order[stack]
+        print "stack", threads[most], most
+        threads[most] = 0
+      }
+    }'
+}
+
+# On SIGQUIT a JVM writes a thread dump to its own output within milliseconds. jcmd is a second JVM, and on a busy host it does not
+# start within the capture time (measured). Notes where the output ends now, if it is a file.
+request_thread_dump() { # pid
+  # A JVM that was started with -Xrs does not catch the signal (bit 3 of the mask), and would dump core.
+  grep -q '^SigCgt:.*[4-7c-f]$' "/proc/$1/status" || return 0
+  if [ -f "/proc/$1/fd/1" ]; then
+    echo "$(stat -Lc %s "/proc/$1/fd/1") $(readlink "/proc/$1/fd/1")"
+  fi >"$log-$1-output.txt"
+  kill -QUIT "$1"
+}
+
+# Prints the dump of jcmd if it is complete, or else what the JVM has written to its log file or to the journal since the signal.
+thread_dump() { # prefix of the files of the process
+  if grep -q '^JNI global ref' "$1-threads.txt"; then
+    cat "$1-threads.txt"
+  elif read -r size output <"$1-output.txt"; then
+    timeout -s KILL 1 tail -c "+$((size + 1))" "$output"
+  elif [ -e "$1-output.txt" ]; then
+    timeout -s KILL 1 journalctl -u "$SSM_Service" --since "@$((captured_at_ms / 1000))" -o cat --no-pager
+  fi
+}
+
+# Runs after the kill, on what was captured before it. Of a wrapper script and its JVM, the one that listened is summarised.
+summarise_evidence() {
+  [ -n "$log" ] || return 0
+  set -- $listeners $pids
+  files=$log-$1
+  echo '--- evidence ---'
+  sed -nE 's/^State:[[:space:]]+([A-Za-z]) .*/process.state \1/p
+    s/^(VmRSS|VmSwap|Threads):[[:space:]]+([0-9]+).*/process.\1 \2/p' "$files-process.txt"
+  head -n 40 "$files-counters.txt"
+  thread_dump "$files" | head -c 16777216 | partition_stacks
+}

@@ -1,0 +1,77 @@
+/** The recording and the report of a run: what Quorate stored in its bucket, with the users' real requests appended. */
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { gzipSync } from 'node:zlib';
+import { GetObjectCommand, paginateListObjectsV2, type S3Client } from '@aws-sdk/client-s3';
+import type { Call } from './clients/call.ts';
+import { mustRun, reasonOf } from './command.ts';
+import type { ScenarioResult } from './measure/result.ts';
+import { PATHS } from './paths.ts';
+import type { Run } from './run.ts';
+
+/** File names among the logs of a run. */
+export const RECORDING = 'recording.jsonl.gz';
+const REPORT = 'report.html';
+/** The emulated CloudFormation names a bucket after the stack's name, the logical id and the stack's id. */
+const BUCKET = 'lab-recordings-lab';
+const REPORT_DEADLINE_MS = 60_000;
+
+export const saveRecording = async (
+  s3: S3Client,
+  { scenario, options, calls, startedAtMs }: Run,
+  { sessions, forcedLogouts }: ScenarioResult,
+): Promise<void> => {
+  const segments = options.controller === 'on' ? await download(s3) : [];
+  const seconds = perSecond(calls);
+  const lines = [
+    { type: 'header', format: 'quorate-recording', version: 1, fleet: 'api' },
+    { type: 'requests', seconds, sessions: { open: sessions.before, lost: forcedLogouts } },
+    {
+      type: 'scope',
+      // Users log in before Quorate is deployed, and their steady load starts once it watches.
+      fromMs: calls.find(({ kind }) => kind !== 'login')?.startMs ?? startedAtMs,
+      toMs: (seconds.at(-1)?.atMs ?? startedAtMs) + 1_000,
+      origin: `Lab run ${scenario.name}, ${options.controller === 'on' ? 'with' : 'without'} Quorate`,
+    },
+  ];
+  const appendix = gzipSync(lines.map((line) => `${JSON.stringify(line)}\n`).join(''));
+  await writeFile(join(options.logs, RECORDING), Buffer.concat([...segments, appendix]));
+};
+
+/** S3 lists keys in order, and segment names sort by time. */
+const download = async (client: S3Client): Promise<readonly Uint8Array[]> => {
+  const segments: Uint8Array[] = [];
+  for await (const { Contents = [] } of paginateListObjectsV2({ client }, { Bucket: BUCKET })) {
+    for (const { Key } of Contents) {
+      const { Body } = await client.send(new GetObjectCommand({ Bucket: BUCKET, Key }));
+      if (Body !== undefined) segments.push(await Body.transformToByteArray());
+    }
+  }
+  return segments;
+};
+
+/** Requests by the second in which they started. */
+const perSecond = (
+  calls: readonly Call[],
+): readonly { atMs: number; total: number; failed: number }[] =>
+  [...Map.groupBy(calls, ({ startMs }) => Math.floor(startMs / 1_000) * 1_000)]
+    .map(([atMs, own]) => ({
+      atMs,
+      total: own.length,
+      failed: own.filter(({ failed }) => failed).length,
+    }))
+    .toSorted((a, b) => a.atMs - b.atMs);
+
+/** Runs `quorate report` on the recording of a run. @returns its path, or `null`: a failure must not cost the run its result. */
+export const writeReport = async (logs: string): Promise<string | null> => {
+  const report = join(logs, REPORT);
+  const command = [PATHS.cli, 'report', join(logs, RECORDING)];
+  const signal = AbortSignal.timeout(REPORT_DEADLINE_MS);
+  try {
+    await mustRun(process.execPath, [...command, '--out', report], { signal });
+    return report;
+  } catch (error) {
+    console.error(`the report was not written: ${reasonOf(error)}`);
+    return null;
+  }
+};

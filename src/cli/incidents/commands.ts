@@ -1,0 +1,66 @@
+/** The commands that work on recordings: `report`, `replay` and `demo`. */
+import { existsSync } from 'node:fs';
+import { Argument, type Command, Option } from 'commander';
+import { PROFILES } from '../../core/policy.ts';
+import type { Run } from '../operate/order-commands.ts';
+import { type GlobalOptions, WrongUsage } from '../shared/options.ts';
+import type { ReportOptions } from './report.ts';
+
+/** Lab scenarios with a recording in assets/demo. `npm run demo:record` records them anew. */
+export const DEMOS = ['metaspace-zombie', 'quorum-loss'] as const;
+
+const SUBJECT = 'a time during the incident (2026-11-23T20:00:05Z), latest, or a recording file';
+
+const isTolerances = (name: string | undefined): name is keyof typeof PROFILES =>
+  name !== undefined && Object.hasOwn(PROFILES, name);
+
+const withSource = (command: Command): Command =>
+  command
+    .option('--from <time>', 'start of the period; without an incident, any recorded period')
+    .option('--to <time>', 'end of the period')
+    .option('--recordings <where>', "a folder or s3://BUCKET (default: the deployment's)");
+
+export const addIncidents = (program: Command, { terminal, setExit, optionsOf }: Run): void => {
+  type Own = Omit<ReportOptions, keyof GlobalOptions>;
+  withSource(program.command('report'))
+    .description('write an incident report: cause, impact, timeline')
+    .argument('[incident]', `${SUBJECT} (default: latest)`)
+    .addOption(
+      new Option('--format <format>', 'recording: a file for replay or a bug report')
+        .choices(['html', 'markdown', 'recording'])
+        .default('html'),
+    )
+    .option('--out <file>', 'default: named after the incident; stdout for markdown')
+    .action(async (subject: string | undefined, own: Own) => {
+      const { report } = await import('./report.ts');
+      setExit(await report({ ...optionsOf(), ...own, subject }, terminal));
+    });
+  withSource(program.command('replay'))
+    .description('run a recording through this version, and compare')
+    .argument('<incident>', SUBJECT)
+    .addHelpText(
+      'after',
+      '\nWith --profile careful, balanced or eager the replay uses those tolerances.\nExit code 1 means that a decision differs.',
+    )
+    .action(async (subject: string, own: Own) => {
+      const { profile } = program.opts<{ profile?: string }>();
+      const tolerances = isTolerances(profile) ? profile : undefined;
+      if (profile !== tolerances && existsSync(subject)) {
+        throw new WrongUsage(`--profile is ${Object.keys(PROFILES).join(', ')}, not ${profile}`);
+      }
+      // For every other command, and with any other name, `--profile` is an AWS profile.
+      if (tolerances !== undefined) program.setOptionValue('profile', undefined);
+      const { replay } = await import('./replay.ts');
+      setExit(await replay({ ...optionsOf(), ...own, subject, tolerances }, terminal));
+    });
+  program
+    .command('demo')
+    .description('replay a recorded incident; needs no AWS account')
+    .addArgument(new Argument('[scenario]', 'which one').choices(DEMOS).default(DEMOS[0]))
+    .option('--out <file>', 'where the report is written', 'quorate-demo.html')
+    .action(async (scenario: string, { out }: { out: string }) => {
+      const { demo } = await import('./demo.ts');
+      const others = DEMOS.filter((name) => name !== scenario);
+      setExit(await demo({ scenario, others, out }, terminal));
+    });
+};

@@ -1,0 +1,74 @@
+/** `quorate demo`: replays a recording of a real lab run through the installed decision code. It needs nothing but Node. */
+import { join } from 'node:path';
+import { HOME } from '../../deploy/home.ts';
+import type { IncidentReport, TimelineEvent } from '../../postmortem/model.ts';
+import { reportOf } from '../../postmortem/summary.ts';
+import { offset } from '../../postmortem/units.ts';
+import { readRecording } from '../../recording/read.ts';
+import { replay } from '../../recording/replay.ts';
+import { tellAnswer } from '../shared/answer.ts';
+import { labelled, wrapped } from '../shared/layout.ts';
+import { EXIT, type Exit, paint, type Terminal } from '../shared/terminal.ts';
+import { replayLines } from './replay.ts';
+import { pageOf, save, summaryLines } from './report.ts';
+import { fileBytes } from './sources.ts';
+
+export interface DemoOptions {
+  /** The name of a lab scenario with a recording in assets/demo. */
+  readonly scenario: string;
+  /** The other scenarios. */
+  readonly others: readonly string[];
+  readonly out: string;
+}
+
+const INTRODUCTION =
+  'This is a recording of a lab run: real Hazelcast members and real requests behind an emulated AWS. Nothing is started and no account is touched.';
+
+export const demo = async (options: DemoOptions, terminal: Terminal): Promise<Exit> => {
+  const { scenario, others, out } = options;
+  const recording = join(HOME, 'assets/demo', `${scenario}.jsonl.gz`);
+  const source = [await fileBytes(recording)];
+  const replayed = await replay(readRecording(source));
+  const data = await reportOf(readRecording(source));
+  const file = await save(out, await pageOf(data));
+  const answer = { scenario, isRecording: true, recording, file, replay: replayed, report: data };
+  tellAnswer(answer, terminal, (shown) => [
+    ...wrapped(INTRODUCTION),
+    '',
+    ...timelineLines(shown.report, terminal),
+    '',
+    ...summaryLines(shown.report, terminal),
+    '',
+    "The recording was replayed through this version's decision code.",
+    ...replayLines(shown.replay, terminal),
+    '',
+    ...others.map((name) => `${'also'.padEnd(11)}npx quorate demo ${name}`),
+    `${'report'.padEnd(11)}${file}`,
+  ]);
+  return EXIT.fine;
+};
+
+/** The page has every event. The terminal leaves out newcomers that boot, failover phases and housekeeping. */
+const isNotable = ({ type, name, instanceId }: TimelineEvent, report: IncidentReport): boolean => {
+  if (type === 'member') {
+    return report.incident?.members.some((each) => each.instanceId === instanceId) ?? false;
+  }
+  return type !== 'failover' && !['suspend', 'unsuspend', 'markHealthy'].includes(name);
+};
+
+/** A fence is sent again for every newcomer, for example. */
+const isRepeated = (event: TimelineEvent, earlier: readonly TimelineEvent[]): boolean =>
+  event.type === 'action' &&
+  earlier.some(({ name, instanceId }) => name === event.name && instanceId === event.instanceId);
+
+const timelineLines = (report: IncidentReport, terminal: Terminal): readonly string[] =>
+  report.events
+    .filter((event) => isNotable(event, report))
+    .filter((event, index, all) => !isRepeated(event, all.slice(0, index)))
+    .flatMap(({ atMs, type, instanceId, text }) => {
+      // The details of an action name command ids and ARNs, which the page has room for.
+      const brief = type === 'action' ? text.replace(/ \(.*\)\.$/, '.') : text;
+      const what = instanceId === null ? brief : `${instanceId} ${brief}`;
+      const lines = labelled(offset(atMs, report.summary.startedAtMs), what, 13);
+      return type === 'action' ? lines.map((line) => paint(terminal, 'bold', line)) : lines;
+    });

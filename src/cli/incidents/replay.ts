@@ -1,0 +1,64 @@
+/** `quorate replay`: whether the installed version, or another profile, decides as the recording did. */
+import { PROFILES } from '../../core/policy.ts';
+import { clockTime, duration, plural } from '../../postmortem/units.ts';
+import { readRecording } from '../../recording/read.ts';
+import { type Decision, type Replay, replay as run } from '../../recording/replay.ts';
+import { tellAnswer } from '../shared/answer.ts';
+import { labelled, wrapped } from '../shared/layout.ts';
+import { EXIT, type Exit, paint, type Terminal } from '../shared/terminal.ts';
+import { openRecording, type SourceOptions } from './sources.ts';
+
+export interface ReplayOptions extends SourceOptions {
+  /** Absent: the recorded policy. */
+  readonly tolerances: keyof typeof PROFILES | undefined;
+}
+
+export const replay = async (options: ReplayOptions, terminal: Terminal): Promise<Exit> => {
+  const { tolerances } = options;
+  const source = await openRecording(options, terminal.nowMs());
+  const result = await run(readRecording(source), tolerances && PROFILES[tolerances]);
+  tellAnswer({ ...result, profile: tolerances ?? null }, terminal, (shown) => [
+    ...wrapped(
+      `Replayed fleet ${shown.fleet}, recorded by Quorate ${shown.recordedBy ?? 'of an unknown version'}, with ${tolerances ? `profile ${tolerances}` : 'the recorded policy'}.`,
+    ),
+    ...replayLines(shown, terminal),
+  ]);
+  if (result.difference !== null) return EXIT.unhealthy;
+  return result.ticks === 0 || result.unreadable > 0 ? EXIT.unknown : EXIT.fine;
+};
+
+export const replayLines = (result: Replay, terminal: Terminal): readonly string[] => {
+  const { ticks, identical, unreadable, gaps, difference } = result;
+  if (ticks === 0) return ['The recording holds no ticks, so nothing was compared.'];
+  const notes = [
+    ...(unreadable > 0
+      ? [`${plural(unreadable, 'tick')} not checked: this version cannot read them.`]
+      : []),
+    ...(gaps > 0 ? [`${plural(gaps, 'gap')} in the recording: ticks there were not checked.`] : []),
+  ];
+  if (difference === null) {
+    const verdict = unreadable > 0 ? 'Incomplete' : paint(terminal, 'green', 'No difference');
+    return [`${verdict}: ${identical} of ${ticks} decisions are the same.`, ...notes];
+  }
+  const { atMs, recorded, replayed, situation, recordedLaterAtMs } = difference;
+  const place = identical + unreadable + 1;
+  return [
+    `${paint(terminal, 'yellow', 'First difference')} at ${clockTime(atMs)} UTC, tick ${place} of ${ticks}:`,
+    ...labelled('recorded', describe(recorded)),
+    ...labelled('replayed', describe(replayed)),
+    ...(recordedLaterAtMs === null
+      ? []
+      : labelled('earlier', `by ${duration(recordedLaterAtMs - atMs)} than in the recording`)),
+    ...labelled('situation', situation),
+    ...notes,
+    ...wrapped(
+      'Nothing after this tick can be known: the rest of the recording shows what followed the recorded decision.',
+    ),
+  ];
+};
+
+const describe = ({ actions, blocks }: Decision): string =>
+  [
+    ...actions.map(({ kind, target }) => (target === null ? kind : `${kind} ${target}`)),
+    ...blocks.map(({ rail, reason }) => `blocked by ${rail}: ${reason}`),
+  ].join(', ') || 'no action';

@@ -1,0 +1,97 @@
+/** `quorate report`: an incident as a page, a post-mortem draft, data, or a recording to attach to a bug report. */
+import { readFile, writeFile } from 'node:fs/promises';
+import { join, resolve } from 'node:path';
+import { HOME } from '../../deploy/home.ts';
+import { renderPage } from '../../postmortem/html/page.ts';
+import { renderMarkdown } from '../../postmortem/markdown.ts';
+import type { IncidentReport } from '../../postmortem/model.ts';
+import { reportOf } from '../../postmortem/summary.ts';
+import { dateTime, isoSecond, names } from '../../postmortem/units.ts';
+import { readRecording } from '../../recording/read.ts';
+import { printableIn } from '../../text/printable.ts';
+import { tellAnswer } from '../shared/answer.ts';
+import { labelled, listed, wrapped } from '../shared/layout.ts';
+import { WrongUsage } from '../shared/options.ts';
+import { EXIT, type Exit, paint, type Terminal } from '../shared/terminal.ts';
+import { openRecording, type SourceOptions } from './sources.ts';
+
+export interface ReportOptions extends SourceOptions {
+  readonly format: 'html' | 'markdown' | 'recording';
+  readonly out?: string;
+}
+
+export const report = async (options: ReportOptions, terminal: Terminal): Promise<Exit> => {
+  const { format, out } = options;
+  const source = await openRecording(options, terminal.nowMs());
+  const segments: Uint8Array[] = [];
+  if (format === 'recording') for await (const segment of source) segments.push(segment);
+  const data = await reportOf(readRecording(format === 'recording' ? segments : source));
+  if (terminal.isJson === true && out === undefined && format !== 'recording') {
+    tellAnswer(data, terminal);
+    return EXIT.fine;
+  }
+  if (format === 'markdown' && out === undefined) {
+    renderMarkdown(data).trimEnd().split('\n').forEach(terminal.out);
+    return EXIT.fine;
+  }
+  const path = out ?? defaultName(data, format === 'recording' ? 'jsonl.gz' : 'html');
+  if (options.subject !== undefined && resolve(path) === resolve(options.subject)) {
+    throw new WrongUsage(`${path} is the recording itself: choose another file with --out`);
+  }
+  const file = await save(path, await contentOf(data, segments, format));
+  tellAnswer({ ...data, file }, terminal, () => [
+    ...summaryLines(data, terminal),
+    `${(format === 'recording' ? 'recording' : 'report').padEnd(11)}${file}`,
+  ]);
+  return EXIT.fine;
+};
+
+const contentOf = async (
+  data: IncidentReport,
+  segments: readonly Uint8Array[],
+  format: ReportOptions['format'],
+): Promise<string | Uint8Array> => {
+  if (format === 'recording') return Buffer.concat(segments);
+  return format === 'markdown' ? renderMarkdown(data) : await pageOf(data);
+};
+
+export const pageOf = async (data: IncidentReport): Promise<string> => {
+  // Browsers normalise line ends before they hash a script, and a checkout on Windows may have changed them.
+  const asset = async (name: string): Promise<string> =>
+    (await readFile(join(HOME, 'assets/report', name), 'utf8')).replaceAll('\r\n', '\n');
+  const styles = await Promise.all(['page.css', 'timeline.css', 'media.css'].map(asset));
+  return renderPage(data, { style: styles.join(''), script: await asset('page.js') });
+};
+
+/** The fleet's name comes from the recording, so it is reduced to characters that are safe in a file name on any system. */
+const defaultName = ({ fleet, summary }: IncidentReport, extension: string): string =>
+  `quorate-${fleet.replace(/[^\w-]/g, '_').slice(0, 60)}-${isoSecond(summary.startedAtMs).replaceAll(':', '')}.${extension}`;
+
+/** @returns the absolute path. @throws WrongUsage */
+export const save = async (path: string, content: string | Uint8Array): Promise<string> => {
+  await writeFile(path, content).catch((error: Error) => {
+    throw new WrongUsage(`${path} cannot be written (${error.message}): choose a file with --out`);
+  });
+  return resolve(path);
+};
+
+export const summaryLines = (data: IncidentReport, terminal: Terminal): readonly string[] => {
+  const { title, startedAtMs, status, figures, impact, causes, changes, caveats } = printableIn(
+    data.summary,
+  );
+  const measured = figures.map(({ label, value }) => `${label.toLowerCase()} ${value}`);
+  return [
+    ...wrapped(title).map((line) => paint(terminal, 'bold', line)),
+    ...labelled('when', `${dateTime(startedAtMs)}, ${status}; ${measured.join(', ')}`),
+    ...labelled('users', impact.join(' ')),
+    ...causes.flatMap((cause) =>
+      listed('cause', [
+        `${cause.title} (${names(cause.instanceIds)})`,
+        ...cause.evidence.slice(0, 1),
+        ...(cause.frame === undefined ? [] : [cause.frame]),
+      ]),
+    ),
+    ...listed('change', changes.slice(0, 1)),
+    ...listed('note', caveats),
+  ];
+};

@@ -1,0 +1,179 @@
+/** Finds the recording that a command means: a file, an incident of the history, or a period. */
+import { existsSync } from 'node:fs';
+import { readFile, stat } from 'node:fs/promises';
+import { gzipSync } from 'node:zlib';
+import { createRecordingFolder } from '../../adapters/system/recording-folder.ts';
+import type { Incident } from '../../core/history.ts';
+import { StoreUnavailable } from '../../loop/errors.ts';
+import { endOf } from '../../postmortem/summary.ts';
+import { isoSecond } from '../../postmortem/units.ts';
+import { type Scope, textOf } from '../../recording/format.ts';
+import { RecordingRefused, type Source, UNPACKED_MAX_BYTES } from '../../recording/read.ts';
+import { headerOf } from '../../recording/recorder.ts';
+import {
+  DAY_MS,
+  RETENTION_DAYS,
+  type SegmentReader,
+  segmentsIn,
+} from '../../recording/segments.ts';
+import { readIncidents } from '../inspect/incidents.ts';
+import {
+  chooseFleetName,
+  type GlobalOptions,
+  openStore,
+  recordingsFolder,
+  WrongUsage,
+} from '../shared/options.ts';
+
+export interface SourceOptions extends GlobalOptions {
+  /** A file, or a time during an incident. Absent: the latest incident. */
+  readonly subject?: string | undefined;
+  readonly from?: string;
+  readonly to?: string;
+  /** A folder, or `s3://BUCKET`. */
+  readonly recordings?: string;
+}
+
+/** A report shows this much before the start of an incident and after its recovery. */
+const MARGIN_MS = 60_000;
+/** An incident stays open this long after its recovery, and a time within that still names it. */
+const QUIET_MS = 300_000;
+const TIME = /^\d{4}-\d\d-\d\d[T ]\d\d:\d\d/;
+
+/** @throws WrongUsage, StoreUnavailable, RecordingRefused; reading the source throws the same. */
+export const openRecording = async (options: SourceOptions, nowMs: number): Promise<Source> => {
+  const { subject } = options;
+  if (subject === undefined || subject === 'latest' || TIME.test(subject)) {
+    const fleet = chooseFleetName(options);
+    return stored(options, fleet, await scopeOf(options, fleet, nowMs));
+  }
+  if (options.from !== undefined || options.to !== undefined) {
+    throw new WrongUsage('--from and --to select from stored recordings, not from a file');
+  }
+  return [await fileBytes(subject)];
+};
+
+/** @throws WrongUsage, RecordingRefused */
+export const fileBytes = async (path: string): Promise<Uint8Array> => {
+  const found = await stat(path).catch(() => null);
+  if (found === null || !found.isFile()) {
+    throw new WrongUsage(
+      `${path} is neither a file nor the time of an incident, such as 2026-11-23T20:00:05Z: npx quorate history lists incidents`,
+    );
+  }
+  if (found.size > UNPACKED_MAX_BYTES) {
+    throw new RecordingRefused(`${path} is larger than ${UNPACKED_MAX_BYTES / 1024 ** 2} MiB`);
+  }
+  return await readFile(path).catch((error: Error) => {
+    throw new WrongUsage(`${path} cannot be read: ${error.message}`);
+  });
+};
+
+const timeOf = (name: string, text: string): number => {
+  const atMs = TIME.test(text) ? Date.parse(text) : Number.NaN;
+  if (atMs > 0) return atMs;
+  throw new WrongUsage(`${name} is a time such as 2026-11-23T20:00:05Z, not ${text}`);
+};
+
+const scopeOf = async (options: SourceOptions, fleet: string, nowMs: number): Promise<Scope> => {
+  const { subject, from, to } = options;
+  const [fromMs, toMs] = [from && timeOf('--from', from), to && timeOf('--to', to)];
+  const isPeriod = subject === undefined && Boolean(fromMs);
+  const incident = isPeriod ? undefined : await findIncident(options, fleet, nowMs);
+  const endMs = (incident && endOf(incident)) ?? nowMs;
+  const scope = {
+    fromMs: fromMs || (incident?.sinceMs ?? nowMs) - MARGIN_MS,
+    toMs: Math.min(nowMs, toMs || endMs + MARGIN_MS),
+  };
+  if (scope.fromMs >= scope.toMs)
+    throw new WrongUsage('--from must be before --to, and in the past');
+  if (scope.toMs - scope.fromMs > RETENTION_DAYS * DAY_MS) {
+    throw new WrongUsage(`recordings expire after ${RETENTION_DAYS} days: choose a later --from`);
+  }
+  return { type: 'scope', ...scope, incident };
+};
+
+const findIncident = async (
+  options: SourceOptions,
+  fleet: string,
+  nowMs: number,
+): Promise<Incident> => {
+  const { subject = 'latest' } = options;
+  const atMs = subject === 'latest' ? null : timeOf('INCIDENT', subject);
+  const { store, close } = await openStore(options.store, false);
+  try {
+    const { state } = await store.load(fleet);
+    const incidents = await readIncidents(
+      store,
+      { fleet, state },
+      nowMs - RETENTION_DAYS * DAY_MS,
+      nowMs,
+    );
+    // A time without seconds, or with whole ones, may lie just before the incident that it means.
+    const found = incidents.findLast(
+      (each) =>
+        atMs === null ||
+        (atMs > each.sinceMs - MARGIN_MS && atMs <= (endOf(each) ?? nowMs) + QUIET_MS),
+    );
+    if (found !== undefined) return found;
+    const latest = incidents.at(-1);
+    throw new StoreUnavailable(
+      latest === undefined
+        ? `fleet ${fleet} had no incident in the last ${RETENTION_DAYS} days: --from TIME reports on any recorded period`
+        : `fleet ${fleet} had no incident at ${subject}: the latest is ${isoSecond(latest.sinceMs)}, and npx quorate history lists all`,
+    );
+  } finally {
+    close();
+  }
+};
+
+/** The stored segments of a period, followed by the scope. Without segments an incident still gives a report, from the history alone. */
+async function* stored(
+  options: SourceOptions,
+  fleet: string,
+  scope: Scope,
+): AsyncGenerator<Uint8Array> {
+  const { readers, close } = await openReaders(options);
+  try {
+    let isEmpty = true;
+    for await (const segment of segmentsIn(readers, fleet, scope)) {
+      isEmpty = false;
+      yield segment;
+    }
+    if (isEmpty && scope.incident === undefined) {
+      const where = readers.map(({ location }) => ` in ${location}`).join(' or');
+      throw new StoreUnavailable(`nothing is recorded${where} for fleet ${fleet} in that period`);
+    }
+    yield gzipSync(textOf(headerOf(fleet)) + textOf(scope));
+  } finally {
+    close();
+  }
+}
+
+/** By default both the deployment's bucket and the folder of `quorate watch` are read, whichever exist. */
+const openReaders = async (
+  options: SourceOptions,
+): Promise<{ readers: readonly SegmentReader[]; close: () => void }> => {
+  const { recordings, store } = options;
+  const [, named] = /^s3:\/\/([^/]+)\/?$/.exec(recordings ?? '') ?? [];
+  const [, table] = (recordings === undefined && /^dynamodb:(.+)$/.exec(store)) || [];
+  const folder = recordings ?? recordingsFolder(options);
+  const local = existsSync(folder) ? [createRecordingFolder(folder)] : [];
+  if (named === undefined && table === undefined) {
+    if (recordings !== undefined && local.length === 0) {
+      throw new WrongUsage(`--recordings is a folder or s3://BUCKET, and there is no ${folder}`);
+    }
+    return { readers: local, close: () => undefined };
+  }
+  // The SDK takes longer to load than a report from a file takes to write.
+  const { openBuckets } = await import('../../adapters/aws/recording/bucket.ts');
+  const buckets = openBuckets();
+  try {
+    const bucket = named ?? (await buckets.find(table ?? ''));
+    const remote = bucket === null ? [] : [buckets.reader(bucket)];
+    return { readers: [...remote, ...local], close: () => buckets.close() };
+  } catch (error) {
+    buckets.close();
+    throw error;
+  }
+};

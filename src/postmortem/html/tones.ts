@@ -1,0 +1,21 @@
+/** The tone of a condition picks its colour and its pattern. A condition that this version does not know is neutral. */
+import { labelOf } from '../events.ts';
+import type { MemberStatus } from '../model.ts';
+
+export type Tone = 'good' | 'bad' | 'warn' | 'busy' | 'neutral';
+
+const CONDITIONS: readonly (readonly [Tone, readonly string[]])[] = [
+  ['good', ['Healthy', 'Quorate']],
+  ['bad', ['Zombie', 'Stuck', 'Ghost', 'Dead', 'Island', 'QuorumLost', 'Down', 'Split']],
+  ['warn', ['Degraded', 'Impaired', 'Severed', 'Unreachable', 'Suspect']],
+  ['busy', ['Starting', 'Retiring', 'Forming']],
+];
+
+export const toneOf = (condition: string): Tone =>
+  CONDITIONS.find(([, conditions]) => conditions.includes(condition))?.[0] ?? 'neutral';
+
+/** The controller does not judge an instance that drains, and calls it `Unknown`. Its lane says what AWS does with it. */
+export const laneLabelOf = (status: MemberStatus): string =>
+  status.condition === 'Unknown' && /Terminat|shutting-down/.test(status.aws)
+    ? 'Terminating'
+    : labelOf(status);

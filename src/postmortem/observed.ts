@@ -1,0 +1,107 @@
+/** Reads what a report shows of a recorded observation. A part that has another shape in another version is left out. */
+import * as v from 'valibot';
+import type { MemoryUse, ProberView, Timeline } from './model.ts';
+
+const orNull = <Schema extends v.GenericSchema>(schema: Schema) =>
+  v.fallback(v.nullable(schema), null);
+const orEmpty = <Schema extends v.GenericSchema>(item: Schema) => v.fallback(v.array(item), []);
+
+const Pool = orNull(v.object({ usedBytes: v.number(), maxBytes: v.number() }));
+const Finding = v.object({
+  judgement: v.object({ says: v.string(), cause: v.optional(v.string()) }),
+  told: orEmpty(v.object({ probe: v.string(), answer: v.string() })),
+  memory: orNull(v.object({ value: v.object({ metaspace: Pool, heapAfterGc: Pool }) })),
+});
+const Round = v.object({
+  observer: v.string(),
+  failed: v.optional(v.string()),
+  findings: v.fallback(v.record(v.string(), orNull(Finding)), {}),
+});
+const Instance = v.object({
+  instanceId: v.string(),
+  ec2State: v.string(),
+  lifecycle: v.string(),
+  target: v.string(),
+  impairments: orEmpty(v.object({ kind: v.string(), code: v.string() })),
+});
+const group = {
+  rounds: orEmpty(Round),
+  inventory: orNull(v.object({ value: v.object({ instances: orEmpty(Instance) }) })),
+};
+const Observation = v.object({
+  ...group,
+  commands: orEmpty(v.object({ instanceId: v.string(), detail: v.optional(v.string()) })),
+  move: orNull(
+    v.object({
+      other: orNull(v.object(group)),
+      courier: orNull(
+        v.object({ value: v.object({ moved: v.number(), unreachable: v.number() }) }),
+      ),
+    }),
+  ),
+});
+
+export interface ObservedMember {
+  readonly aws: string;
+  /** The load balancer has deregistered the instance, or has not started to use it. */
+  readonly isOutOfRotation: boolean;
+  readonly impairments: readonly string[];
+  readonly probers: readonly ProberView[];
+  readonly memory: MemoryUse | null;
+}
+
+export interface Observed {
+  member(instanceId: string, isActive: boolean): ObservedMember;
+  readonly replication: Timeline['replication'];
+}
+
+const OUT_OF_ROTATION: readonly string[] = ['initial', 'draining', 'unused'];
+
+export const observedIn = (recorded: object): Observed => {
+  const observation = v.parse(Observation, recorded);
+  const { move } = observation;
+  return {
+    replication: move?.courier?.value ?? null,
+    member: (instanceId, isActive) => {
+      const { rounds = [], inventory } = (isActive ? observation : move?.other) ?? {};
+      const instance = inventory?.value.instances.find((each) => each.instanceId === instanceId);
+      const pools = rounds.map(({ findings }) => findings[instanceId]?.memory?.value).find(Boolean);
+      return {
+        aws: instance
+          ? `${instance.ec2State}, ${instance.lifecycle}, target ${instance.target}`
+          : 'not in the inventory',
+        isOutOfRotation: OUT_OF_ROTATION.includes(instance?.target ?? ''),
+        impairments: instance?.impairments.map(({ kind, code }) => `${kind}: ${code}`) ?? [],
+        probers: rounds.map((round) => viewOf(round, instanceId)),
+        memory: pools
+          ? { metaspace: percentOf(pools.metaspace), heap: percentOf(pools.heapAfterGc) }
+          : null,
+      };
+    },
+  };
+};
+
+const percentOf = (pool: v.InferOutput<typeof Pool>): number | null =>
+  pool !== null && pool.maxBytes > 0 ? Math.round((100 * pool.usedBytes) / pool.maxBytes) : null;
+
+const VERDICTS = new Map([
+  ['works', 'healthy'],
+  ['fails', 'unhealthy'],
+  ['unreached', 'not reached'],
+]);
+
+const viewOf = (round: v.InferOutput<typeof Round>, instanceId: string): ProberView => {
+  const { observer: prober, failed, findings } = round;
+  const finding = Object.hasOwn(findings, instanceId) ? findings[instanceId] : null;
+  if (!finding) return { prober, verdict: 'no result', answers: failed ?? 'not probed' };
+  const { says, cause } = finding.judgement;
+  return {
+    prober,
+    verdict: [VERDICTS.get(says) ?? says, ...(cause === undefined ? [] : [cause])].join(': '),
+    answers: finding.told.map(({ probe, answer }) => `${probe}: ${steady(answer)}`).join(' · '),
+  };
+};
+
+/** Drops what differs in every healthy answer, so that equal ticks merge: a short latency, and the partition that the canary read. */
+const steady = (answer: string): string =>
+  answer.replace(/ in \d{1,2} ms$/, '').replace(/^partition \d+$/, 'answers');

@@ -1,0 +1,20 @@
+/** Finds the periods between two recorded ticks about which nothing is known. */
+import type { Tick } from './format.ts';
+
+export interface Gap {
+  readonly fromMs: number;
+  readonly toMs: number;
+  /** `not recorded`: ticks ran, and their record is lost. `not watched`: no tick ran. */
+  readonly reason: 'not recorded' | 'not watched';
+}
+
+export type TickTimes = Pick<Tick, 'atMs' | 'previousAtMs' | 'nextAtMs'>;
+
+/** A handover or a slow tick takes up to 5 s. The loop itself restarts its timers after 8 s without a tick. */
+export const LATE_MS = 8_000;
+
+export const gapBetween = (previous: TickTimes, next: TickTimes): Gap | null => {
+  const period = { fromMs: Math.min(previous.nextAtMs, next.atMs), toMs: next.atMs };
+  if (next.previousAtMs > previous.atMs) return { ...period, reason: 'not recorded' };
+  return next.atMs - previous.nextAtMs > LATE_MS ? { ...period, reason: 'not watched' } : null;
+};

@@ -1,0 +1,107 @@
+/** The evidence summary of the kill script, from a real JVM whose thread names and arguments hold secrets. */
+import { execFileSync, spawn } from 'node:child_process';
+import { mkdtempSync, openSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterEach, beforeAll, describe, expect, inject, it } from 'vitest';
+import { findJdk } from '../../lab/tools.ts';
+import { EVIDENCE_MARK, parseEvidence } from '../../src/recording/evidence.ts';
+import { createHost, type Host } from './victim.ts';
+
+const SOURCE = `
+import java.net.*;
+import java.nio.file.*;
+import java.util.concurrent.CountDownLatch;
+
+public class Stuck {
+  static void process() {
+    try { new CountDownLatch(1).await(); } catch (InterruptedException ignored) {}
+  }
+
+  public static void main(String[] args) throws Exception {
+    for (String name : new String[] {
+      "hz.SECRET-1.partition-operation.thread-0",
+      "hz.SECRET-2.partition-operation.thread-1",
+      "http-exec-1 session=SECRET-3\\n\\tat SECRET.four(Key.java:1)",
+    }) {
+      Thread thread = new Thread(Stuck::process, name);
+      thread.start();
+      while (thread.getState() != Thread.State.WAITING) Thread.yield();
+    }
+    System.gc();
+    ServerSocket server = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
+    Files.writeString(Path.of("port"), "" + server.getLocalPort());
+    server.accept();
+  }
+}`;
+
+const jdk = process.platform === 'linux' ? findJdk() : null;
+
+describe.skipIf(jdk === null)('the evidence of a kill (needs Linux and a JDK)', () => {
+  const classes = mkdtempSync(join(inject('scratch'), 'stuck-'));
+  let host: Host;
+  let member: ReturnType<typeof spawn>;
+
+  beforeAll(() => {
+    writeFileSync(join(classes, 'Stuck.java'), SOURCE);
+    const quick = ['-J-XX:TieredStopAtLevel=1', '-J-XX:+UseSerialGC'];
+    execFileSync(join(jdk!.home, 'bin/javac'), [...quick, 'Stuck.java'], { cwd: classes });
+  });
+
+  afterEach(async () => {
+    member.kill('SIGKILL');
+    await host.remove();
+  });
+
+  /** @returns the file that the member's output goes to */
+  const startMember = async (): Promise<string> => {
+    const cwd = mkdtempSync(join(classes, 'run-'));
+    const log = join(cwd, 'log');
+    const options = ['-XX:+UseSerialGC', '-XX:MaxMetaspaceSize=64m', '-Dpassword=SECRET-5'];
+    member = spawn(join(jdk!.home, 'bin/java'), [...options, '-cp', classes, 'Stuck', 'SECRET-6'], {
+      cwd,
+      stdio: ['ignore', openSync(log, 'a'), 'inherit'],
+    });
+    const port = (): number => Number(readFileSync(join(cwd, 'port'), 'utf8'));
+    await expect.poll(port, { timeout: 60_000 }).toBeGreaterThan(0);
+    host = await createHost(port());
+    return log;
+  };
+
+  const kill = async () => {
+    const { exitCode, stdout, stderr, lastLine } = await host.run({ CaptureMs: '9000' });
+    expect({ exitCode, stderr }).toEqual({ exitCode: 0, stderr: '' });
+    expect(stdout.startsWith(`${lastLine}\n${EVIDENCE_MARK}\n`)).toBe(true);
+    expect(stdout).not.toContain('SECRET');
+    return parseEvidence(stdout);
+  };
+
+  const STACK = {
+    threads: 2,
+    state: 'WAITING',
+    frames: expect.arrayContaining(['Stuck.process(Stuck.java:8)']) as string[],
+  };
+
+  it('has memory pools, GC counters and the frames of the partition threads', async () => {
+    await startMember();
+    expect(await kill()).toMatchObject({
+      metaspace: { maxBytes: 64 * 1024 ** 2 },
+      fullCollections: 1,
+      lastCollectionCause: 'System.gc()',
+      deadlocks: 0,
+      stacks: [STACK],
+    });
+  });
+
+  it("has the frames from the JVM's own output when jcmd gives none", async () => {
+    const log = await startMember();
+    const jcmd = `#!/bin/sh\nuntil grep -q '^JNI global' '${log}'; do sleep 0.05; done\n`;
+    writeFileSync(join(host.root, 'bin/jcmd'), jcmd, { mode: 0o755 });
+    expect(await kill()).toMatchObject({ stacks: [STACK] });
+  });
+
+  it('has the counters of a JVM that answers nothing', async () => {
+    await startMember();
+    member.kill('SIGSTOP');
+    expect(await kill()).toMatchObject({ processState: 'T', fullCollections: 1, stacks: [] });
+  });
+});

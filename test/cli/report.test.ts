@@ -1,0 +1,141 @@
+/** `report`, `replay` and `demo` as an operator types them. */
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { beforeAll, describe, expect, it } from 'vitest';
+import { createFileStore } from '../../src/adapters/system/file-store.ts';
+import { createRecordingFolder } from '../../src/adapters/system/recording-folder.ts';
+import { DEMOS } from '../../src/cli/incidents/commands.ts';
+import { run } from '../../src/cli/program.ts';
+import type { IncidentReport } from '../../src/postmortem/model.ts';
+import { isoSecond } from '../../src/postmortem/units.ts';
+import { T0 } from '../core/world.ts';
+import { EVICTION, packed, type Recorded, record } from '../recording/recorded.ts';
+import { FLEETS, newFile } from './cli.ts';
+
+let recorded: Recorded;
+let store: string;
+let file: string;
+let startedAt: string;
+
+/** A watcher's state file, with its recordings beside it unless `segments` is empty. */
+const watchedWith = async (segments: Recorded['segments']): Promise<string> => {
+  const path = newFile();
+  const states = createFileStore(path);
+  await states.save('api', { expectedVersion: 0, state: recorded.state, lease: null });
+  states.close();
+  const folder = createRecordingFolder(`${path}.recordings`);
+  for (const [name, bytes] of segments) await folder.put(name, bytes);
+  return `file:${path}`;
+};
+
+beforeAll(async () => {
+  recorded = await record(EVICTION);
+  store = await watchedWith(recorded.segments);
+  file = newFile();
+  writeFileSync(file, recorded.bytes);
+  startedAt = isoSecond(recorded.state.incident!.sinceMs);
+});
+
+const quorate = async (...args: readonly string[]) => {
+  const [out, errors]: [string[], string[]] = [[], []];
+  const terminal = {
+    out: (line: string) => void out.push(line),
+    error: (line: string) => void errors.push(line),
+    colours: false,
+    nowMs: () => recorded.world.nowMs,
+    ask: null,
+  };
+  const given = ['--fleets', FLEETS, '--store', store, ...args];
+  const exit = await run(given, terminal, new AbortController().signal);
+  return { exit, out: out.join('\n'), errors };
+};
+
+const reported = async (...args: readonly string[]): Promise<IncidentReport> =>
+  JSON.parse((await quorate('report', '--json', ...args)).out) as IncidentReport;
+
+describe('quorate report', () => {
+  it('writes the latest incident, and prints its cause and the path', async () => {
+    const page = newFile();
+    const { exit, out } = await quorate('report', '--out', page);
+    expect(exit).toBe(0);
+    expect(out).toContain('Metaspace 63 of 64 MB, 41 full collections');
+    expect(out.endsWith(page)).toBe(true);
+    expect(readFileSync(page, 'utf8')).toContain('<h1>A member ran out of Metaspace');
+  });
+
+  it('finds an incident by its time, a period by --from, and a recording by its file', async () => {
+    for (const args of [[startedAt], ['--from', isoSecond(T0)], [file]]) {
+      expect((await reported(...args)).summary.causes).toMatchObject([{ kind: 'metaspace' }]);
+    }
+  });
+
+  it('prints a post-mortem draft', async () => {
+    const { out } = await quorate('report', '--format', 'markdown');
+    expect(out).toMatch(/^# Post-mortem: A member ran out of Metaspace[\s\S]*## Timeline/);
+  });
+
+  it('exports a recording that gives the same report', async () => {
+    const exported = newFile();
+    await quorate('report', '--format', 'recording', '--out', exported);
+    expect(await reported(exported)).toEqual(await reported());
+  });
+
+  it('reports from the history alone when nothing was recorded, and says so', async () => {
+    const { summary } = await reported('--store', await watchedWith(new Map()));
+    expect(summary.causes).toMatchObject([{ kind: 'unknown' }]);
+    expect(summary.caveats.join()).toContain('No tick was recorded');
+  });
+
+  it('refuses bad input in one line, and leaves the recording alone', async () => {
+    const [newer, folder] = [newFile(), newFile()];
+    writeFileSync(newer, packed([{ type: 'header', format: 'quorate-recording', version: 9 }]));
+    mkdirSync(folder);
+    const cases = [
+      [[newer], 1, /upgrade Quorate/],
+      [[FLEETS], 1, /not a Quorate recording/],
+      [['yesterday'], 2, /neither a file nor the time of an incident/],
+      [['2020-01-01T00:00Z'], 3, new RegExp(`the latest is ${startedAt}`)],
+      [['--from', 'noon'], 2, /--from is a time such as/],
+      [['--recordings', newFile()], 2, /a folder or s3:\/\/BUCKET/],
+      [[file, '--out', folder], 2, /cannot be written/],
+      [[file, '--out', file], 2, /is the recording itself/],
+    ] as const;
+    for (const [args, exit, message] of cases) {
+      expect(await quorate('report', ...args)).toEqual({
+        exit,
+        out: '',
+        errors: [expect.stringMatching(message)],
+      });
+    }
+    expect(readFileSync(file).equals(recorded.bytes)).toBe(true);
+  });
+});
+
+describe('quorate replay', () => {
+  it('exits with 0 when no decision differs', async () => {
+    for (const subject of [file, startedAt]) {
+      const { exit, out } = await quorate('replay', subject);
+      expect({ exit, out }).toEqual({ exit: 0, out: expect.stringContaining('No difference') });
+    }
+  });
+
+  it('shows the first difference under another profile, and does not take it for an AWS profile', async () => {
+    const { exit, out } = await quorate('replay', file, '--profile', 'eager');
+    expect(exit).toBe(1);
+    expect(out).toMatch(
+      /replayed .*kill i-3[\s\S]*earlier +by [\s\S]*Nothing after this tick can be known/,
+    );
+    expect(process.env['AWS_PROFILE']).not.toBe('eager');
+  });
+});
+
+describe('quorate demo', () => {
+  it.each(DEMOS)('%s says that it is a recording, and writes its report', async (scenario) => {
+    const page = newFile();
+    const { exit, out } = await quorate('demo', scenario, '--out', page);
+    expect(exit).toBe(0);
+    expect(out).toMatch(/^This is a recording/);
+    // The shipped recording may be older than the decision code, and the demo then says where they differ.
+    expect(out).toMatch(/No difference|First difference/);
+    expect(readFileSync(page, 'utf8')).toContain(`Lab run ${scenario}`);
+  });
+});

@@ -1,0 +1,100 @@
+/** Runs the read-only commands from the source and from an installed package, against the same AWS responses. */
+import { writeFileSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { expect, it } from 'vitest';
+import { run } from '../../lab/command.ts';
+import { createFileStore } from '../../src/adapters/system/file-store.ts';
+import type { AuditReport } from '../../src/audit/audit.ts';
+import { awsEnvironment } from '../adapters/listen.ts';
+import { useWire } from '../adapters/use-wire.ts';
+import { A } from '../adapters/wire-fleet.ts';
+import { xml } from '../adapters/wire-server.ts';
+import { goodAudit, groupWith } from '../audit/answers.ts';
+import { quorate, T0, withHere } from '../core/world.ts';
+
+/** The instances are outside of `networks`, so the probers connect to nothing and their reports have no timings. */
+const FLEETS = `fleets:
+  shop: { mode: act, group: shop-asg, networks: [10.99.0.0/16], member: { service: shop.service } }
+`;
+
+const HOOK = `<LifecycleHooks><member><LifecycleHookName>drain</LifecycleHookName>
+<LifecycleTransition>autoscaling:EC2_INSTANCE_TERMINATING</LifecycleTransition>
+<HeartbeatTimeout>3600</HeartbeatTimeout></member></LifecycleHooks>`;
+
+const READ_ONLY = [
+  ['check'],
+  ['status'],
+  ['history'],
+  ['audit'],
+  ['probe', '--local'],
+  ['plan', '--local'],
+  ['explain', '--local'],
+  ['evict', A, '--dry-run', '--local'],
+  ['failover', '--dry-run', '--local'],
+];
+
+const STOP_CLOCK = `--import=data:text/javascript,Date.now=()=>${T0 + 1_000}`;
+
+/** @param installedIn the folder in which Quorate is installed by the time the tests run */
+export const sameAsSourceCases = (installedIn: string): void => {
+  // The group has ELB health checks, a grace period of 300 s and a termination hook of an hour.
+  const { wire } = useWire(() => ({
+    ...goodAudit(),
+    DescribeAutoScalingGroups: groupWith('EC2,ELB'),
+    DescribeLifecycleHooks: xml('DescribeLifecycleHooks', HOOK),
+  }));
+  const SOURCE = resolve('bin/quorate.js');
+  const INSTALLED = join(installedIn, 'node_modules/quorate/bin/quorate.js');
+  let stores = 0;
+
+  /** @param bootMs how long members have been seen to boot */
+  const optionsFor = async (bootMs: number): Promise<readonly string[]> => {
+    stores += 1;
+    const [fleets, file] = [join(installedIn, '../shop.yml'), join(installedIn, `../${stores}.db`)];
+    writeFileSync(fleets, FLEETS);
+    const store = createFileStore(file);
+    const state = withHere(quorate(), { boots: [bootMs], lastTickMs: T0 });
+    await store.save('shop', {
+      expectedVersion: 0,
+      state,
+      lease: { holder: 'a', untilMs: T0 + 9_000 },
+    });
+    store.close();
+    return ['--fleets', fleets, '--store', `file:${file}`, '--json'];
+  };
+
+  const answerOf = async (program: string, args: readonly string[]) => {
+    const environment = awsEnvironment(wire().endpoint);
+    const { exitCode, stdout } = await run(process.execPath, [STOP_CLOCK, program, ...args], {
+      environment,
+    });
+    return { exitCode, answer: JSON.parse(stdout) as unknown };
+  };
+
+  it.each(READ_ONLY)('%s answers as the source does', async (...command) => {
+    const args = [...command, ...(await optionsFor(60_000))];
+
+    const [source, installed] = await Promise.all([
+      answerOf(SOURCE, args),
+      answerOf(INSTALLED, args),
+    ]);
+
+    expect(source.answer).not.toHaveProperty('why');
+    expect(installed).toEqual(source);
+  });
+
+  it('audit reads the grace period and the lifecycle hook', async () => {
+    const findingsWith = async (bootMs: number): Promise<Record<string, string>> => {
+      const { answer } = await answerOf(INSTALLED, ['audit', ...(await optionsFor(bootMs))]);
+      return Object.fromEntries(
+        (answer as AuditReport).findings.map(({ name, read }) => [name, read]),
+      );
+    };
+
+    const [quickBoot, slowBoot] = await Promise.all([findingsWith(60_000), findingsWith(400_000)]);
+
+    expect(quickBoot).not.toHaveProperty('short grace period');
+    expect(quickBoot['termination hook']).toMatch(/\b3,?600 s/);
+    expect(slowBoot['short grace period']).toContain('HealthCheckGracePeriod is 300 s');
+  });
+};

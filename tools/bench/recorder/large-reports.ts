@@ -1,0 +1,79 @@
+/** How long `quorate report` takes for 20 members, and how large its page is. The recording is a simulated, blocked eviction. */
+import { createHash } from 'node:crypto';
+import { mkdtemp, rm, stat, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { gunzipSync, gzipSync } from 'node:zlib';
+import { mustRun } from '../../../lab/command.ts';
+import { median } from '../../../lab/measure/measure.ts';
+import { PATHS } from '../../../lab/paths.ts';
+import { T0 } from '../../../test/core/world.ts';
+import { BLOCKED, record } from '../../../test/recording/recorded.ts';
+
+export interface LargeReport {
+  readonly minutes: number;
+  readonly ticks: number;
+  /** Of the whole command, from the start of Node. */
+  readonly wallMs: number;
+  readonly bytes: number;
+}
+
+const MINUTES = 10;
+const RUNS = 3;
+const DEADLINE_MS = 600_000;
+
+export const measureLargeReports = async (): Promise<readonly LargeReport[]> => {
+  const lengthMs = MINUTES * 60_000;
+  const { bytes, reports } = await record({ ...BLOCKED, size: 20, untilMs: T0 + lengthMs });
+  const text = lifelike(gunzipSync(bytes).toString());
+  const folder = await mkdtemp(join(tmpdir(), 'quorate-bench-'));
+  try {
+    const measured: LargeReport[] = [];
+    for (const times of [1, 10]) {
+      const parts = Array.from({ length: times }, (_, n) => gzipSync(shifted(text, n * lengthMs)));
+      const file = join(folder, 'recording.jsonl.gz');
+      await writeFile(file, Buffer.concat(parts));
+      const size = { minutes: times * MINUTES, ticks: times * reports.length };
+      measured.push({ ...size, ...(await timeReport(file, join(folder, 'report.html'))) });
+    }
+    return measured;
+  } finally {
+    await rm(folder, { recursive: true });
+  }
+};
+
+const hex = (seed: string, length: number): string =>
+  createHash('sha256').update(seed).digest('hex').slice(0, length);
+
+/** Gives the simulated world the ids of AWS and Hazelcast, and latencies that vary, one in twenty of them slow. */
+const lifelike = (text: string): string => {
+  const names = new Map<string, string>();
+  const nameOf = (short: string): string => {
+    const name =
+      names.get(short) ?? (short.startsWith('i-') ? `i-${hex(short, 17)}` : hex(short, 36));
+    names.set(short, name);
+    return name;
+  };
+  const latency = (): number => Math.round(Math.random() * (Math.random() < 0.05 ? 400 : 9));
+  return text
+    .replace(/\b(?:i|uuid)-\d+\b/g, nameOf)
+    .replace(/ in \d ms/g, () => ` in ${latency()} ms`);
+};
+
+const shifted = (text: string, byMs: number): string =>
+  text.replace(/(?<=Ms":)\d{13}/g, (time) => `${Number(time) + byMs}`);
+
+const timeReport = async (
+  file: string,
+  page: string,
+): Promise<Pick<LargeReport, 'wallMs' | 'bytes'>> => {
+  const times: number[] = [];
+  for (let run = 0; run < RUNS; run += 1) {
+    const startedMs = performance.now();
+    await mustRun(process.execPath, [PATHS.cli, 'report', file, '--out', page], {
+      signal: AbortSignal.timeout(DEADLINE_MS),
+    });
+    times.push(performance.now() - startedMs);
+  }
+  return { wallMs: median(times) ?? Number.NaN, bytes: (await stat(page)).size };
+};

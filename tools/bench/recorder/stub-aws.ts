@@ -1,0 +1,58 @@
+/** A process that answers the controller's calls for a calm fleet of three, so that its CPU time is not counted as the controller's. */
+import { createServer } from 'node:http';
+import { text } from 'node:stream/consumers';
+import dynalite from 'dynalite';
+import { packedReply } from '../../../src/adapters/findings-wire.ts';
+import { findingsOf } from '../../../src/adapters/hazelcast/judge/findings.ts';
+import type { Sight } from '../../../src/adapters/hazelcast/judge/sight.ts';
+import type { LookRequest } from '../../../src/loop/ports.ts';
+import { listen } from '../../../test/adapters/listen.ts';
+import { goodAnswers } from '../../../test/adapters/wire-fleet.ts';
+import { json, startWireServer } from '../../../test/adapters/wire-server.ts';
+import { works } from '../../../test/core/world.ts';
+
+const MIB = 1024 ** 2;
+const upTo = (max: number): number => Math.random() * max;
+
+/** Latencies, partitions and memory vary as they do in the lab, because constant ones would compress too well. */
+const sightOf = ({ nodes }: LookRequest): Sight => {
+  const members = nodes.map(({ address }) => ({
+    address,
+    uuid: `0b9d5c1e-7a42-4f6b-9c3d-${address.replaceAll('.', '').padStart(12, 'e')}`,
+  }));
+  const metaspace = { usedBytes: 24 * MIB + Math.round(upTo(9_999)), maxBytes: 64 * MIB };
+  const heapAfterGc = { usedBytes: 13 * MIB + Math.round(upTo(9_999)), maxBytes: 107 * MIB };
+  return {
+    ...works(1, 2, 3),
+    tcp: { answer: 'ok', value: null, tookMs: upTo(3) },
+    view: { answer: 'ok', value: { members }, tookMs: upTo(9) },
+    canary: { answer: 'ok', partition: Math.floor(upTo(271)), tookMs: upTo(9) },
+    application: { answer: 'ok', value: null, tookMs: upTo(9) },
+    memory: { answer: 'ok', value: { metaspace, heapAfterGc }, tookMs: upTo(9) },
+  };
+};
+
+const probe = (request: LookRequest): object => {
+  const sights = Object.fromEntries(request.nodes.map((n) => [n.instanceId, sightOf(request)]));
+  const rest = { sighted: true, crossings: [], refused: [] };
+  return request.known === undefined
+    ? { ...rest, sights, judges: true }
+    : packedReply({ ...rest, findings: findingsOf(sights, request.known) });
+};
+
+const others = await startWireServer();
+others.answers = { ...goodAnswers(), PutMetricData: json({}), PutEvents: json({}) };
+const lambdaAndS3 = createServer((request, response) => {
+  const reply = (body: string): void => {
+    response.end(request.method === 'PUT' ? '' : JSON.stringify(probe(JSON.parse(body))));
+  };
+  text(request).then(reply, () => request.socket.destroy());
+});
+const endpoint = `http://127.0.0.1:${await listen(lambdaAndS3)}`;
+process.send?.({
+  AWS_ENDPOINT_URL: others.endpoint,
+  AWS_ENDPOINT_URL_DYNAMODB: `http://127.0.0.1:${await listen(dynalite({ createTableMs: 0 }))}`,
+  AWS_ENDPOINT_URL_LAMBDA: endpoint,
+  AWS_ENDPOINT_URL_S3: endpoint,
+});
+process.once('disconnect', () => process.exit());

@@ -1,0 +1,45 @@
+/** `npm run demo:record [-- SCENARIO]`: plays the demo's scenarios in the lab, and replaces their recordings in assets/demo. */
+import { copyFile, mkdir } from 'node:fs/promises';
+import { join } from 'node:path';
+import { createPackages } from '../lab/packages.ts';
+import { canRehearse, rehearseWithFiles } from '../lab/rehearse.ts';
+import { heartbeatOf, packageOf } from '../lab/scenarios/all.ts';
+import { shortcomings } from '../lab/verdict.ts';
+import { DEMOS } from '../src/cli/incidents/commands.ts';
+import { HOME } from '../src/deploy/home.ts';
+
+const FOLDER = join(HOME, 'assets/demo');
+
+/** @returns whether the run went as its scenario expects. Only then does its recording replace the old one. */
+const record = async (scenario: string): Promise<boolean> => {
+  const setting = { controller: 'on', profile: 'balanced' } as const;
+  const build = await createPackages().for({ ...setting, ...packageOf(scenario) });
+  const { result, recording, report } = await rehearseWithFiles(scenario, {
+    ...setting,
+    build,
+    heartbeatS: heartbeatOf(scenario),
+    ssmDelayMs: 1_500,
+    isRestOff: true,
+    isBrief: true,
+    seed: 1,
+    offCapMs: 0,
+  });
+  const problems = shortcomings(result);
+  for (const problem of problems) console.error(`${scenario} was not recorded: ${problem}`);
+  if (problems.length > 0) return false;
+  await mkdir(FOLDER, { recursive: true });
+  await copyFile(recording, join(FOLDER, `${scenario}.jsonl.gz`));
+  console.log(`\nrecorded ${scenario}; its report: ${report}`);
+  return true;
+};
+
+const main = async (wanted: string | undefined): Promise<number> => {
+  const scenarios = DEMOS.filter((name) => wanted === undefined || name === wanted);
+  if (scenarios.length === 0) console.error(`The demo's scenarios are ${DEMOS.join(', ')}.`);
+  if (scenarios.length === 0 || !canRehearse()) return 2;
+  let isComplete = true;
+  for (const scenario of scenarios) isComplete = (await record(scenario)) && isComplete;
+  return isComplete ? 0 : 1;
+};
+
+process.exitCode = await main(process.argv[2]);
