@@ -34,7 +34,7 @@ jvm_counters() { # pid
 
 # Reads a thread dump, and prints the stacks of the partition threads, identical ones once. Hazelcast 2.x has one service thread instead.
 partition_stacks() {
-  awk '
+  head -c 16777216 | awk '
     function end_thread() {
       if (frames != "" && !(threads[state frames]++)) order[++stacks] = state frames
       frames = ""; depth = 0; is_wanted = 0
@@ -63,24 +63,36 @@ partition_stacks() {
 }
 
 # On SIGQUIT a JVM writes a thread dump to its own output within milliseconds. jcmd is a second JVM, and on a busy host it does not
-# start within the capture time (measured). Notes where the output ends now, if it is a file.
+# start within the capture time (measured).
 request_thread_dump() { # pid
   # A JVM that was started with -Xrs does not catch the signal (bit 3 of the mask), and would dump core.
   grep -q '^SigCgt:.*[4-7c-f]$' "/proc/$1/status" || return 0
   if [ -f "/proc/$1/fd/1" ]; then
-    echo "$(stat -Lc %s "/proc/$1/fd/1") $(readlink "/proc/$1/fd/1")"
-  fi >"$log-$1-output.txt"
+    : >"$log-$1-stacks.new"
+    (follow_output "$1" "$(stat -Lc %s "/proc/$1/fd/1")" &) 8<"/proc/$1/fd/1"
+  else
+    : >"$log-$1-journal"
+  fi
   kill -QUIT "$1"
 }
 
-# Prints the dump of jcmd if it is complete, or else what the JVM has written to its log file or to the journal since the signal.
-thread_dump() { # prefix of the files of the process
+# Reads what the process adds to its log file until it dies; the kill does not wait for this. The file is read through descriptor 8,
+# because its path may exist only in the mount namespace of the process.
+follow_output() { # pid, size of the file
+  timeout -s KILL 15 tail -c "+$(($2 + 1))" -f -s 0.02 --pid "$1" <&8 | partition_stacks >"$log-$1-stacks.new"
+  mv "$log-$1-stacks.new" "$log-$1-stacks.txt"
+}
+
+# From the dump of jcmd if that is complete, or else from the one in the log file or in the journal.
+captured_stacks() { # prefix of the files of the process
   if grep -q '^JNI global ref' "$1-threads.txt"; then
-    cat "$1-threads.txt"
-  elif read -r size output <"$1-output.txt"; then
-    timeout -s KILL 1 tail -c "+$((size + 1))" "$output"
-  elif [ -e "$1-output.txt" ]; then
-    timeout -s KILL 1 journalctl -u "$SSM_Service" --since "@$((captured_at_ms / 1000))" -o cat --no-pager
+    partition_stacks <"$1-threads.txt"
+  elif [ -e "$1-journal" ]; then
+    timeout -s KILL 1 journalctl -u "$SSM_Service" --since "@$((captured_at_ms / 1000))" -o cat --no-pager | partition_stacks
+  else
+    deadline_ms=$(($(now_ms) + 1000))
+    while [ -e "$1-stacks.new" ] && [ "$(now_ms)" -lt "$deadline_ms" ]; do sleep 0.02; done
+    cat "$1-stacks.txt"
   fi
 }
 
@@ -93,5 +105,5 @@ summarise_evidence() {
   sed -nE 's/^State:[[:space:]]+([A-Za-z]) .*/process.state \1/p
     s/^(VmRSS|VmSwap|Threads):[[:space:]]+([0-9]+).*/process.\1 \2/p' "$files-process.txt"
   head -n 40 "$files-counters.txt"
-  thread_dump "$files" | head -c 16777216 | partition_stacks
+  captured_stacks "$files"
 }

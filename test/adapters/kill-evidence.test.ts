@@ -1,6 +1,6 @@
 /** The evidence summary of the kill script, from a real JVM whose thread names and arguments hold secrets. */
 import { execFileSync, spawn } from 'node:child_process';
-import { mkdtempSync, openSync, readFileSync, writeFileSync } from 'node:fs';
+import { createWriteStream, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeAll, describe, expect, inject, it } from 'vitest';
 import { findJdk } from '../../lab/tools.ts';
@@ -53,14 +53,15 @@ describe.skipIf(jdk === null)('the evidence of a kill (needs Linux and a JDK)', 
   });
 
   /** @returns the file that the member's output goes to */
-  const startMember = async (): Promise<string> => {
+  const startMember = async (output: 'file' | 'pipe' = 'file'): Promise<string> => {
     const cwd = mkdtempSync(join(classes, 'run-'));
     const log = join(cwd, 'log');
     const options = ['-XX:+UseSerialGC', '-XX:MaxMetaspaceSize=64m', '-Dpassword=SECRET-5'];
     member = spawn(join(jdk!.home, 'bin/java'), [...options, '-cp', classes, 'Stuck', 'SECRET-6'], {
       cwd,
-      stdio: ['ignore', openSync(log, 'a'), 'inherit'],
+      stdio: ['ignore', output === 'file' ? openSync(log, 'a') : 'pipe', 'inherit'],
     });
+    member.stdout?.pipe(createWriteStream(log));
     const port = (): number => Number(readFileSync(join(cwd, 'port'), 'utf8'));
     await expect.poll(port, { timeout: 60_000 }).toBeGreaterThan(0);
     host = await createHost(port());
@@ -93,9 +94,18 @@ describe.skipIf(jdk === null)('the evidence of a kill (needs Linux and a JDK)', 
   });
 
   it("has the frames from the JVM's own output when jcmd gives none", async () => {
-    const log = await startMember();
+    // The path of the log may not resolve outside the member's mount namespace.
+    rmSync(await startMember());
+    const jcmd = `#!/bin/sh\nuntil grep -q '^JNI global' /proc/$1/fd/1; do sleep 0.05; done\n`;
+    writeFileSync(join(host.root, 'bin/jcmd'), jcmd, { mode: 0o755 });
+    expect(await kill()).toMatchObject({ stacks: [STACK] });
+  });
+
+  it('has the frames from the journal when the output is no file', async () => {
+    const log = await startMember('pipe');
     const jcmd = `#!/bin/sh\nuntil grep -q '^JNI global' '${log}'; do sleep 0.05; done\n`;
     writeFileSync(join(host.root, 'bin/jcmd'), jcmd, { mode: 0o755 });
+    writeFileSync(join(host.root, 'bin/journalctl'), `#!/bin/sh\ncat '${log}'\n`, { mode: 0o755 });
     expect(await kill()).toMatchObject({ stacks: [STACK] });
   });
 
