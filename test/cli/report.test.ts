@@ -68,6 +68,20 @@ describe('quorate report', () => {
     }
   });
 
+  it('finds an incident of last month in the history', async () => {
+    const path = newFile();
+    const states = createFileStore(path);
+    const { incident, ...calm } = recorded.state;
+    const sinceMs = T0 - 30 * 86_400_000;
+    await states.save('api', { expectedVersion: 0, state: calm, lease: null });
+    await states.history?.note('api', { ...incident!, sinceMs, endedMs: sinceMs + 60_000 });
+    states.close();
+    for (const subject of ['latest', isoSecond(sinceMs + 30_000)]) {
+      const { summary } = await reported(subject, '--store', `file:${path}`);
+      expect(summary).toMatchObject({ startedAtMs: sinceMs, durationMs: 60_000 });
+    }
+  });
+
   it('prints a post-mortem draft', async () => {
     const { out } = await quorate('report', '--format', 'markdown');
     expect(out).toMatch(/^# Post-mortem: A member ran out of Metaspace[\s\S]*## Timeline/);
@@ -93,7 +107,7 @@ describe('quorate report', () => {
       [[newer], 1, /upgrade Quorate/],
       [[FLEETS], 1, /not a Quorate recording/],
       [['yesterday'], 2, /neither a file nor the time of an incident/],
-      [['2020-01-01T00:00Z'], 3, new RegExp(`the latest is ${startedAt}`)],
+      [['2020-01-01T00:00Z'], 3, /had no incident at 2020/],
       [['--from', 'noon'], 2, /--from is a time such as/],
       [['--recordings', newFile()], 2, /a folder or s3:\/\/BUCKET/],
       [[file, '--out', folder], 2, /cannot be written/],

@@ -5,8 +5,8 @@ import { gzipSync } from 'node:zlib';
 import { createRecordingFolder } from '../../adapters/system/recording-folder.ts';
 import type { Incident } from '../../core/history.ts';
 import { StoreUnavailable } from '../../loop/errors.ts';
+import type { StateStore } from '../../loop/ports.ts';
 import { endOf } from '../../postmortem/summary.ts';
-import { isoSecond } from '../../postmortem/units.ts';
 import { type Scope, textOf } from '../../recording/format.ts';
 import { RecordingRefused, type Source, UNPACKED_MAX_BYTES } from '../../recording/read.ts';
 import { headerOf } from '../../recording/recorder.ts';
@@ -16,7 +16,6 @@ import {
   type SegmentReader,
   segmentsIn,
 } from '../../recording/segments.ts';
-import { readIncidents } from '../inspect/incidents.ts';
 import {
   chooseFleetName,
   type GlobalOptions,
@@ -99,32 +98,40 @@ const findIncident = async (
   nowMs: number,
 ): Promise<Incident> => {
   const { subject = 'latest' } = options;
-  const atMs = subject === 'latest' ? null : timeOf('INCIDENT', subject);
+  const atMs = subject === 'latest' ? nowMs : timeOf('INCIDENT', subject);
   const { store, close } = await openStore(options.store, false);
   try {
-    const { state } = await store.load(fleet);
-    const incidents = await readIncidents(
-      store,
-      { fleet, state },
-      nowMs - RETENTION_DAYS * DAY_MS,
-      nowMs,
-    );
-    // A time without seconds, or with whole ones, may lie just before the incident that it means.
-    const found = incidents.findLast(
-      (each) =>
-        atMs === null ||
-        (atMs > each.sinceMs - MARGIN_MS && atMs <= (endOf(each) ?? nowMs) + QUIET_MS),
-    );
-    if (found !== undefined) return found;
-    const latest = incidents.at(-1);
+    // A time without seconds may lie just before the incident that it means.
+    const found = await lastStartedBefore(store, fleet, Math.min(nowMs, atMs + MARGIN_MS));
+    const isMeant =
+      found !== undefined && (subject === 'latest' || atMs <= (endOf(found) ?? nowMs) + QUIET_MS);
+    if (isMeant) return found;
     throw new StoreUnavailable(
-      latest === undefined
+      subject === 'latest'
         ? `fleet ${fleet} had no incident in the last ${RETENTION_DAYS} days: --from TIME reports on any recorded period`
-        : `fleet ${fleet} had no incident at ${subject}: the latest is ${isoSecond(latest.sinceMs)}, and npx quorate history lists all`,
+        : `fleet ${fleet} had no incident at ${subject}: npx quorate history lists incidents, and --from TIME reports on any recorded period`,
     );
   } finally {
     close();
   }
+};
+
+/** The history has an item for each day, and one read of it has a deadline of seconds, so it is searched backwards a few days at a time. */
+const SEARCH_STEP_MS = 3 * DAY_MS;
+
+const lastStartedBefore = async (
+  store: StateStore,
+  fleet: string,
+  atMs: number,
+): Promise<Incident | undefined> => {
+  // The state has the incident that is under way, in a newer version than the history.
+  const current = (await store.load(fleet)).state?.incident;
+  if (current !== undefined && current.sinceMs <= atMs) return current;
+  for (let toMs = atMs; toMs > atMs - RETENTION_DAYS * DAY_MS; toMs -= SEARCH_STEP_MS) {
+    const last = (await store.history?.recall(fleet, toMs - SEARCH_STEP_MS, toMs))?.at(-1);
+    if (last !== undefined) return last;
+  }
+  return undefined;
 };
 
 /** The stored segments of a period, followed by the scope. Without segments an incident still gives a report, from the history alone. */
