@@ -1,10 +1,12 @@
 /**
  * Reads a stored row. It may be years old, written by a newer version, or edited by hand, so every part of it is checked.
  */
+
 import * as v from 'valibot';
+import { asInFlight, evictionsFrom, finishingOf, inFlightOf } from '../core/evictions.ts';
 import { type DataOf, Order, otherSide, Pause } from '../core/observation.ts';
 import { EMPTY_SIDE, SideMemory } from '../core/side.ts';
-import { type Eviction, Failover, FleetMemory, onward, type State } from '../core/state.ts';
+import { Eviction, Failover, FleetMemory, onward, type State } from '../core/state.ts';
 import { StateUnreadable } from '../loop/errors.ts';
 import type { Row } from '../loop/ports.ts';
 import { printable } from '../text/printable.ts';
@@ -24,8 +26,8 @@ const Columns = v.object({
 export type RowColumns = v.InferOutput<typeof Columns>;
 
 /**
- * Schema 1, flat: the side that carries the traffic lies beside what is of the fleet, the other one in `failover.side`. Fields that this
- * version does not know are kept and ignored (additions are additive).
+ * Schema 1, flat: the side that carries the traffic lies beside what is of the fleet, the other one in `failover.side`. The list of
+ * evictions is stored as `inFlight` and `finishing`. Fields that this version does not know are kept and ignored (additions are additive).
  */
 const [Forward, Undoing] = Failover.options;
 const side = v.nullable(SideMemory);
@@ -33,6 +35,8 @@ const Stored = v.looseObject({
   schema: v.literal(1),
   ...SideMemory.entries,
   ...FleetMemory.entries,
+  inFlight: v.nullable(Eviction),
+  finishing: v.optional(v.array(Eviction), []),
   failover: v.optional(
     v.nullable(
       v.variant('phase', [
@@ -88,20 +92,21 @@ const stateOf = (fleet: string, text: string): State => {
   }
   const parsed = v.safeParse(Stored, value);
   if (!parsed.success) throw unreadable(fleet, 'state', parsed.issues);
-  const state = unflattened(parsed.output);
-  return isStandIn(state) ? { ...state, inFlight: null } : state;
+  return unflattened(parsed.output);
 };
 
 /** Other versions read it, older ones too: fields and words are only ever added. */
-const flattened = ({ active, sides, failover, ...ofFleet }: State): Stored => {
+const flattened = ({ active, sides, failover, evictions, ...ofFleet }: State): Stored => {
   const other = sides[otherSide(active)];
   const stored = failover && {
     ...inAnyPhase(failover),
     ...failover,
     side: other.lastTickMs === 0 ? null : other,
   };
-  const inFlight = ofFleet.inFlight ?? standInOf(ofFleet);
-  return { ...sides[active], ...ofFleet, inFlight, schema: 1, active, failover: stored };
+  const inFlight = inFlightOf({ evictions }) ?? standInOf(ofFleet);
+  // The field tells which are finishing, because an earlier version moves a record between the two.
+  const finishing = finishingOf({ evictions }).map(asInFlight);
+  return { ...sides[active], ...ofFleet, inFlight, finishing, schema: 1, active, failover: stored };
 };
 
 /** What earlier versions look for in every phase, and not only in an undoing. */
@@ -118,7 +123,7 @@ const failoverOf = (stored: NonNullable<Stored['failover']>): Failover => {
 
 /** What this version does not know stays beside what is of the fleet, and is written back. */
 const unflattened = ({ active, failover: stored, ...row }: Stored): State => {
-  const { schema: _, ...flat } = row;
+  const { schema: _, inFlight, finishing, ...flat } = row;
   const { lastTickMs, nodes, seats, core, cluster, clusterSinceMs, ...rest } = flat;
   const { resync, loss, lostMs, cuts, symptomsSinceMs, muteSinceMs, boots, ...others } = rest;
   const { usersFail, backups, ...ofFleet } = others;
@@ -133,6 +138,10 @@ const unflattened = ({ active, failover: stored, ...row }: Stored): State => {
   };
   return {
     ...ofFleet,
+    evictions: evictionsFrom({
+      inFlight: isStandIn(inFlight, row.aside) ? null : inFlight,
+      finishing,
+    }),
     active,
     sides: active === 'blue' ? { blue: own, green: there } : { blue: there, green: own },
     failover: stored === null ? null : failoverOf(stored),
@@ -162,7 +171,7 @@ const standInOf = ({ aside: [first], fence }: Pick<State, 'aside' | 'fence'>): E
   };
 };
 
-const isStandIn = ({ inFlight, aside }: State): boolean =>
+const isStandIn = (inFlight: Eviction | null, aside: State['aside']): boolean =>
   inFlight?.confirmedAtMs === null &&
   inFlight.rungs.length > 0 &&
   inFlight.rungs.every(({ rung }) => rung === 'deregister') &&

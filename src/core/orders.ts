@@ -1,7 +1,9 @@
 /** What people ask for by hand: decided once for each request id, by the same rails, and remembered under it. */
+
 import { type Hold, heldBy, type Planned, type Tick, watching } from './acts.ts';
 import { beginEviction } from './evict/eviction.ts';
 import { beginRetirement, holdsRetirement } from './evict/replacement.ts';
+import { inFlightOf } from './evictions.ts';
 import { begin, type Way, wayOut } from './failover/begin.ts';
 import { abort } from './failover/failover.ts';
 import { beginRetiringGroup, blocksRetiringGroup } from './failover/retained.ts';
@@ -60,8 +62,7 @@ export const decideOrder = (tick: Tick): Planned | null => {
 const asOrdered = (state: State, node: Diagnosis, orderId: string): State => {
   const ordered = (eviction: Eviction): Eviction =>
     isSame(node)(eviction) ? { ...eviction, begunBy: 'order', orderId } : eviction;
-  const { inFlight, finishing } = state;
-  return { ...state, inFlight: inFlight && ordered(inFlight), finishing: finishing.map(ordered) };
+  return { ...state, evictions: state.evictions.map(ordered) };
 };
 
 /** The commands that would be accepted now, so that no page recommends one that would be refused. */
@@ -111,7 +112,7 @@ const holdsMove = (
   kind: Order['kind'],
   way: Way,
 ): readonly Hold[] => {
-  const busy = state.retirement ?? (kind === 'move' ? state.inFlight : null);
+  const busy = state.retirement ?? (kind === 'move' ? inFlightOf(state) : null);
   if (busy !== null) return [heldBy('I1', `${busy.instanceId} is on its way out: one at a time`)];
   if (kind !== 'move') return [];
   const { condition } = cluster;
@@ -144,8 +145,8 @@ type NodeOrder = Pick<Order, 'kind'> & { readonly instanceId: string };
 const holdsOrder = (tick: Tick, order: NodeOrder, node: Diagnosis | undefined): readonly Hold[] => {
   const { state } = tick;
   const { instanceId } = order;
-  const leaving = state.finishing.find((each) => each.instanceId === instanceId);
-  const busy = state.inFlight ?? state.retirement ?? leaving ?? null;
+  const leaving = state.evictions.find((each) => each.instanceId === instanceId);
+  const busy = inFlightOf(state) ?? state.retirement ?? leaving ?? null;
   if (state.failover !== null) return [BUSY_FAILOVER];
   if (instanceId === RETAINED_GROUP) return blocksRetiringGroup(tick);
   if (order.kind === 'evict' && node !== undefined && isStoppedAtGate(tick, node)) {
@@ -166,8 +167,9 @@ const holdsOrder = (tick: Tick, order: NodeOrder, node: Diagnosis | undefined): 
 
 /** The member's removal has begun, and only the gate keeps it from going on. */
 const isStoppedAtGate = (tick: Tick, node: Diagnosis): boolean => {
-  const { retirement, inFlight } = tick.state;
-  const isStopping = inFlight === null && retirement?.phase === 'stop' && isSame(node)(retirement);
+  const { retirement } = tick.state;
+  const isStopping =
+    inFlightOf(tick.state) === null && retirement?.phase === 'stop' && isSame(node)(retirement);
   return (
     (isStopping || evictionsOf(tick.state).some(isSame(node))) &&
     blocksDestruction(tick, node.instanceId).length > 0

@@ -3,6 +3,7 @@
  * if a node is ripe and every rail agrees, obey people, replace in good order what still works, or watch. One at a time
  * (I1); of several ripe nodes the one that has hurt longest.
  */
+
 import {
   blocksOf,
   heldBy,
@@ -16,10 +17,11 @@ import {
 } from './acts.ts';
 import { holdHealthChecks } from './auto-scaling.ts';
 import { blocksUselessKill, isWaitedFor, keepAsides, setAside } from './evict/aside.ts';
-import { beginEviction, holdsGhost, planInFlight } from './evict/eviction.ts';
+import { beginEviction, holdsGhost, planEviction } from './evict/eviction.ts';
 import { keepFences } from './evict/fence.ts';
 import { finish, isFinishing, release } from './evict/finishing.ts';
 import { planReplacement } from './evict/replacement.ts';
+import { inFlightOf } from './evictions.ts';
 import { planLoss, withServing } from './failover/begin.ts';
 import { planMove } from './failover/move.ts';
 import { planRebuild } from './failover/rebuild.ts';
@@ -153,7 +155,8 @@ const planMembers = (given: Tick): Planned => {
 /** The eviction in flight, the next one, or what is not urgent. */
 const planMember = (tick: Tick): Planned => {
   const { state, nodes, observation } = tick;
-  if (state.inFlight !== null) return planInFlight(tick, state.inFlight);
+  const inFlight = inFlightOf(state);
+  if (inFlight !== null) return planEviction(tick, inFlight);
   const ripe = nodes
     .filter((node) => isEvictable(node, observation.nowMs))
     .filter((node) => !isFinishing(tick, node) && !isWaitedFor(tick, node))

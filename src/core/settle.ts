@@ -1,22 +1,17 @@
 /** Records the result of a plan: what each act came to. Acts that were planned and not tried are forgotten. */
+
 import type { Outcome } from './acts.ts';
 import { withScheduleOutcome } from './auto-scaling.ts';
 import { asidesAfter, isUndone } from './evict/aside.ts';
 import { withOutcome } from './evict/fence.ts';
 import { record } from './evict/ladder.ts';
 import { withRetirementOutcome } from './evict/replacement.ts';
+import { inFlightOf, withEviction, withoutEviction } from './evictions.ts';
 import { withCourierOutcome } from './failover/sessions.ts';
 import { runTimers, STOPPED_TIMERS } from './judge/timers.ts';
 import { isSame } from './observation.ts';
 import type { Policy } from './policy.ts';
-import {
-  activeSide,
-  asUnconfirmed,
-  type Eviction,
-  type Kill,
-  type State,
-  withNode,
-} from './state.ts';
+import { activeSide, asUnconfirmed, type Eviction, rungOf, type State, withNode } from './state.ts';
 
 /** @param policy for the length of the kill history that budgets need */
 export const settle = (policy: Policy, state: State, outcome: Outcome, nowMs: number): State => {
@@ -31,12 +26,15 @@ export const settle = (policy: Policy, state: State, outcome: Outcome, nowMs: nu
 };
 
 /** Without the eviction that was about to begin and its fence, which no host was asked for. Its order is decided again. */
-const withoutPlan = (state: State): State => ({
-  ...state,
-  inFlight: null,
-  fences: state.fences.filter(({ fence }) => fence !== state.inFlight?.fence),
-  orders: state.orders.filter(({ id }) => id !== state.inFlight?.orderId),
-});
+const withoutPlan = (state: State): State => {
+  const inFlight = inFlightOf(state);
+  if (inFlight === null) return state;
+  return {
+    ...withoutEviction(state, inFlight),
+    fences: state.fences.filter(({ fence }) => fence !== inFlight.fence),
+    orders: state.orders.filter(({ id }) => id !== inFlight.orderId),
+  };
+};
 
 /** Without fences that no host was asked for. */
 const withoutUnasked = (state: State): State => ({
@@ -52,13 +50,13 @@ const stoodDown = (
   before: State,
   { untouched, nowMs }: { readonly untouched: boolean; readonly nowMs: number },
 ): State => {
-  const { inFlight } = before;
+  const inFlight = inFlightOf(before);
   if (inFlight === null) return before;
   const state = withGoodRound(policy, before, inFlight, nowMs);
   // What an earlier tick may have begun is undone or taken up by the next one.
   return untouched
     ? withoutPlan(state)
-    : { ...withoutUnasked(state), inFlight: asUnconfirmed(inFlight) };
+    : withEviction(withoutUnasked(state), asUnconfirmed(inFlight));
 };
 
 const acted = (
@@ -67,29 +65,20 @@ const acted = (
   { confirmed, outcomes }: Extract<Outcome, { kind: 'acted' }>,
   nowMs: number,
 ): State => {
-  const { inFlight } = state;
   const fences = state.fences.map((fence) => outcomes.reduce(withOutcome, fence));
   const retirement = state.retirement && outcomes.reduce(withRetirementOutcome, state.retirement);
   const failover = state.failover && outcomes.reduce(withCourierOutcome, state.failover);
-  const settled = (eviction: Eviction): Eviction =>
-    outcomes.filter(isSame(eviction)).reduce(record, eviction);
-  const isBack = (eviction: Eviction): boolean =>
-    outcomes.some((each) => isUndone(each) && isSame(eviction)(each));
-  const finishing = state.finishing.filter((each) => !isBack(each)).map(settled);
   const aside = asidesAfter(state.aside, outcomes);
   const still = state.still && outcomes.reduce(withScheduleOutcome, state.still);
-  const told = { ...state, fences, retirement, failover, finishing, aside, still };
-  if (inFlight === null) return told;
-  if (isBack(inFlight)) return { ...told, inFlight: null };
-  const isKill = inFlight.rungs.some(({ rung }) => rung === 'kill');
-  const isCounted = state.kills.some(
-    ({ instanceId, atMs }) => instanceId === inFlight.instanceId && atMs >= inFlight.startedAtMs,
-  );
-  return {
-    ...told,
-    inFlight: settled(confirmed ? { ...inFlight, confirmedAtMs: nowMs } : inFlight),
-    kills: isKill && !isCounted ? withKill(policy, state, nowMs) : state.kills,
-  };
+  const evictions = state.evictions.flatMap((eviction) => {
+    const own = outcomes.filter(isSame(eviction));
+    if (own.some(isUndone)) return [];
+    // The last look was at the victim of the eviction in flight.
+    const isConfirmed = confirmed && eviction.isFinishing !== true;
+    return [own.reduce(record, isConfirmed ? { ...eviction, confirmedAtMs: nowMs } : eviction)];
+  });
+  const told = { ...state, fences, retirement, failover, evictions, aside, still };
+  return evictions.reduce<State>((next, eviction) => withKill(policy, next, eviction, nowMs), told);
 };
 
 /** A last look that finds the member working counts as a good round. */
@@ -105,14 +94,15 @@ const withGoodRound = (
   return withNode(state, instanceId, { ...STOPPED_TIMERS, owed });
 };
 
-const withKill = (policy: Policy, state: State, nowMs: number): readonly Kill[] => {
-  const { kills, inFlight } = state;
-  if (inFlight === null) return kills;
+/** Counts the kill of an eviction once. */
+const withKill = (policy: Policy, state: State, eviction: Eviction, nowMs: number): State => {
+  const { instanceId, startedAtMs, failingSinceMs } = eviction;
   const keptMs = Math.max(policy.seatBudgetWindowMs, policy.fleetBudgetWindowMs, policy.cooldownMs);
-  const { seats } = activeSide(state);
-  const seat = seats.find(isSame(inFlight))?.seat ?? null;
-  return [
-    ...kills.filter(({ atMs }) => nowMs - atMs < keptMs),
-    { atMs: nowMs, seat, instanceId: inFlight.instanceId, failingSinceMs: inFlight.failingSinceMs },
-  ];
+  const kill = rungOf(eviction, 'kill');
+  // An older kill was counted, and may have been forgotten since.
+  if (kill === undefined || nowMs - kill.startedAtMs >= keptMs) return state;
+  if (state.kills.some((each) => isSame(eviction)(each) && each.atMs >= startedAtMs)) return state;
+  const seat = activeSide(state).seats.find(isSame(eviction))?.seat ?? null;
+  const kills = state.kills.filter(({ atMs }) => nowMs - atMs < keptMs);
+  return { ...state, kills: [...kills, { atMs: nowMs, seat, instanceId, failingSinceMs }] };
 };

@@ -185,8 +185,8 @@ const Rung = v.looseObject({
 export type Rung = DataOf<typeof Rung>;
 export type RungName = Rung['rung'];
 
-/** The one eviction in flight (I1), as a state machine that any later invocation can pick up (I6). */
-const Eviction = v.looseObject({
+/** An eviction, as a state machine that any later invocation can pick up (I6). */
+export const Eviction = v.looseObject({
   /** Fence number: hosts refuse a lower one for the same victim. */
   fence: Whole,
   instanceId: InstanceId,
@@ -203,6 +203,8 @@ const Eviction = v.looseObject({
   orderId: v.optional(v.nullable(v.string()), null),
   /** What is wrong with a responsive victim (safety/remedy.ts). Absent: the victim was not responsive. */
   symptom: v.exactOptional(v.string()),
+  /** The next eviction no longer waits for this one (evict/finishing.ts). At most one eviction lacks this (I1). */
+  isFinishing: True,
   rungs: v.array(Rung),
 });
 export type Eviction = DataOf<typeof Eviction>;
@@ -467,10 +469,6 @@ export const FleetMemory = v.looseObject({
   /** The side that carries the traffic. */
   active: v.optional(SideName, 'blue'),
   fence: Whole,
-  /** The one that the next eviction waits for. */
-  inFlight: v.nullable(Eviction),
-  /** Evictions that the next one no longer waits for (evict/finishing.ts), oldest first. */
-  finishing: v.optional(v.array(Eviction), []),
   /** Members that may come back by themselves. */
   aside: v.optional(v.array(Aside), []),
   still: v.optional(v.nullable(Still), null),
@@ -504,25 +502,22 @@ export const FleetMemory = v.looseObject({
 export interface State extends DataOf<typeof FleetMemory> {
   /** The one without traffic is remembered only while a move is under way. */
   readonly sides: Readonly<Record<SideName, SideMemory>>;
+  /** All evictions that are not over, oldest first. The one in flight is the last. */
+  readonly evictions: readonly Eviction[];
 }
 
-/** All evictions that are not over, the newest last. */
-export const evictionsOf = ({
-  inFlight,
-  finishing,
-}: Pick<State, 'inFlight' | 'finishing'>): readonly Eviction[] =>
-  inFlight === null ? finishing : [...finishing, inFlight];
+export const evictionsOf = ({ evictions }: Pick<State, 'evictions'>): readonly Eviction[] =>
+  evictions;
 
 /** An eviction, a replacement in good order or a failover has begun, and is not over. */
 export const isUnderWay = (state: State): boolean =>
-  evictionsOf(state).length > 0 || state.retirement !== null || state.failover !== null;
+  state.evictions.length > 0 || state.retirement !== null || state.failover !== null;
 
 export const INITIAL_STATE: State = {
   active: 'blue',
   sides: { blue: EMPTY_SIDE, green: EMPTY_SIDE },
   fence: 0,
-  inFlight: null,
-  finishing: [],
+  evictions: [],
   aside: [],
   still: null,
   kills: [],
@@ -552,10 +547,6 @@ export const asUnconfirmed = (eviction: Eviction): Eviction => ({
   evictedAtMs: null,
   rungs: [],
 });
-
-/** One thing at a time (I1): the eviction in flight is interrupted, its fences are lifted, and its victim is judged again afterwards. */
-export const unfinishedOf = ({ inFlight }: State): State['inFlight'] =>
-  inFlight === null || inFlight.rungs.length === 0 ? null : asUnconfirmed(inFlight);
 
 /** Records how an accepted order ended. */
 export const withEnd = (

@@ -18,6 +18,7 @@ import {
   type Question,
 } from '../core/acts.ts';
 import { withCommands } from '../core/evict/ask-hosts.ts';
+import { finishingOf, inFlightOf } from '../core/evictions.ts';
 import { isScaledToZero } from '../core/impact.ts';
 import { lastLook } from '../core/judge/last-look.ts';
 import { lastQuestions } from '../core/judge/questions.ts';
@@ -103,8 +104,8 @@ export const tick = async (context: TickContext, held: Held): Promise<Ticked> =>
     const state = withCommands(committed.state, await asking);
     return { held: { ...committed, state }, report: report(null, state, next.message) };
   }
-  const before = held.state.inFlight;
-  const isNew = before === null || before.fence !== committed.state.inFlight?.fence;
+  const inFlight = inFlightOf(committed.state);
+  const isNew = held.state.evictions.every(({ fence }) => fence !== inFlight?.fence);
   const outcome = await act(context, isNew, committed, plan);
   const state = withCommands(committed.state, await asking);
   const settled = settle(policy, state, outcome, deps.clock.nowMs());
@@ -265,8 +266,7 @@ const lookOnceMore = async (
   target: Target,
 ): Promise<ReturnType<typeof lastLook>> => {
   const { cache, policy, deps } = context;
-  const { inFlight } = state;
-  const victim = { ...target, condition: inFlight?.condition ?? ('Unknown' as const) };
+  const victim = { ...target, condition: inFlightOf(state)?.condition ?? ('Unknown' as const) };
   const questions = lastQuestions(
     activeSide(state),
     cache.known(state.active),
@@ -342,7 +342,6 @@ const reportOf = (
   { outcome, before, message }: Ending,
 ): Report => {
   const nowMs = deps.clock.nowMs();
-  const { inFlight } = state;
   const courier = observation.move?.courier;
   const carried = courier?.ok === true ? courier.value : null;
   const usersFailMs = usersFailSince(activeSide(state));
@@ -356,10 +355,10 @@ const reportOf = (
     nodes,
     changes,
     symptoms,
-    inFlightBefore: before.inFlight,
-    inFlight,
-    finishingBefore: before.finishing,
-    finishing: state.finishing,
+    inFlightBefore: inFlightOf(before),
+    inFlight: inFlightOf(state),
+    finishingBefore: finishingOf(before),
+    finishing: finishingOf(state),
     failoverBefore: before.failover,
     failover: state.failover,
     carried,

@@ -1,10 +1,12 @@
 /** Runs a recording through the installed decision code, up to the first decision that differs. */
+
 import { isDeepStrictEqual } from 'node:util';
 import * as v from 'valibot';
+import { evictionsFrom } from '../core/evictions.ts';
 import type { Observation } from '../core/observation.ts';
 import { DEFAULT_POLICY, type Policy } from '../core/policy.ts';
 import { SideMemory } from '../core/side.ts';
-import { FleetMemory, type State } from '../core/state.ts';
+import { Eviction, FleetMemory, type State } from '../core/state.ts';
 import { type Stepped, step } from '../core/step.ts';
 import { type Block, blocksIn, type Header, type Tick } from './format.ts';
 import { gapBetween } from './gaps.ts';
@@ -43,6 +45,7 @@ export interface Replay {
 const RecordedState = v.looseObject({
   ...FleetMemory.entries,
   sides: v.object({ blue: SideMemory, green: SideMemory }),
+  evictions: v.array(Eviction),
 });
 
 /** @param overrides policy fields to try in place of the recorded ones. @throws RecordingRefused */
@@ -94,13 +97,26 @@ const stepOver = (policy: Policy, tick: Tick, carried: State | null): Stepped | 
  * The replay carries its own state from tick to tick, so that timers run under the tried policy and a newer version keeps the fields
  * that it added. Only what the loop changed between two ticks (results of actions, notifications) comes from the recording.
  */
-const stateBefore = ({ state, changed }: Tick, carried: State | null): State => {
+const stateBefore = (tick: Tick, carried: State | null): State => {
+  const { state, changed } = withEvictions(tick);
   if (carried === null || changed === undefined) return v.parse(RecordedState, state);
   const fields = [
     ...Object.entries(carried).filter(([name]) => !changed.includes(name)),
     ...Object.entries(state).filter(([name]) => changed.includes(name)),
   ];
   return v.parse(RecordedState, Object.fromEntries(fields));
+};
+
+const SplitEvictions = v.object({ inFlight: v.nullable(Eviction), finishing: v.array(Eviction) });
+
+/** Older recordings have the evictions in two fields, as the stored row does. */
+const withEvictions = (tick: Tick): Tick => {
+  if ('evictions' in tick.state) return tick;
+  const evictions = evictionsFrom(v.parse(SplitEvictions, tick.state));
+  const changed = tick.changed?.map((name) =>
+    name in SplitEvictions.entries ? 'evictions' : name,
+  );
+  return { ...tick, state: { ...tick.state, evictions }, ...(changed && { changed }) };
 };
 
 const Actions = v.fallback(

@@ -1,6 +1,8 @@
 /** Which rails would hold back an eviction of one node and its replacement, even if none is planned. */
+
 import * as v from 'valibot';
 import { blocksOf, type Hold } from '../core/acts.ts';
+import { inFlightOf } from '../core/evictions.ts';
 import type { InstanceId } from '../core/observation.ts';
 import { blocksDestruction } from '../core/safety/gate.ts';
 import { blocksReplacement } from '../core/safety/operator-intent.ts';
@@ -22,8 +24,8 @@ export const railsAgainst = (
   instanceId: InstanceId,
 ): readonly Hold[] => {
   const { plan, state, nodes, cluster } = stepped;
-  const busy = before.inFlight ?? before.retirement;
-  const isLeaving = [...before.finishing, busy].some((each) => each?.instanceId === instanceId);
+  const busy = inFlightOf(before) ?? before.retirement;
+  const isLeaving = [...before.evictions, busy].some((each) => each?.instanceId === instanceId);
   if (isLeaving) return blocksOf(plan);
   const context = { policy, state, observation, nodes, cluster };
   const node = nodes.find((each) => each.instanceId === instanceId);

@@ -1,6 +1,7 @@
 /** What a paged person wants to know first: what Quorate does, or what keeps it from acting, and what is left to do by hand. */
 
 import { isLeftToAutoScaling } from '../core/auto-scaling.ts';
+import { inFlightOf } from '../core/evictions.ts';
 import type { Summary } from '../core/history.ts';
 import { confirmedImpacts, impactOf } from '../core/impact.ts';
 import { isPartlyServed, usersFailSince } from '../core/judge/users.ts';
@@ -134,10 +135,11 @@ const pausedOf = ({ pause }: Status): Situation | null =>
     : { now: `paused by ${pause.by}`, you: { command: 'resume', why: 'when that is over' } };
 
 const movingOf = (state: State): Situation | null => {
-  const { retirement, inFlight, finishing, summary } = state;
+  const { retirement, evictions, summary } = state;
   const { seats, nodes } = activeSide(state);
   // An instance that only drains is no news while something else is held back.
-  const eviction = inFlight ?? ((summary?.holds ?? []).length === 0 ? finishing.at(-1) : null);
+  const eviction =
+    inFlightOf(state) ?? ((summary?.holds ?? []).length === 0 ? evictions.at(-1) : null);
   const { kept = [], holds = [] } = summary ?? {};
   if (holds.some(protectsData)) return null;
   // One that is kept stands still.

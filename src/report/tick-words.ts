@@ -1,6 +1,7 @@
 /** A tick in words: the same facts for the log, the event, the terminal and the person on call. */
 
 import { type ActOutcome, blocksOf, type Hold, type Outcome, type Plan } from '../core/acts.ts';
+import { finishingOf, inFlightOf } from '../core/evictions.ts';
 import { vaultAgeMs } from '../core/failover/sessions.ts';
 import { impactOf, outsidersOf } from '../core/impact.ts';
 import {
@@ -159,14 +160,15 @@ export const describeTolerance = (
 
 const describePlan = (facts: TickFacts): string => {
   const { plan, outcome, nowMs } = facts;
-  const { inFlight, failover } = facts.state;
+  const { failover } = facts.state;
+  const inFlight = inFlightOf(facts.state);
   // An eviction that a failover took over waits for its end.
   const isLeft = failover !== null && inFlight?.confirmedAtMs === null;
   switch (plan.kind) {
     case 'watch':
       return inFlight === null || isLeft
         ? [
-            ...facts.state.finishing.map(describeEviction),
+            ...finishingOf(facts.state).map(describeEviction),
             ...facts.state.aside.map((aside) => describeAside(aside, nowMs)),
             describeWatching(facts),
           ].join('; ')

@@ -4,6 +4,7 @@
  * request continues from there.
  */
 
+import { inFlightOf } from '../core/evictions.ts';
 import type { Order } from '../core/observation.ts';
 import type { OrderRecord } from '../core/state.ts';
 import { StoreUnavailable } from '../loop/errors.ts';
@@ -111,7 +112,7 @@ const isUnderWay = (row: Row | null, { id, status, instanceId }: OrderRecord): b
   const state = row?.state ?? null;
   if (instanceId === null) return state?.failover?.orderId === id;
   if (state?.retained?.retiring?.orderId === id) return true;
-  const busy = state?.inFlight ?? state?.retirement;
+  const busy = (state && inFlightOf(state)) ?? state?.retirement;
   return status === 'accepted' && busy?.instanceId === instanceId;
 };
 

@@ -51,7 +51,7 @@ it('30 ticks of a move take half of that at most', async () => {
   const { failover, ...rest } = stateWith(1);
   const state = {
     ...rest,
-    inFlight: null,
+    evictions: [],
     retirement: null,
     active: 'blue',
     failover: { ...failover, phase: 'verify' },

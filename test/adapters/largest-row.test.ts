@@ -2,11 +2,13 @@
  * DynamoDB takes 400 KB an item. How large a fleet's row can become by what people and AWS write: every text as long as it may
  * be, in a language that takes three bytes a character, and no two alike.
  */
+
 import { createHash } from 'node:crypto';
 import * as v from 'valibot';
 import { describe, expect, it } from 'vitest';
 import { packed } from '../../src/adapters/aws/store/packed-text.ts';
 import { EMPTY_ROW, rowOf, textOfState } from '../../src/adapters/state-row.ts';
+import { inFlightOf } from '../../src/core/evictions.ts';
 import type { Order, Pause } from '../../src/core/observation.ts';
 import { activeSide, type OrderRecord, type State, withSide } from '../../src/core/state.ts';
 import { withOrder } from '../../src/loop/order-list.ts';
@@ -58,7 +60,8 @@ const worstState = (): State => {
     texts += 1;
     return TEXTS.has(key) ? textOf(129_000, `${key} ${texts}`) : value;
   }) as State;
-  const { inFlight, fences } = state;
+  const { fences } = state;
+  const inFlight = inFlightOf(state);
   const { nodes } = activeSide(state);
   const [rung] = inFlight?.rungs ?? [];
   const [fence] = fences;
@@ -78,10 +81,12 @@ const worstState = (): State => {
         ]),
       ),
     }),
-    inFlight: {
-      ...inFlight,
-      rungs: many(5, (n) => ({ ...rung, detail: textOf(2_000, `rung ${n}`) })),
-    },
+    evictions: [
+      {
+        ...inFlight,
+        rungs: many(5, (n) => ({ ...rung, detail: textOf(2_000, `rung ${n}`) })),
+      },
+    ],
     fences: many(3, (n) => ({
       ...fence,
       // What a host says last is cut where it is read (adapters/aws/ssm/command-results.ts).

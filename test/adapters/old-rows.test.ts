@@ -96,7 +96,7 @@ it('reads every row that is written today', async () => {
 });
 
 it('shows it a member that is only set aside as an eviction that was never confirmed', () => {
-  const state = { ...stateWith(9), inFlight: null };
+  const state = { ...stateWith(9), evictions: [] };
   const text = textOfState(state);
   expect(v.parse(FirstSchema, JSON.parse(text))).toMatchObject({
     inFlight: { instanceId: 'i-0b', address: '10.0.2.4', confirmedAtMs: null, evictedAtMs: null },

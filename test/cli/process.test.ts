@@ -1,10 +1,13 @@
 /** The command as a process of its own, as people start it. */
+
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { afterEach, describe, expect, it } from 'vitest';
 import { createFileStore } from '../../src/adapters/system/file-store.ts';
+import { inFlightOf } from '../../src/core/evictions.ts';
+
 import { FLEETS, newFile } from './cli.ts';
 
 const MAIN = 'src/cli/main.ts';
@@ -55,7 +58,7 @@ describe('the quorate command', () => {
     store.close();
     expect(row.version).toBeGreaterThan(0);
     expect(row.lease).toBeNull();
-    expect(row.state?.inFlight).toBeNull();
+    expect(inFlightOf(row.state!)).toBeNull();
   });
 
   it('starts nothing with a wrong fleets file', async () => {

@@ -65,7 +65,7 @@ describe('quorate status', () => {
   });
 
   it('shows what is in flight, in 80 columns and without control characters', async () => {
-    const store = await watched({ inFlight: EVICTION }, { cluster: 'Degraded' });
+    const store = await watched({ evictions: [EVICTION] }, { cluster: 'Degraded' });
 
     const { exit, out } = await quorate('status', '--store', store);
 
@@ -158,7 +158,7 @@ describe('quorate status', () => {
   });
 
   it('answers in JSON', async () => {
-    const store = await watched({ inFlight: EVICTION }, { cluster: 'Degraded' });
+    const store = await watched({ evictions: [EVICTION] }, { cluster: 'Degraded' });
 
     const { exit, out } = await quorate('status', '--store', store, '--json');
 

@@ -74,7 +74,6 @@ export const stateWith = (fence: number): State => ({
     },
   },
   fence,
-  finishing: [],
   aside: [
     {
       instanceId: 'i-0b',
@@ -88,28 +87,30 @@ export const stateWith = (fence: number): State => ({
       isStartedAgain: true,
     },
   ],
-  inFlight: {
-    fence,
-    instanceId: 'i-0a',
-    address: '10.0.1.4',
-    condition: 'Zombie',
-    failingSinceMs: 900,
-    startedAtMs: 990,
-    confirmedAtMs: 995,
-    evictedAtMs: null,
-    begunBy: 'order',
-    orderId: 'order-1',
-    rungs: [
-      {
-        rung: 'kill',
-        startedAtMs: 996,
-        deadlineMs: 6_996,
-        outcome: 'pending',
-        detail: '"quoted", ünïcode\nand lines',
-        commandId: 'c-1',
-      },
-    ],
-  },
+  evictions: [
+    {
+      fence,
+      instanceId: 'i-0a',
+      address: '10.0.1.4',
+      condition: 'Zombie',
+      failingSinceMs: 900,
+      startedAtMs: 990,
+      confirmedAtMs: 995,
+      evictedAtMs: null,
+      begunBy: 'order',
+      orderId: 'order-1',
+      rungs: [
+        {
+          rung: 'kill',
+          startedAtMs: 996,
+          deadlineMs: 6_996,
+          outcome: 'pending',
+          detail: '"quoted", ünïcode\nand lines',
+          commandId: 'c-1',
+        },
+      ],
+    },
+  ],
   still: {
     side: 'green',
     processes: ['HealthCheck', 'ReplaceUnhealthy'],

@@ -1,7 +1,10 @@
 /** One instance is kept: nothing is done to it, whatever its member does, and the others are cured as ever. */
+
 import { describe, expect, it } from 'vitest';
+import { finishingOf, inFlightOf } from '../../src/core/evictions.ts';
 import type { Kept } from '../../src/core/observation.ts';
 import { settle } from '../../src/core/settle.ts';
+
 import { keptWords } from '../../src/report/caveats.ts';
 import type { Observation } from '../judged.ts';
 import { step } from '../judged.ts';
@@ -99,7 +102,7 @@ describe('an eviction that is under way when its victim is kept', () => {
 
   it('is completed when its instance has gone all the same', () => {
     const state = play(60, scene([5], 5, true)).at(-1)?.state;
-    expect([state?.inFlight?.instanceId, state?.finishing.length]).not.toEqual(['i-5', 1]);
+    expect([inFlightOf(state!)?.instanceId, finishingOf(state!).length]).not.toEqual(['i-5', 1]);
   });
 });
 

@@ -35,7 +35,7 @@ describe("a person's order", () => {
       inventory: { desired: 3, departed: s > 4 ? ['i-3'] : [] },
     });
     const over = play(gone, [3, 8], { state });
-    expect(over.state).toMatchObject({ inFlight: null, orders: [{ status: 'done' }] });
+    expect(over.state).toMatchObject({ evictions: [], orders: [{ status: 'done' }] });
     expect(over.words).toEqual([]);
   });
 

@@ -43,19 +43,21 @@ const WHILE_REPLACED: Partial<State> = {
     holds: [],
     suspects: [],
   },
-  inFlight: {
-    fence: 7,
-    instanceId: VICTIM,
-    address: '10.77.2.4',
-    condition: 'Zombie',
-    failingSinceMs: NOW_MS - 14_000,
-    startedAtMs: NOW_MS - 4_000,
-    confirmedAtMs: NOW_MS - 3_000,
-    evictedAtMs: NOW_MS - 1_000,
-    begunBy: 'tolerance',
-    orderId: null,
-    rungs: [],
-  },
+  evictions: [
+    {
+      fence: 7,
+      instanceId: VICTIM,
+      address: '10.77.2.4',
+      condition: 'Zombie',
+      failingSinceMs: NOW_MS - 14_000,
+      startedAtMs: NOW_MS - 4_000,
+      confirmedAtMs: NOW_MS - 3_000,
+      evictedAtMs: NOW_MS - 1_000,
+      begunBy: 'tolerance',
+      orderId: null,
+      rungs: [],
+    },
+  ],
 };
 
 it('shows the first lines of quorate status as they are printed', async () => {

@@ -2,7 +2,9 @@
  * The whole controller (watch, tick, observe, core) in the world of two sides, one invocation after the other. It can be made
  * to die at any call that it makes of the world: before it, or after it, when its answer is lost.
  */
+
 import type { Performed } from '../../src/core/acts.ts';
+import { inFlightOf } from '../../src/core/evictions.ts';
 import type { State } from '../../src/core/state.ts';
 import type { Deps, Report } from '../../src/loop/ports.ts';
 import { watch } from '../../src/loop/watch.ts';
@@ -122,9 +124,10 @@ const play = async (script: Script): Promise<Played> => {
 };
 
 const momentOf = ({ acts }: TwoSides, store: MemoryStore): string => {
-  const { failover, inFlight } = store.row('api').state ?? {};
-  const words = JSON.stringify([failover, inFlight], (_key, value: unknown) =>
-    typeof value === 'number' ? 0 : value,
+  const { state } = store.row('api');
+  const words = JSON.stringify(
+    [state?.failover, state && inFlightOf(state)],
+    (_key, value: unknown) => (typeof value === 'number' ? 0 : value),
   );
   return `${acts.length} ${words}`;
 };

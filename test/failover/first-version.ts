@@ -1,4 +1,4 @@
-/** The controller of the first version, built from the project's history: what it makes of today's rows is played, not supposed. */
+/** The controllers of earlier versions, built from the project's history: what they make of today's rows is played, not supposed. */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdirSync } from 'node:fs';
 import { join, resolve } from 'node:path';
@@ -9,6 +9,8 @@ import type { Row, StateStore } from '../../src/loop/ports.ts';
 import type { watch } from '../../src/loop/watch.ts';
 
 const COMMIT = '8934953';
+/** The last version whose code kept `inFlight` and `finishing` apart. */
+const PREVIOUS_COMMIT = 'af8930d';
 
 /** A shallow clone, or an archive without history, has none. */
 export const hasFirstVersion = spawnSync('git', ['cat-file', '-e', `${COMMIT}:src`]).status === 0;
@@ -29,20 +31,24 @@ const reread = (read: Read, text: string): Row['state'] =>
   read('api', { ...COLUMNS, state: text }).state;
 
 /** All that one version gets of the other is the text of the row. */
-const asText = (store: StateStore, readFirst: Read): StateStore => ({
+const asText = (
+  store: StateStore,
+  readFirst: Read,
+  writeFirst: typeof textOfState,
+): StateStore => ({
   ...store,
   load: async (fleet) => {
     const row = await store.load(fleet);
     return { ...row, state: row.state && reread(readFirst, textOfState(row.state)) };
   },
   save: async (fleet, write) =>
-    await store.save(fleet, { ...write, state: reread(rowOf, JSON.stringify(write.state))! }),
+    await store.save(fleet, { ...write, state: reread(rowOf, writeFirst(write.state))! }),
 });
 
 /** @param contents what is exported of its sources */
-const buildFirst = async (folder: string, contents: string): Promise<string> => {
+const buildFirst = async (folder: string, contents: string, commit = COMMIT): Promise<string> => {
   mkdirSync(folder, { recursive: true });
-  const archive = execFileSync('git', ['archive', COMMIT, 'src'], { maxBuffer: 1e8 });
+  const archive = execFileSync('git', ['archive', commit, 'src'], { maxBuffer: 1e8 });
   execFileSync('tar', ['-x', '-C', folder], { input: archive });
   const outfile = join(folder, 'built.mjs');
   await build({
@@ -63,7 +69,20 @@ export const watchOfFirstVersion = async (scratch: string): Promise<typeof watch
     export { rowOf } from './src/adapters/state-row.ts';`;
   const first = await import(await buildFirst(join(scratch, 'first-version'), contents));
   return async (deps, options) =>
-    await first.watch({ ...deps, store: asText(deps.store, first.rowOf) }, options);
+    await first.watch({ ...deps, store: asText(deps.store, first.rowOf, JSON.stringify) }, options);
+};
+
+/** @param scratch a folder to build it in */
+export const watchOfPreviousVersion = async (scratch: string): Promise<typeof watch> => {
+  const contents = `export { watch } from './src/loop/watch.ts';
+    export { rowOf, textOfState } from './src/adapters/state-row.ts';`;
+  const folder = join(scratch, 'previous-version');
+  const built = await import(await buildFirst(folder, contents, PREVIOUS_COMMIT));
+  return async (deps, options) =>
+    await built.watch(
+      { ...deps, store: asText(deps.store, built.rowOf, built.textOfState) },
+      options,
+    );
 };
 
 type Wire = Pick<

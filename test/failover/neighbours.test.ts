@@ -7,7 +7,7 @@ import type { State } from '../../src/core/state.ts';
 import { watch } from '../../src/loop/watch.ts';
 import { T0 } from '../core/world.ts';
 import type { Script } from './drive.ts';
-import { hasFirstVersion, watchOfFirstVersion } from './first-version.ts';
+import { hasFirstVersion, watchOfFirstVersion, watchOfPreviousVersion } from './first-version.ts';
 import { asks, MINUTE_MS, onceIn, ordered, play, strike } from './play.ts';
 import { ended } from './told.ts';
 
@@ -55,16 +55,22 @@ const HANDOVERS = STORIES.flatMap(([name, phases, story]) =>
   phases.split(' ').map((phase) => [name, phase, story] as const),
 );
 
-describe.skipIf(!hasFirstVersion)('this version and the first one', () => {
+describe.skipIf(!hasFirstVersion)('this version and earlier ones', () => {
   let first: typeof watch;
+  let previous: typeof watch;
   beforeAll(async () => {
     first = await watchOfFirstVersion(inject('scratch'));
+    previous = await watchOfPreviousVersion(inject('scratch'));
   });
 
   /** In both orders: a deploy, and a roll-back. */
-  const relayed = async (story: Partial<Script>, endsAt: (state: State) => boolean) => {
+  const relayed = async (
+    story: Partial<Script>,
+    endsAt: (state: State) => boolean,
+    other = first,
+  ) => {
     const ends: unknown[] = [];
-    for (const watchers of [[first, watch] as const, [watch, first] as const]) {
+    for (const watchers of [[other, watch] as const, [watch, other] as const]) {
       const relay = { watchers, endsAt };
       const played = await play({ untilMs: T0 + 25 * MINUTE_MS, isBrief: true, ...story, relay });
       const { left, serving } = ended(played);
@@ -80,8 +86,14 @@ describe.skipIf(!hasFirstVersion)('this version and the first one', () => {
   });
 
   it.each([0, 1, 2, 3])('end an eviction that the other one left after %i rungs', async (count) => {
-    const isThere = ({ inFlight, finishing = [] }: State): boolean =>
-      ((inFlight ?? finishing[0])?.rungs.length ?? -1) >= count;
-    expect(await relayed({ happens: strike(1, 'hung') }, isThere)).toEqual([well, well]);
+    const isThere = ({ evictions }: State): boolean => (evictions[0]?.rungs.length ?? -1) >= count;
+    const story = { happens: strike(1, 'hung') };
+    expect(await relayed(story, isThere)).toEqual([well, well]);
+    expect(await relayed(story, isThere, previous)).toEqual([well, well]);
+  });
+
+  it('end an eviction that the other one left while it was finishing', async () => {
+    const isThere = ({ evictions }: State): boolean => evictions[0]?.isFinishing === true;
+    expect(await relayed({ happens: strike(1, 'hung') }, isThere, previous)).toEqual([well, well]);
   });
 });

@@ -1,5 +1,7 @@
 /** What was under way when a failover begins is not left as it was: not out of the load balancer, nor standing by for ever. */
+
 import { describe, expect, it } from 'vitest';
+import { inFlightOf } from '../../src/core/evictions.ts';
 import type { Retirement } from '../../src/core/state.ts';
 import { addressOf, idOf, T0 } from '../core/world.ts';
 import type { Script } from './drive.ts';
@@ -42,13 +44,13 @@ describe('an eviction that a failover takes over', () => {
       [2, true],
       [3, true],
     ]);
-    expect(state.inFlight).toBeNull();
+    expect(inFlightOf(state)).toBeNull();
   });
 
   it('is over when users are on the other side', async () => {
     const played = await playOrdered({ happens: () => undefined });
     expect(ended(played)).toEqual({ active: 'green', serving: 3, left: [] });
-    expect(played.state.inFlight).toBeNull();
+    expect(inFlightOf(played.state)).toBeNull();
   });
 });
 

@@ -78,7 +78,7 @@ const { failover, ...REST } = stateWith(1);
 const MOVING = {
   ...REST,
   active: 'blue',
-  inFlight: null,
+  evictions: [],
   retirement: null,
   failover: { ...failover, phase: 'verify' },
 } as State;

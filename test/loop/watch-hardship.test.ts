@@ -1,6 +1,8 @@
 /** The loop when its surroundings are slow, stale or gone at the worst moment. */
+
 import { describe, expect, it } from 'vitest';
 import type { Act } from '../../src/core/acts.ts';
+import { inFlightOf } from '../../src/core/evictions.ts';
 import { activeSide } from '../../src/core/state.ts';
 import { StoreUnavailable } from '../../src/loop/errors.ts';
 import type { Deps } from '../../src/loop/ports.ts';
@@ -70,24 +72,24 @@ describe('watch', () => {
 
   it('does not act when the lease is about to end', async () => {
     const { clock, fleet, start, hangs } = setUp();
-    const isActing = () => fleet.store.row('api').state?.inFlight !== null;
+    const isActing = () => fleet.store.row('api').state?.evictions.length !== 0;
     const slow = withSlowInventory(fleet.deps(), () => (isActing() ? 11_500 : 0));
     await clock.run(Promise.all([start(slow, { untilMs: 40_000 }), hangs()]));
     expect(fleet.acts).toEqual([]);
     expect(fleet.reports.some(({ sentence }) => sentence.includes('lease'))).toBe(true);
-    expect(fleet.store.row('api').state).toMatchObject({ inFlight: null, kills: [] });
+    expect(fleet.store.row('api').state).toMatchObject({ evictions: [], kills: [] });
   });
 
   it('leaves an instance alone that others began to take out a moment ago', async () => {
     const { clock, fleet, start, hangs } = setUp();
     fleet.store.beforeSave = ({ state }) => {
-      if (state.inFlight === null) return;
+      if (inFlightOf(state) === null) return;
       const leaving = w.instance(3, { lifecycle: 'Terminating:Wait' });
       fleet.scene = { ...HUNG, instances: [w.instance(1), w.instance(2), leaving] };
     };
     await clock.run(Promise.all([start(), hangs()]));
     expect(fleet.acts).toEqual([]);
-    expect(fleet.store.row('api').state?.inFlight).toBeNull();
+    expect(inFlightOf(fleet.store.row('api').state!)).toBeNull();
     expect(fleet.reports.some(({ sentence }) => sentence.includes('I2: it is leaving'))).toBe(true);
   });
 
@@ -165,6 +167,6 @@ describe('watch', () => {
     };
     await clock.run(start(deps, { id: 'two', untilMs: 100_000 }));
     expect(fleet.kinds()).toEqual(['register', 'register', 'register']);
-    expect(fleet.store.row('api').state?.inFlight).toBeNull();
+    expect(inFlightOf(fleet.store.row('api').state!)).toBeNull();
   });
 });

@@ -1,5 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Act } from '../../src/core/acts.ts';
+import { inFlightOf } from '../../src/core/evictions.ts';
+
 import { StoreUnavailable } from '../../src/loop/errors.ts';
 import { LEASE_MS } from '../../src/loop/tick.ts';
 import { watch } from '../../src/loop/watch.ts';
@@ -113,7 +115,7 @@ describe('watch', () => {
     expect(fleet.acts.every(({ act }) => instanceOf(act) === 'i-3')).toBe(true);
     const [first] = fleet.acts;
     expect(first?.atMs).toBeGreaterThanOrEqual(T0 + 30_000);
-    expect(fleet.store.row('api').state?.inFlight).toBeNull();
+    expect(inFlightOf(fleet.store.row('api').state!)).toBeNull();
     expect(fleet.reports.at(-1)?.cluster.condition).toBe('Quorate');
   });
 
@@ -152,7 +154,7 @@ describe('watch', () => {
     const pause = { by: 'ops', reason: 'stop', atMs: T0, untilMs: null };
     fleet.store.beforeSave = (write) => {
       // Just before the plan is committed.
-      if (write.state.inFlight !== null) fleet.store.put('api', { pause });
+      if (inFlightOf(write.state) !== null) fleet.store.put('api', { pause });
     };
     await clock.run(
       Promise.all([
@@ -183,7 +185,7 @@ describe('watch', () => {
       ]),
     );
     expect(fleet.kinds()).toEqual(['deregister', 'kill']);
-    expect(fleet.store.row('api').state?.inFlight).toMatchObject({
+    expect(inFlightOf(fleet.store.row('api').state!)).toMatchObject({
       fence: 1,
       confirmedAtMs: expect.any(Number),
     });
@@ -219,7 +221,7 @@ describe('watch', () => {
       addOrder: store.addOrder.bind(store),
       save: async (...write: Parameters<typeof store.save>) => {
         const saved = await store.save(...write);
-        if (write[1].state.inFlight === null || lost > 0) return saved;
+        if (inFlightOf(write[1].state) === null || lost > 0) return saved;
         lost += 1;
         throw new StoreUnavailable('the answer was lost');
       },
@@ -241,7 +243,7 @@ describe('watch', () => {
   it('stands down when the victim works at the last look', async () => {
     const { clock, fleet, start, at } = setUp();
     fleet.store.beforeSave = (write) => {
-      if (write.state.inFlight !== null) fleet.scene = HEALTHY_THREE;
+      if (inFlightOf(write.state) !== null) fleet.scene = HEALTHY_THREE;
     };
     await clock.run(
       Promise.all([
@@ -252,7 +254,7 @@ describe('watch', () => {
       ]),
     );
     expect(fleet.acts).toEqual([]);
-    expect(fleet.store.row('api').state?.inFlight).toBeNull();
+    expect(inFlightOf(fleet.store.row('api').state!)).toBeNull();
     expect(fleet.reports.some(({ sentence }) => sentence.includes('stood down'))).toBe(true);
   });
 
@@ -294,7 +296,7 @@ describe('watch', () => {
   it('never touches a victim whose address changed hands before the act', async () => {
     const { clock, fleet, start, at } = setUp();
     fleet.store.beforeSave = (write) => {
-      if (write.state.inFlight === null) return;
+      if (inFlightOf(write.state) === null) return;
       const moved = instance(3, { address: '10.0.0.99' });
       fleet.scene = { ...withVictim(hung), instances: [instance(1), instance(2), moved] };
     };

@@ -1,9 +1,11 @@
 /** What holds for every decision, whatever was seen: properties of `step` and `settle` alone. */
+
 import { isDeepStrictEqual } from 'node:util';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Sight } from '../../src/adapters/hazelcast/judge/sight.ts';
 import type { ActOutcome, Outcome, Plan } from '../../src/core/acts.ts';
+import { inFlightOf } from '../../src/core/evictions.ts';
 import type { Instance } from '../../src/core/observation.ts';
 import { settle } from '../../src/core/settle.ts';
 import { activeSide, evictionsOf, INITIAL_STATE, type State } from '../../src/core/state.ts';
@@ -166,7 +168,7 @@ const told = ({ moments, illnesses, outcomes }: Story): readonly Moved[] => {
 };
 
 const isNew = (before: State, after: State): boolean =>
-  before.inFlight === null || before.inFlight.fence !== after.inFlight?.fence;
+  inFlightOf(before) === null || inFlightOf(before)?.fence !== inFlightOf(after)?.fence;
 
 const HARMLESS: readonly string[] = ['register', 'lift', 'ask'];
 

@@ -104,7 +104,7 @@ describe('invocations that overlap', () => {
             1 + deaths,
           );
         }
-        expect(fleet.store.row('api')).toMatchObject({ lease: null, state: { inFlight: null } });
+        expect(fleet.store.row('api')).toMatchObject({ lease: null, state: { evictions: [] } });
         expect(fleet.reports.at(-1)?.cluster.condition).toBe('Quorate');
       }),
       { numRuns: 60 },

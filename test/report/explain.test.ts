@@ -1,6 +1,7 @@
 import * as v from 'valibot';
 import { describe, expect, it } from 'vitest';
 import type { Sight } from '../../src/adapters/hazelcast/judge/sight.ts';
+import { inFlightOf } from '../../src/core/evictions.ts';
 import type { Eviction, State } from '../../src/core/state.ts';
 import { ExplainReport, explain } from '../../src/report/explain.ts';
 import {
@@ -149,7 +150,10 @@ describe('explain', () => {
       rungs: [],
     } as unknown as Eviction;
     const node = third(
-      lookAt(withVictim(hung), { state: { ...hungFor(10_000), inFlight }, nowMs: T0 + 11_000 }),
+      lookAt(withVictim(hung), {
+        state: { ...hungFor(10_000), evictions: [inFlight] },
+        nowMs: T0 + 11_000,
+      }),
     );
 
     expect(node.holds[0]).toEqual({
@@ -165,9 +169,11 @@ describe('explain', () => {
     const state = play([{ fromMs: T0 + 1_000, scene }], T0 + 11_000, { state: quorate() }).at(
       -1,
     )!.state;
-    const inFlight = { ...state.inFlight!, confirmedAtMs: T0 + 11_000 };
+    const inFlight = { ...inFlightOf(state)!, confirmedAtMs: T0 + 11_000 };
 
-    const node = third(lookAt(scene, { state: { ...state, inFlight }, nowMs: T0 + 11_500 }));
+    const node = third(
+      lookAt(scene, { state: { ...state, evictions: [inFlight] }, nowMs: T0 + 11_500 }),
+    );
 
     expect(node.next).toMatch(/kill/);
   });
@@ -178,9 +184,11 @@ describe('explain', () => {
       state: quorate(),
     }).at(-1)!;
     const outMs = { confirmedAtMs: T0 + 11_000, evictedAtMs: T0 + 13_000 };
-    const inFlight = { ...state.inFlight!, ...outMs };
+    const inFlight = { ...inFlightOf(state)!, ...outMs };
 
-    const node = third(lookAt(scene, { state: { ...state, inFlight }, nowMs: T0 + 14_000 }));
+    const node = third(
+      lookAt(scene, { state: { ...state, evictions: [inFlight] }, nowMs: T0 + 14_000 }),
+    );
 
     expect(node.meaning).toBe('is out of the cluster; its instance is replaced');
     expect(node.next).toMatch(/^eviction 1 is in flight: .*, gone from every list$/);

@@ -36,7 +36,7 @@ describe('an order while no invocation watches', () => {
     expect(reply).toMatchObject({ ok: true, answer: 'done', requestId: 'request-1' });
     expect(set.fleet.kinds()).toEqual(['deregister', 'kill', 'replace']);
     expect(set.fleet.acts.every(({ act }) => instanceOf(act) === 'i-3')).toBe(true);
-    expect(set.fleet.store.row('api')).toMatchObject({ lease: null, state: { inFlight: null } });
+    expect(set.fleet.store.row('api')).toMatchObject({ lease: null, state: { evictions: [] } });
     expect(set.clock.nowMs()).toBeLessThan(T0 + 26_000);
   });
 
@@ -50,7 +50,7 @@ describe('an order while no invocation watches', () => {
     expect(set.clock.nowMs()).toBeLessThan(T0 + 40_000);
     expect(set.fleet.store.row('api')).toMatchObject({
       lease: null,
-      state: { inFlight: { instanceId: 'i-3' } },
+      state: { evictions: [{ instanceId: 'i-3' }] },
     });
   });
 
@@ -74,7 +74,7 @@ describe('an order while no invocation watches', () => {
     expect(done).toContain('kill');
     const begun = set.fleet.kinds().filter((kind) => kind === 'deregister' || kind === 'kill');
     expect(begun).toEqual(['deregister', 'kill']);
-    expect(set.fleet.store.row('api')).toMatchObject({ lease: null, state: { inFlight: null } });
+    expect(set.fleet.store.row('api')).toMatchObject({ lease: null, state: { evictions: [] } });
   });
 
   it('twice at once is one eviction and one answer', async () => {

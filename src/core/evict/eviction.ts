@@ -1,6 +1,7 @@
 /** One eviction from its record to its end: begun, resumed by a later invocation, or over. */
 
 import { acting, type Hold, heldBy, holding, type Planned, type Tick, watching } from '../acts.ts';
+import { withEviction, withoutEviction } from '../evictions.ts';
 import { NEWER_PROCESS } from '../judge/host-reports.ts';
 import { NO_ANSWERS } from '../judge/process.ts';
 import { STOPPED_TIMERS } from '../judge/timers.ts';
@@ -69,7 +70,7 @@ export const takeOver = (tick: Tick, node: Diagnosis, how: Origin): Planned => {
       { ...rung, rung: 'kill', detail: 'stopped in good order' },
     ],
   };
-  return watching(tick, { ...state, fence: eviction.fence, inFlight: eviction });
+  return watching(tick, { ...withEviction(state, eviction), fence: eviction.fence });
 };
 
 const recordOf = (
@@ -116,9 +117,8 @@ const carryOut = (tick: Tick, step: Step): Planned => {
   const { state } = tick;
   const { eviction, fence } = step;
   const next = {
-    ...state,
+    ...withEviction(state, eviction),
     fence: Math.max(state.fence, eviction.fence),
-    inFlight: eviction,
     fences: withFence(state.fences, fence),
   };
   const { acts, lastLook, reason } = step;
@@ -132,7 +132,8 @@ const carryOut = (tick: Tick, step: Step): Planned => {
 const withFence = (fences: readonly Fence[], fence: Fence | null): readonly Fence[] =>
   fence === null ? fences : [...fences.filter((each) => each.fence !== fence.fence), fence];
 
-export const planInFlight = (tick: Tick, eviction: Eviction): Planned => {
+/** The next step of one eviction, whether it is in flight or finishing. */
+export const planEviction = (tick: Tick, eviction: Eviction): Planned => {
   const { state, nodes, observation } = tick;
   const context = contextOf(tick, eviction);
   if (context.isGone && isOver(eviction, context)) {
@@ -153,15 +154,13 @@ export const planInFlight = (tick: Tick, eviction: Eviction): Planned => {
     // It works again, and the others cannot do without it: it is put back, and not left as it is after a kill that failed.
     const isBack = node?.suspicion === null && tick.holds.length === 0;
     return isBack && needsLook(eviction, context)
-      ? watching(tick, { ...state, inFlight: asUnconfirmed(eviction) })
+      ? watching(tick, withEviction(state, asUnconfirmed(eviction)))
       : holding(tick, state, holds);
   }
   if (isTakenOut(step.eviction, context)) {
     return rungOf(step.eviction, 'kill')?.outcome === 'done'
       ? watching(tick, ended(state, observation, step.eviction, TAKEN_OUT))
-      : holding(tick, { ...state, inFlight: eviction }, [
-          heldBy('I11', TAKEN_OUT, eviction.instanceId),
-        ]);
+      : holding(tick, state, [heldBy('I11', TAKEN_OUT, eviction.instanceId)]);
   }
   const isReplacing = step.acts.some(({ kind }) => kind === 'replace' || kind === 'terminate');
   const others = isReplacing ? blocksReplacement(tick, eviction.instanceId) : [];
@@ -189,7 +188,7 @@ const isRestarted = ({ begunBy, rungs }: Eviction, { command }: EvictionContext)
 const judgedAnew = (tick: Tick, eviction: Eviction): Planned => {
   const fresh = { ...STOPPED_TIMERS, uuidSinceMs: tick.observation.nowMs, answered: NO_ANSWERS };
   const state = withNode(tick.state, eviction.instanceId, fresh);
-  return watching(tick, { ...state, inFlight: asUnconfirmed(eviction) });
+  return watching(tick, withEviction(state, asUnconfirmed(eviction)));
 };
 
 /**
@@ -226,8 +225,7 @@ const ended = (
   const undone = { phase: 'undo', phaseSinceMs: nowMs, isAsked: false, commandId: null } as const;
   const left = isReplaced && isLeft ? { ...retirement, ...undone } : null;
   return {
-    ...state,
-    inFlight: null,
+    ...withoutEviction(state, eviction),
     retirement: isReplaced ? left : retirement,
     // An operator may have evicted a member whose replacement was ordered before.
     orders: [orderId, isReplaced ? retirement.orderId : null].reduce(
@@ -259,8 +257,7 @@ const resume = (tick: Tick, eviction: Eviction): Planned => {
     if (gated.length > 0 && (node.condition === 'Dead' || node.condition === 'Island')) {
       const others = state.aside.filter((each) => !isSame(node)(each));
       return watching(tick, {
-        ...state,
-        inFlight: null,
+        ...withoutEviction(state, eviction),
         aside: [...others, { ...asideOf(tick, node), deregistrations: 1 }],
       });
     }
@@ -274,7 +271,7 @@ const resume = (tick: Tick, eviction: Eviction): Planned => {
   }
   // A member that is being replaced in good order stays out of the load balancer, and its replacement goes on.
   if (state.retirement?.instanceId === instanceId)
-    return watching(tick, { ...state, inFlight: null });
+    return watching(tick, withoutEviction(state, eviction));
   const acts = [{ kind: 'register', target: targetOf(eviction) } as const];
   return acting(tick, state, acts, 'it is not to be evicted any more: undo what was begun');
 };

@@ -3,35 +3,54 @@
  * instance, which may drain for minutes (Auto Scaling waits for the deregistration delay, 300 s by default). Of several members that
  * fall sick together each gets its own eviction, one tick after the other, as far as a witness other than our own probers confirms it.
  */
-import { type Act, blocksOf, type Hold, type Planned, type Tick, type Upkeep } from '../acts.ts';
+
+import {
+  type Act,
+  blocksOf,
+  type Hold,
+  type Plan,
+  type Planned,
+  type Tick,
+  type Upkeep,
+} from '../acts.ts';
+import {
+  asFinishing,
+  asInFlight,
+  finishingOf,
+  inFlightOf,
+  withEviction,
+  withoutEviction,
+} from '../evictions.ts';
 import { isRefusal } from '../judge/process.ts';
 import { findingsOf } from '../judge/round.ts';
 import { isIndependentlyConfirmed } from '../judge/witnesses.ts';
 import { blocksKept } from '../safety/operator-intent.ts';
 import { type Diagnosis, type Eviction, isEvictable, rungOf, type State } from '../state.ts';
 import { isWaitedFor } from './aside.ts';
-import { planInFlight } from './eviction.ts';
+import { planEviction } from './eviction.ts';
 import { stateOfFence } from './fence.ts';
 
 /** The eviction in flight goes on beside others when its victim is out or kept, or when another member of the same incident is due. */
 export const release = (tick: Tick): Tick => {
   const { state } = tick;
-  const { inFlight, retirement, finishing } = state;
+  const { retirement } = state;
+  const inFlight = inFlightOf(state);
   if (inFlight === null || inFlight.confirmedAtMs === null) return tick;
   // What replaces a member in good order is one act, from the spare until no member lists it.
   if (retirement !== null && !isOut(tick, inFlight)) return tick;
+  const { plan } = planEviction(tick, inFlight);
+  // A last look is taken for the eviction in flight alone.
+  if (needsLastLook(plan)) return tick;
   // A victim that is kept, or that the gate spares, stays where it is. It must not hold up other evictions.
   const isKept =
     blocksKept(tick.observation.inventory, inFlight.instanceId).length > 0 ||
-    blocksOf(planInFlight(tick, inFlight).plan).some(isOfGate);
+    blocksOf(plan).some(isOfGate);
   const isNext = isKillAsked(inFlight) && isOtherDue(tick, inFlight);
   if (!isKept && !isOut(tick, inFlight) && !isNext) return tick;
-  // A last look is taken for the eviction in flight alone.
-  const { plan } = planInFlight(tick, inFlight);
-  if (plan.kind === 'act' && plan.lastLook) return tick;
-  const next = { ...state, inFlight: null, finishing: [...finishing, inFlight] };
-  return { ...tick, state: next };
+  return { ...tick, state: withEviction(state, asFinishing(inFlight)) };
 };
+
+const needsLastLook = (plan: Plan): boolean => plan.kind === 'act' && plan.lastLook;
 
 /**
  * No member lists the victim, and it cannot come back: its host has killed it, or its peers refuse it. Where SSM never reports the kill, a
@@ -65,7 +84,7 @@ const isOtherDue = (tick: Tick, { instanceId, startedAtMs }: Eviction): boolean 
 export const isFinishing = (
   { state }: Tick,
   { instanceId }: Pick<Diagnosis, 'instanceId'>,
-): boolean => state.finishing.some((each) => each.instanceId === instanceId);
+): boolean => finishingOf(state).some((each) => each.instanceId === instanceId);
 
 /** Each goes on by the same ladder and rails as the one in flight. One that needs another last look takes that place when it is free. */
 export const finish = (tick: Tick, planned: State): Upkeep & Pick<Planned, 'state'> => {
@@ -73,18 +92,15 @@ export const finish = (tick: Tick, planned: State): Upkeep & Pick<Planned, 'stat
   const holds: Hold[] = [];
   let reason = '';
   let state = planned;
-  for (const eviction of planned.finishing) {
-    const { inFlight, finishing } = state;
-    const others = finishing.filter(({ fence }) => fence !== eviction.fence);
-    const alone = { ...state, inFlight: eviction, finishing: others };
-    const { plan, state: next } = planInFlight({ ...tick, state: alone }, eviction);
-    if (plan.kind === 'act' && plan.lastLook) {
-      if (inFlight === null) state = alone;
+  for (const eviction of finishingOf(planned)) {
+    const { plan, state: next } = planEviction({ ...tick, state }, eviction);
+    if (needsLastLook(plan)) {
+      const isFree = inFlightOf(state) === null;
+      if (isFree) state = withEviction(withoutEviction(state, eviction), asInFlight(eviction));
       continue;
     }
     holds.push(...blocksOf(plan).filter(isOfGate));
-    const left = next.inFlight;
-    state = { ...next, inFlight, finishing: left === null ? others : [...others, left] };
+    state = next;
     if (plan.kind === 'act') {
       acts.push(...plan.acts);
       reason = plan.reason;

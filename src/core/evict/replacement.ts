@@ -54,7 +54,7 @@ export const planReplacement = (tick: Tick): Planned => {
   const isTime =
     observation.nowMs >= state.retireAfterMs &&
     cluster.condition === 'Quorate' &&
-    state.finishing.length === 0;
+    state.evictions.length === 0;
   if (node === null || !isTime) return watching(tick, state);
   const holds = holdsRetirement(tick, node.instanceId);
   return holds.length > 0

@@ -1,4 +1,5 @@
 /** When a failover begins, and which way it goes: the cheapest one that cures a lost majority. */
+
 import {
   type Hold,
   heldBy,
@@ -9,6 +10,7 @@ import {
   watching,
 } from '../acts.ts';
 import { processesToHold } from '../auto-scaling.ts';
+import { inFlightOf, interrupted } from '../evictions.ts';
 import { HOST_ANSWER_MS, isNewProcess, reportCountsFromMs } from '../judge/host-reports.ts';
 import { isRepairable, lostSinceMs, onlyZoneSeen, SEATS_MIN } from '../judge/quorum-loss.ts';
 import { isOtherProcess } from '../judge/timers.ts';
@@ -33,7 +35,6 @@ import {
   isHeldBy,
   majorityOf,
   type State,
-  unfinishedOf,
   withEnd,
   withSide,
 } from '../state.ts';
@@ -357,9 +358,9 @@ export const begin = (
   }
   const failover = withChange(bare, still);
   const end = { status: 'refused', detail: 'a failover took over', atMs: nowMs } as const;
-  const orders = withEnd(state.orders, state.inFlight?.orderId ?? null, end);
-  const inFlight = unfinishedOf(state);
-  return watching(tick, { ...state, fence: failover.fence, failover, inFlight, orders });
+  const orders = withEnd(state.orders, inFlightOf(state)?.orderId ?? null, end);
+  const evictions = interrupted(state);
+  return watching(tick, { ...state, fence: failover.fence, failover, evictions, orders });
 };
 
 /** As many members as there were, or should be. A fleet with a standby has a spare. */

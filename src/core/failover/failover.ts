@@ -1,5 +1,7 @@
 /** A failover from one phase to the next: on, back, and to its end. */
+
 import { type Act, acting, type Hold, heldBy, type Planned, type Tick, watching } from '../acts.ts';
+import { interrupted } from '../evictions.ts';
 import { otherSide, targetOf } from '../observation.ts';
 import { blocksDestruction } from '../safety/gate.ts';
 import {
@@ -10,7 +12,6 @@ import {
   onward,
   reasonToUndo,
   type State,
-  unfinishedOf,
   withEnd,
   withSide,
 } from '../state.ts';
@@ -179,5 +180,5 @@ export const moveBack = (
   const orders = withEnd(state.orders, failover.orderId, end);
   // Also when no session was carried on the way there: users have logged in since.
   const phase = tick.policy.sessions || isCarried(failover) ? 'copy' : 'verify';
-  return nextPhase(tick, back, phase, { ...state, fence, inFlight: unfinishedOf(state), orders });
+  return nextPhase(tick, back, phase, { ...state, fence, evictions: interrupted(state), orders });
 };

@@ -163,7 +163,7 @@ const swapped = (state: State): State => {
   const active = otherSide(state.active);
   const seats = state.sides[active].core.map((instanceId, at) => ({ seat: at + 1, instanceId }));
   // All of them were about members of the old side.
-  const ended = { inFlight: null, finishing: [], aside: [], retirement: null };
+  const ended = { evictions: [], aside: [], retirement: null };
   const { remedy: _, ...rest } = withSide(state, active, { seats });
   return { ...rest, active, ...ended };
 };

@@ -33,7 +33,7 @@ import { runTimers, STOPPED_TIMERS, type Timers } from './timers.ts';
 import { unservedAfter, unservedAlone, usersAfter } from './users.ts';
 
 /** What was begun: it explains some of what is seen. */
-type Begun = Pick<State, 'retirement' | 'inFlight' | 'finishing' | 'failover' | 'asked'>;
+type Begun = Pick<State, 'retirement' | 'evictions' | 'failover' | 'asked'>;
 
 /** Of the side that carries the traffic. */
 export const diagnose = (policy: Policy, state: State, observation: Observation): Situation => {

@@ -39,7 +39,7 @@ type Nodes = Readonly<Record<InstanceId, NodeMemory>>;
  */
 export const bootsAfter = (
   policy: Policy,
-  state: Pick<SideMemory, 'boots' | 'nodes'> & Pick<State, 'inFlight' | 'finishing'>,
+  state: Pick<SideMemory, 'boots' | 'nodes'> & Pick<State, 'evictions'>,
   nodes: Nodes,
   instances: readonly Instance[],
 ): readonly number[] => {
@@ -67,11 +67,7 @@ const isBootSeen = (
   firstSeenMs - launchedAtMs < startupGraceMs;
 
 /** It is being replaced because it did not work in time. */
-const isCutShort = (
-  instance: Instance,
-  state: Pick<State, 'inFlight' | 'finishing'>,
-  nodes: Nodes,
-): boolean =>
+const isCutShort = (instance: Instance, state: Pick<State, 'evictions'>, nodes: Nodes): boolean =>
   evictionsOf(state).some(
     ({ instanceId, begunBy }) => instanceId === instance.instanceId && begunBy === 'tolerance',
   ) &&

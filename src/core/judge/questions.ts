@@ -151,10 +151,7 @@ export const openCommands = ({
   fences,
   asked = [],
   ...state
-}: Pick<
-  State,
-  'inFlight' | 'finishing' | 'asked' | 'retirement' | 'fences'
->): readonly OpenCommand[] => {
+}: Pick<State, 'evictions' | 'asked' | 'retirement' | 'fences'>): readonly OpenCommand[] => {
   const stopId = retirement?.commandId ?? null;
   return [
     ...evictionsOf(state).flatMap((eviction) => {

@@ -1,8 +1,10 @@
 /** Rung 3: peers shut out a victim whose own host does nothing. */
+
 import { describe, expect, it } from 'vitest';
 import type { Sight } from '../../../src/adapters/hazelcast/judge/sight.ts';
 import type { ActOutcome, Plan } from '../../../src/core/acts.ts';
 import { ordersOf } from '../../../src/core/evict/fence.ts';
+import { finishingOf, inFlightOf } from '../../../src/core/evictions.ts';
 import type { CommandResult, CommandStatus, Instance } from '../../../src/core/observation.ts';
 import { settle } from '../../../src/core/settle.ts';
 import type { FencedHost, State } from '../../../src/core/state.ts';
@@ -131,12 +133,12 @@ describe('the fence by peers', () => {
       '18 replace',
       '21 fence i-3',
     ]);
-    const { detail } = half.state.inFlight?.rungs.find(({ rung }) => rung === 'fence') ?? {};
+    const { detail } = inFlightOf(half.state)?.rungs.find(({ rung }) => rung === 'fence') ?? {};
     expect(detail).toMatch(
       /^not all of its peers answered in time.*; hosts that refuse it keep doing so/,
     );
     const whole = play(vanishing(1, 27), [23, 30], { state: half.state });
-    expect(whole.state.finishing[0]?.evictedAtMs).toBe(T0 + 28_000);
+    expect(finishingOf(whole.state)[0]?.evictedAtMs).toBe(T0 + 28_000);
   });
 
   it('is undone everywhere while no peer has dropped the master', () => {
@@ -165,7 +167,7 @@ describe('the fence by peers', () => {
     });
     const { told, state } = play(scene, [1, 13]);
     expect(told.map(({ what }) => what)).toEqual(['deregister', 'kill']);
-    expect(state.inFlight?.rungs.at(-1)).toMatchObject({
+    expect(inFlightOf(state)?.rungs.at(-1)).toMatchObject({
       rung: 'fence',
       outcome: 'skipped',
       detail: expect.stringContaining('i-3'),
@@ -186,7 +188,7 @@ describe('the fence by peers', () => {
     });
     const played = play(scene, [1, 12], { state });
     expect(played.told.map(({ what }) => what)).toEqual(['deregister', 'kill']);
-    expect(played.state.inFlight?.rungs.at(-1)?.detail).toContain(
+    expect(inFlightOf(played.state)?.rungs.at(-1)?.detail).toContain(
       '10.0.0.5 would go on following it',
     );
   });
@@ -207,7 +209,7 @@ describe('the fence by peers', () => {
     };
     const lifted = play(gone, [341, 350], { state: alive.state });
     expect(lifted.told.map(({ what }) => what)).toEqual(['lift i-1', 'lift i-2']);
-    expect(lifted.state).toMatchObject({ fences: [], inFlight: null });
+    expect(lifted.state).toMatchObject({ fences: [], evictions: [] });
   });
 
   it('is lifted although the fleet is paused, and nothing else is done then', () => {

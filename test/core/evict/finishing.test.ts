@@ -1,7 +1,9 @@
 /** Members that fall sick while the instance of an earlier victim still drains, or at the same time. */
+
 import { describe, expect, it } from 'vitest';
 import type { Sight } from '../../../src/adapters/hazelcast/judge/sight.ts';
 import type { ActOutcome } from '../../../src/core/acts.ts';
+import { finishingOf, inFlightOf } from '../../../src/core/evictions.ts';
 import type { CommandResult } from '../../../src/core/observation.ts';
 import { settle } from '../../../src/core/settle.ts';
 import type { State } from '../../../src/core/state.ts';
@@ -137,7 +139,7 @@ describe('a member that hangs while an earlier victim drains', () => {
       '13 replace 3',
       '72 replace 2',
     ]);
-    expect([state.inFlight, state.finishing, state.fences]).toEqual([null, [], []]);
+    expect([inFlightOf(state), finishingOf(state), state.fences]).toEqual([null, [], []]);
   });
 });
 

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { ActOutcome, Plan } from '../../../src/core/acts.ts';
+import { inFlightOf } from '../../../src/core/evictions.ts';
 import { settle } from '../../../src/core/settle.ts';
 import { evictionsOf, type State } from '../../../src/core/state.ts';
 import type { Stepped } from '../../../src/core/step.ts';
@@ -46,7 +47,7 @@ describe('the ladder', () => {
     const { plan, state } = start();
     expect(plan).toMatchObject({ kind: 'act', lastLook: true });
     expect(acts(plan)).toEqual(['deregister', 'kill']);
-    expect(state.inFlight).toMatchObject({ fence: 1, instanceId: 'i-3', confirmedAtMs: null });
+    expect(inFlightOf(state)).toMatchObject({ fence: 1, instanceId: 'i-3', confirmedAtMs: null });
     expect(state.fence).toBe(1);
     expect(plan).toMatchObject({
       acts: [
@@ -73,7 +74,7 @@ describe('the ladder', () => {
     expect(acts(first.plan)).toEqual([]);
     const second = next(first.state, T0 + 14_000, gone);
     expect(acts(second.plan)).toEqual(['replace']);
-    expect(second.state.inFlight?.evictedAtMs).toBe(T0 + 14_000);
+    expect(inFlightOf(second.state)?.evictedAtMs).toBe(T0 + 14_000);
   });
 
   it('takes the word of a majority only for proof that the victim is out', () => {
@@ -81,7 +82,7 @@ describe('the ladder', () => {
     const steps = w.play([{ fromMs: T0 + 13_000, scene: alone }], T0 + 16_000, {
       state: confirmed(),
     });
-    expect(steps.at(-1)?.state.inFlight?.evictedAtMs).toBeNull();
+    expect(inFlightOf(steps.at(-1)!.state)?.evictedAtMs).toBeNull();
   });
 
   /** Every act from then on, a tick a second, each of them taken by AWS. */
@@ -177,7 +178,7 @@ describe('the ladder', () => {
     const detached = { ...going({ lifecycle: 'Detached' }), more: { commands: results } };
     const first = next(killed, T0 + 13_000, detached);
     const { plan, state } = next(first.state, T0 + 14_000, detached);
-    expect([acts(first.plan), acts(plan), state.inFlight]).toEqual([[], [], null]);
+    expect([acts(first.plan), acts(plan), inFlightOf(state)]).toEqual([[], [], null]);
   });
 
   it('ends with the termination of the instance, not with the newcomer', () => {
@@ -207,19 +208,19 @@ describe('the ladder', () => {
     const told = { kind: 'acted', confirmed: false, outcomes } as const;
     const asked = settle(POLICY, ghost.state, told, T0 + 14_000);
     const waiting = next(asked, T0 + 15_000, scene([1, 2, 4]));
-    expect(waiting.state.inFlight).not.toBeNull();
+    expect(inFlightOf(waiting.state)).not.toBeNull();
     expect(describeProgress(waiting)).toContain(
       'eviction 1 of i-3 waits for its peers to shut it out',
     );
     const dropped = next(waiting.state, T0 + 16_000, scene([1, 2, 4]));
-    expect(dropped.state.inFlight).toBeNull();
+    expect(inFlightOf(dropped.state)).toBeNull();
     // No host may refuse the address any more: EC2 gives it to the next instance.
     expect(acts(next(dropped.state, T0 + 17_000, scene([1, 2, 4])).plan)).toEqual(['lift', 'lift']);
     // Not for another instance that has been given the address.
     const reused = scene([1, 2, 3, 4]);
     const heir = w.instance(4, { address: w.addressOf(3) });
     const instances = reused.instances!.map((each) => (each.instanceId === 'i-4' ? heir : each));
-    expect(next(asked, T0 + 16_000, { ...reused, instances }).state.inFlight).toBeNull();
+    expect(inFlightOf(next(asked, T0 + 16_000, { ...reused, instances }).state)).toBeNull();
   });
 
   it('asks again when the answer to replace was lost and nothing is happening', () => {
@@ -245,7 +246,7 @@ describe('the ladder', () => {
       { kind: 'stoodDown', reason: 'works', untouched: true },
       T0 + 12_000,
     );
-    expect(settled.inFlight).toBeNull();
+    expect(inFlightOf(settled)).toBeNull();
     expect(settled.kills).toHaveLength(0);
   });
 
@@ -273,7 +274,7 @@ describe('the ladder', () => {
         { kind: 'acted', confirmed: false, outcomes: [done('register', { outcome })] },
         T0 + 14_000,
       );
-    expect(answered('done').inFlight).toBeNull();
+    expect(inFlightOf(answered('done'))).toBeNull();
     // Until AWS has answered it is not done.
     expect(acts(next(answered('deferred'), T0 + 14_000, w.HEALTHY_THREE).plan)).toEqual([
       'register',
@@ -288,6 +289,6 @@ describe('the ladder', () => {
       more: { pause },
     });
     expect(plan).toMatchObject({ kind: 'hold', holds: [{ rail: 'I5' }] });
-    expect(state.inFlight).not.toBeNull();
+    expect(inFlightOf(state)).not.toBeNull();
   });
 });

@@ -1,6 +1,8 @@
 /** Members that still work are replaced in good order; and the wait for copies after a loss. */
+
 import { describe, expect, it } from 'vitest';
 import type { Sight } from '../../../src/adapters/hazelcast/judge/sight.ts';
+import { inFlightOf } from '../../../src/core/evictions.ts';
 import type { Impairment } from '../../../src/core/observation.ts';
 import { activeSide } from '../../../src/core/state.ts';
 import { step } from '../../judged.ts';
@@ -59,7 +61,7 @@ describe('an instance that AWS will retire', () => {
       // Two rounds prove that no member lists it. Instances in standby are not counted, so the desired capacity stays.
       '29 replace i-3',
     ]);
-    expect(last.state).toMatchObject({ finishing: [{ begunBy: 'retirement' }] });
+    expect(last.state).toMatchObject({ evictions: [{ begunBy: 'retirement', isFinishing: true }] });
   });
 
   it('is called Impaired, then Retiring, and the cluster stays quorate', () => {
@@ -164,7 +166,7 @@ describe('a retiring member that falls sick', () => {
     };
     const { words, state } = play(scene, [1, 30]);
     expect(words.slice(0, 3)).toEqual(['1 enterStandby', '28 deregister', '28 kill']);
-    expect(state).toMatchObject({ inFlight: { begunBy: 'tolerance' } });
+    expect(state).toMatchObject({ evictions: [{ begunBy: 'tolerance' }] });
   });
 
   /** It falls sick at 18 s; from 40 s on EC2 has terminated it, and Auto Scaling lists it or not. */
@@ -183,13 +185,13 @@ describe('a retiring member that falls sick', () => {
   it('is over with its eviction: the group has its newcomer already', () => {
     expect(play(sickening(null), [1, 39]).state.retirement).not.toBeNull();
     const { state, words } = play(sickening(null), [1, 45]);
-    expect(state).toMatchObject({ retirement: null, inFlight: null, retireAfterMs: 0 });
+    expect(state).toMatchObject({ retirement: null, evictions: [], retireAfterMs: 0 });
     expect(words.filter((word) => word.includes('resize') || word.includes('shrink'))).toEqual([]);
   });
 
   it('is taken out of the group when EC2 took it and Auto Scaling lets it stand by for ever', () => {
     const { state, told } = play(sickening('Standby'), [1, 45]);
-    expect(state.inFlight).toBeNull();
+    expect(inFlightOf(state)).toBeNull();
     expect(told.filter(({ s }) => s >= 42)).toContainEqual({ s: 43, what: 'replace i-3' });
   });
 
@@ -199,7 +201,7 @@ describe('a retiring member that falls sick', () => {
       return s < 18 || s > 28 ? usual : { ...usual, sights: { ...usual.sights, 3: w.hung } };
     };
     const { state, words } = play(moment, [1, 33], { isWellAtLast: true });
-    expect(state.inFlight).toBeNull();
+    expect(inFlightOf(state)).toBeNull();
     const acts = words.map((word) => word.split(' ')[1]);
     expect(acts).toEqual(['enterStandby', 'stop']);
   });
@@ -210,11 +212,11 @@ describe('a retiring member that falls sick', () => {
       return s < 18 || s > 28 ? usual : { ...usual, sights: { ...usual.sights, 3: w.hung } };
     };
     const before = play(sick, [1, 28]);
-    const doubted = { ...before.state.inFlight!, confirmedAtMs: null, rungs: [] };
-    const state = { ...before.state, inFlight: doubted };
+    const doubted = { ...inFlightOf(before.state)!, confirmedAtMs: null, rungs: [] };
+    const state = { ...before.state, evictions: [doubted] };
     const { words, state: after } = play(sick, [29, 32], { state });
     expect(words.filter((word) => word.includes('register'))).toEqual([]);
-    expect(after).toMatchObject({ inFlight: null, retirement: { instanceId: 'i-3' } });
+    expect(after).toMatchObject({ evictions: [], retirement: { instanceId: 'i-3' } });
   });
 });
 

@@ -1,6 +1,8 @@
 /** Evictions that stopped half way: what a later tick makes of them, seconds or days after. */
+
 import { describe, expect, it } from 'vitest';
 import type { ActOutcome, Outcome } from '../../../src/core/acts.ts';
+import { inFlightOf } from '../../../src/core/evictions.ts';
 import { settle } from '../../../src/core/settle.ts';
 import { activeSide, evictionsOf, type State } from '../../../src/core/state.ts';
 import { step } from '../../judged.ts';
@@ -56,7 +58,7 @@ describe('an eviction that was committed and perhaps not begun', () => {
     const scene: w.Scene = { sights: { 1: w.works(1, 2, 3), 2: w.hung, 3: w.hung } };
     const { plan, state } = next(committed(), T0 + 13_000, scene);
     expect(plan).toMatchObject({ kind: 'hold', holds: [{ rail: 'I2' }, { rail: 'I3' }] });
-    expect(state.inFlight).not.toBeNull();
+    expect(inFlightOf(state)).not.toBeNull();
   });
 
   it('is not undone while no observer can see', () => {
@@ -66,7 +68,7 @@ describe('an eviction that was committed and perhaps not begun', () => {
       more: { rounds },
     });
     expect(plan).toMatchObject({ kind: 'hold', holds: [{ rail: 'I2' }] });
-    expect(state.inFlight).not.toBeNull();
+    expect(inFlightOf(state)).not.toBeNull();
   });
 
   it('is undone when the witnesses no longer agree', () => {
@@ -93,7 +95,7 @@ describe('an eviction that was committed and perhaps not begun', () => {
     };
     const { plan, state } = next(committed(), T0 + 13_000, leaving);
     expect(plan.kind).toBe('watch');
-    expect(state.inFlight).toBeNull();
+    expect(inFlightOf(state)).toBeNull();
   });
 });
 
@@ -156,7 +158,7 @@ describe('an eviction that was interrupted after the last look', () => {
 
   it('puts back a node that works again, and then only', () => {
     const settled = settle(POLICY, unpaused(withVictim(w.hung)).state, stoodDown, later);
-    expect(settled.inFlight).toMatchObject({ confirmedAtMs: null, rungs: [] });
+    expect(inFlightOf(settled)).toMatchObject({ confirmedAtMs: null, rungs: [] });
     expect(settled.fences).toEqual([]);
     expect(settled.kills).toHaveLength(1);
     const { plan } = next(settled, later + 1_000, w.HEALTHY_THREE);

@@ -1,6 +1,8 @@
 /** Both observers lose packets to one healthy member at random: it must not be evicted. */
+
 import { expect, it } from 'vitest';
 import type { Outcome } from '../../../src/core/acts.ts';
+import { inFlightOf } from '../../../src/core/evictions.ts';
 import { settle } from '../../../src/core/settle.ts';
 import { activeSide } from '../../../src/core/state.ts';
 import type { Round } from '../../judged.ts';
@@ -37,8 +39,8 @@ const isEvicted = (seed: number): boolean => {
     const scene = { ...w.HEALTHY_THREE, more: { rounds: look() } };
     const stepped = step(POLICY, state, w.observationAt(nowMs, scene));
     state = stepped.state;
-    if (stepped.plan.kind !== 'act' || state.inFlight === null) continue;
-    const says = lastLook(activeSide(state), state.inFlight, look());
+    if (stepped.plan.kind !== 'act' || inFlightOf(state) === null) continue;
+    const says = lastLook(activeSide(state), inFlightOf(state)!, look());
     if (says === 'fails') return true;
     const more = { reason: says, untouched: true };
     const outcome: Outcome =

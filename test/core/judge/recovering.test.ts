@@ -1,6 +1,8 @@
 /** A member that answers well again, for good or now and then: what is counted, what is begun, and what goes on (ADR 0011). */
+
 import { describe, expect, it } from 'vitest';
 import type { Sight } from '../../../src/adapters/hazelcast/judge/sight.ts';
+import { inFlightOf } from '../../../src/core/evictions.ts';
 import type { Crossing } from '../../../src/core/observation.ts';
 import type { State } from '../../../src/core/state.ts';
 import type { Stepped } from '../../../src/core/step.ts';
@@ -51,8 +53,8 @@ describe('one that answers every other second', () => {
       scene({ 3: s % 2 === 0 ? w.hung : w.works(...ALL), ...(s > 60 ? { 5: w.zombie } : {}) });
     const back = until(begun.state, [40, 60], shown)!;
     expect(w.actsOf(back.plan)).toEqual(['register']);
-    const other = until({ ...back.state, inFlight: null }, [back.s + 1, 120], shown);
-    expect(other?.state.inFlight?.instanceId).toBe('i-5');
+    const other = until({ ...back.state, evictions: [] }, [back.s + 1, 120], shown);
+    expect(inFlightOf(other!.state)?.instanceId).toBe('i-5');
   });
 
   it('is replaced in good order when people say so in a second in which it answers', () => {

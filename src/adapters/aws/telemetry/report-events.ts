@@ -1,7 +1,9 @@
 /** One tick's report as events for other programs and for people. */
+
 import { describeTarget, type Target } from '../../../config/target.ts';
 import { blocksOf, type Change } from '../../../core/acts.ts';
-import { type Eviction, evictionsOf } from '../../../core/state.ts';
+import { evictionsFrom } from '../../../core/evictions.ts';
+import type { Eviction } from '../../../core/state.ts';
 import type { Advice, Report } from '../../../loop/ports.ts';
 import { type Written, writeAdvice, writeMessage, writeTest } from '../../../report/message.ts';
 import { postsOf } from '../../../report/posts.ts';
@@ -65,7 +67,7 @@ const startEvents = (report: Report): readonly QuorateEvent[] => {
 };
 
 const proofEvents = (report: Report): readonly QuorateEvent[] => {
-  return evictionsOf(report).flatMap((eviction): QuorateEvent[] => {
+  return evictionsFrom(report).flatMap((eviction): QuorateEvent[] => {
     if (eviction.evictedAtMs !== report.atMs) return [];
     const afterMs = eviction.evictedAtMs - eviction.failingSinceMs;
     const detail = { ...everyOf(report), ...evictionOf(eviction), afterMs };
@@ -76,7 +78,7 @@ const proofEvents = (report: Report): readonly QuorateEvent[] => {
 /** Outcomes come in the order of the plan's acts. */
 const stepEvents = (report: Report): readonly QuorateEvent[] => {
   const { plan, outcome } = report;
-  const evictions = evictionsOf(report);
+  const evictions = evictionsFrom(report);
   if (plan.kind !== 'act' || outcome?.kind !== 'acted') return [];
   return outcome.outcomes.flatMap((one, index): QuorateEvent[] => {
     const act = plan.acts[index];
@@ -101,8 +103,8 @@ const stepEvents = (report: Report): readonly QuorateEvent[] => {
 const endEvents = (report: Report): readonly QuorateEvent[] => {
   // An eviction that stood down in the tick that decided it was never in flight.
   const { inFlightBefore: inFlight, finishingBefore: finishing } = report;
-  const before = evictionsOf({ inFlight, finishing });
-  const left = evictionsOf(report);
+  const before = evictionsFrom({ inFlight, finishing });
+  const left = evictionsFrom(report);
   return before
     .filter(({ fence }) => left.every((each) => each.fence !== fence))
     .map((ended) => ({
