@@ -57,5 +57,5 @@ export const rowBytes = (nodes: number): number => 760 + 115 * nodes;
 /** A tick's line in the log, with the 26 bytes that CloudWatch adds. */
 export const lineBytes = (nodes: number): number => 360 + 36 * nodes;
 
-/** A calm tick in a recording, gzipped. Every member lists every other one, so the size grows with the square. */
-export const recordedBytes = (nodes: number): number => 100 + 120 * nodes + 3 * nodes ** 2;
+/** A calm tick in a recording, gzipped: measured for three members. The growth is an estimate, with a square for the member lists. */
+export const recordedBytes = (nodes: number): number => 250 + 180 * nodes + 4 * nodes ** 2;

@@ -68,7 +68,7 @@ describe('quorate check --cost', () => {
         '  alarms                     0.20  = 2 x $0.1',
         '  log                        0.11  = 525,600 lines x 468 bytes x $0.5 a GB',
         '  recordings, writes         0.22  = 43,800 minutes x 1 x $0.005 a thousand',
-        '  recordings, storage        0.02  = 129,600 minutes x 5,844 bytes x $0.023 a GB',
+        '  recordings, storage        0.03  = 129,600 minutes x 9,912 bytes x $0.023 a GB',
         '  together                   8.47',
         '',
         'slow  frugal',
@@ -111,11 +111,11 @@ describe('quorate check --cost', () => {
       pricesAsOf: '2026-11',
       nodes: 3,
       fleets: [
-        { fleet: 'tiny', kind: 'watchful', usd: expect.closeTo(8.463, 2) },
+        { fleet: 'tiny', kind: 'watchful', usd: expect.closeTo(8.474, 2) },
         { fleet: 'slow', kind: 'frugal', usd: expect.closeTo(0.94, 2) },
       ],
       deployment: { usd: expect.closeTo(0.1, 6) },
-      usd: expect.closeTo(9.503, 2),
+      usd: expect.closeTo(9.514, 2),
     });
   });
 
