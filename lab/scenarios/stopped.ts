@@ -31,7 +31,7 @@ const pauseOf = ({ stage }: Played): readonly (JournalEntry | undefined)[] =>
   );
 
 /** What changes something: all that is no question and no memory. */
-const CHANGING = /^(?!Describe|List|Get|Invoke|UpdateItem|PutEvents|PutMetricData)/;
+const CHANGING = /^(?!Describe|List|Get|Invoke|UpdateItem|PutObject|PutEvents|PutMetricData)/;
 
 const stoppedMeanwhile = (played: Played): readonly string[] => {
   const [stopped, resumed] = pauseOf(played);

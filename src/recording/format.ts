@@ -19,7 +19,12 @@ const Verbatim = v.custom<Readonly<Record<string, unknown>>>(
   (value) => typeof value === 'object' && value !== null && !Array.isArray(value),
 );
 
-const RecordedIncident: v.GenericSchema<unknown, Incident> = Incident;
+const RecordedIncident: v.GenericSchema<unknown, Incident> = v.pipe(
+  Incident,
+  v.check((incident) =>
+    [incident, ...incident.members].every(({ sinceMs }) => v.is(Time, sinceMs)),
+  ),
+);
 
 export const Header = v.object({
   type: v.literal('header'),

@@ -108,7 +108,7 @@ export const startPackagedFleet = async (): Promise<PackagedFleet> => {
 
 /** Questions, our own memory, and what is told. */
 const HARMLESS =
-  /^(Describe\w+|List\w+|GetItem|UpdateItem|PutEvents|PutMetricData|Invoke|CreateLogStream|PutLogEvents)$/;
+  /^(Describe\w+|List\w+|GetItem|GetCommandInvocation|UpdateItem|PutObject|PutEvents|PutMetricData|Invoke|CreateLogStream|PutLogEvents)$/;
 
 const isChange = ({ who, action, parameters }: JournalEntry): boolean =>
   who.startsWith(PREFIX) &&

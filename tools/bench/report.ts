@@ -54,7 +54,7 @@ const reportSchema = v.object({
         bytesPerMinute: v.number(),
       }),
       reports: v.array(
-        v.object({ minutes: v.number(), ticks: v.number(), wallMs: v.number(), bytes: v.number() }),
+        v.object({ minutes: v.number(), ticks: v.number(), cpuMs: v.number(), bytes: v.number() }),
       ),
     }),
   ),

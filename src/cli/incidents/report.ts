@@ -39,7 +39,8 @@ export const report = async (options: ReportOptions, terminal: Terminal): Promis
     throw new WrongUsage(`${path} is the recording itself: choose another file with --out`);
   }
   const file = await save(path, await contentOf(data, segments, format));
-  tellAnswer({ ...data, file }, terminal, () => [
+  // Only JSON prints the whole report, and making all of it printable takes time.
+  tellAnswer(terminal.isJson === true ? { ...data, file } : {}, terminal, () => [
     ...summaryLines(data, terminal),
     `${(format === 'recording' ? 'recording' : 'report').padEnd(11)}${file}`,
   ]);

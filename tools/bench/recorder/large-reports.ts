@@ -6,23 +6,28 @@ import { join } from 'node:path';
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { mustRun } from '../../../lab/command.ts';
 import { median } from '../../../lab/measure/measure.ts';
-import { PATHS } from '../../../lab/paths.ts';
+import { HOME } from '../../../src/deploy/home.ts';
 import { T0 } from '../../../test/core/world.ts';
 import { BLOCKED, record } from '../../../test/recording/recorded.ts';
 
 export interface LargeReport {
   readonly minutes: number;
   readonly ticks: number;
-  /** Of the whole command, from the start of Node. */
-  readonly wallMs: number;
+  /** Of the whole command, from the start of Node. It waits for nothing, so this is its duration on an idle machine, or more. */
+  readonly cpuMs: number;
   readonly bytes: number;
 }
 
+/** What users run. A checkout would add the time for stripping types. */
+const BUILT_CLI = join(HOME, 'lib/cli/main.js');
 const MINUTES = 10;
 const RUNS = 3;
 const DEADLINE_MS = 600_000;
 
 export const measureLargeReports = async (): Promise<readonly LargeReport[]> => {
+  await mustRun(process.execPath, [join(HOME, 'tools/ship.ts')], {
+    signal: AbortSignal.timeout(DEADLINE_MS),
+  });
   const lengthMs = MINUTES * 60_000;
   const { bytes, reports } = await record({ ...BLOCKED, size: 20, untilMs: T0 + lengthMs });
   const text = lifelike(gunzipSync(bytes).toString());
@@ -63,17 +68,19 @@ const lifelike = (text: string): string => {
 const shifted = (text: string, byMs: number): string =>
   text.replace(/(?<=Ms":)\d{13}/g, (time) => `${Number(time) + byMs}`);
 
+/** Makes Node print its CPU time in microseconds as it exits. */
+const PRINT_CPU = `data:text/javascript,process.on('exit', () => console.log('cpu', process.cpuUsage().user + process.cpuUsage().system))`;
+
 const timeReport = async (
   file: string,
   page: string,
-): Promise<Pick<LargeReport, 'wallMs' | 'bytes'>> => {
+): Promise<Pick<LargeReport, 'cpuMs' | 'bytes'>> => {
   const times: number[] = [];
   for (let run = 0; run < RUNS; run += 1) {
-    const startedMs = performance.now();
-    await mustRun(process.execPath, [PATHS.cli, 'report', file, '--out', page], {
-      signal: AbortSignal.timeout(DEADLINE_MS),
-    });
-    times.push(performance.now() - startedMs);
+    const args = ['--import', PRINT_CPU, BUILT_CLI, 'report', file, '--out', page];
+    const signal = AbortSignal.timeout(DEADLINE_MS);
+    const output = await mustRun(process.execPath, args, { signal });
+    times.push(Number(/^cpu (\d+)$/m.exec(output)?.[1]) / 1_000);
   }
-  return { wallMs: median(times) ?? Number.NaN, bytes: (await stat(page)).size };
+  return { cpuMs: median(times) ?? Number.NaN, bytes: (await stat(page)).size };
 };

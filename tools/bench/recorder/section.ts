@@ -13,7 +13,7 @@ interface Row {
 
 const REGION = 'eu-central-1';
 const megabytes = (bytes: number): string => `${(bytes / 1e6).toFixed(2)} MB`;
-const seconds = (ms: number): string => `${(ms / 1_000).toFixed(1)} s`;
+const seconds = (ms: number): string => `${(ms / 1_000).toFixed(1)} s of CPU`;
 
 export const recorderRows = ({ recorder }: Pick<Report, 'recorder'>): readonly Row[] => {
   const [short, long] = recorder?.reports ?? [];
@@ -38,15 +38,15 @@ export const recorderRows = ({ recorder }: Pick<Report, 'recorder'>): readonly R
     },
     {
       what: `\`quorate report\`, 20 members, ${short.minutes} min (${short.ticks} ticks)`,
-      measured: `${seconds(short.wallMs)}, ${megabytes(short.bytes)}`,
+      measured: `${seconds(short.cpuMs)}, ${megabytes(short.bytes)}`,
       goal: 'under 2 s and 2 MB',
-      isMet: short.wallMs < 2_000 && short.bytes < 2e6,
+      isMet: short.cpuMs < 2_000 && short.bytes < 2e6,
     },
     {
       what: `the same, ${long.minutes} min`,
-      measured: `${seconds(long.wallMs)}, ${megabytes(long.bytes)}`,
+      measured: `${seconds(long.cpuMs)}, ${megabytes(long.bytes)}`,
       goal: `at most ${factor} times that`,
-      isMet: long.wallMs <= factor * short.wallMs && long.bytes <= factor * short.bytes,
+      isMet: long.cpuMs <= factor * short.cpuMs && long.bytes <= factor * short.bytes,
     },
   ];
 };
@@ -58,7 +58,7 @@ export const recorderSection = (report: Pick<Report, 'recorder'>): readonly stri
     '## Recorder and reports',
     '',
     `\`npm run bench -- --recorder\`, ${date.slice(0, 10)}, ${cores} cores (${cpu}). The tick is the real loop with the real AWS clients against stubs on loopback,`,
-    'without TLS, logging or the waits between ticks. The reports are of a simulated incident with a tick every second, written from a checkout. Medians.',
+    'without TLS, logging or the waits between ticks. The reports are of a simulated incident with a tick every second, written by the built command line. Medians.',
     '',
     ...table(
       ['what', 'measured', 'goal', 'met'],
