@@ -25,6 +25,8 @@ import type { Ssm } from './ssm/ssm.ts';
 import type { Agent } from './ssm/ssm-document.ts';
 
 export interface RegionOptions {
+  /** PutEvents answers before its events are delivered, as on AWS. Otherwise it waits, so that tests can look at once. */
+  readonly deliversLater?: boolean;
   readonly hypervisor: Hypervisor;
   readonly balancer: Balancer;
   /** Has security groups filter; absent: they do not. */

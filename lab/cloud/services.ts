@@ -80,7 +80,9 @@ export const createServices = (
   let agent: Agent = 'current';
   const { hypervisor } = options;
   dispatch.serve(ssmHandlers({ ssm, instances, hypervisor, agent: () => agent }));
-  dispatch.serve(eventHandlers(dispatch, carry));
+  const carryLater = async (): Promise<void> =>
+    void carry().catch((error: unknown) => onFailure('deliver events', error));
+  dispatch.serve(eventHandlers(dispatch, options.deliversLater === true ? carryLater : carry));
   const oneOffs = createOneOffs({ clients: dispatch.clients, authority, lookup, onFailure });
   dispatch.serve(oneOffs.handlers);
   const sources = { moto: dispatch.moto, raw, targets: eventTargets };

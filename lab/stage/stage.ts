@@ -118,6 +118,7 @@ export const openStage = async (options: StageOptions): Promise<Stage> => {
     logFolder: options.logs,
     ssmDelayMs: { dispatch: ssmDelayMs, report: ssmDelayMs },
     firstTickInMs: firstTickInMs(options),
+    deliversLater: true,
     ...(options.pace && { pace: options.pace }),
   });
   const { size, standby, drainS, hasVault = false, hasElbChecks = false } = options;
