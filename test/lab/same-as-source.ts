@@ -21,6 +21,8 @@ const HOOK = `<LifecycleHooks><member><LifecycleHookName>drain</LifecycleHookNam
 <LifecycleTransition>autoscaling:EC2_INSTANCE_TERMINATING</LifecycleTransition>
 <HeartbeatTimeout>3600</HeartbeatTimeout></member></LifecycleHooks>`;
 
+const RECORDING = 'assets/demo/quorum-loss.jsonl.gz';
+
 const READ_ONLY = [
   ['check'],
   ['status'],
@@ -31,6 +33,8 @@ const READ_ONLY = [
   ['explain', '--local'],
   ['evict', A, '--dry-run', '--local'],
   ['failover', '--dry-run', '--local'],
+  ['report', RECORDING],
+  ['replay', RECORDING],
 ];
 
 const STOP_CLOCK = `--import=data:text/javascript,Date.now=()=>${T0 + 1_000}`;
