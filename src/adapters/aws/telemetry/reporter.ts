@@ -35,7 +35,7 @@ import {
   tallied,
 } from './report-metrics.ts';
 
-/** Both calls run side by side and the next tick waits for them. */
+/** The calls run side by side and the next tick waits for them. */
 const SEND_DEADLINE_MS = 1_000;
 /** Custom metrics cost by the call as well; alarms look at minutes. */
 const METRICS_EVERY_MS = 60_000;
@@ -95,20 +95,30 @@ const logTick = (log: Log, report: Report): void => {
 
 type Send = (report: Report, signal: AbortSignal) => Promise<void>;
 
-const createEvents = ({ fleet, clients, settings, clock, log }: ReporterParts): Send => {
-  const attempt = createAttempt('events', { clock, log });
-  const sender = senderOf(fleet.name, settings);
+const createEvents = (parts: ReporterParts): Send => {
+  const sender = senderOf(parts.fleet.name, parts.settings);
+  const sendEvents = createQueue('events', parts);
+  // Messages have their own queue, so that a page never waits behind a backlog of events.
+  const sendMessages = createQueue('messages', parts);
   let told: { readonly atMs: number; readonly holds: readonly string[] } | null = null;
-  let unsent: readonly PutEventsRequestEntry[] = [];
-  return async (report, abortSignal) => {
+  return async (report, signal) => {
     const isRecent = told !== null && report.atMs - told.atMs <= MEMORY_MS;
-    const fresh = [
-      ...eventsOf(report, isRecent ? (told?.holds ?? []) : knownHoldsOf(report)).map(printableIn),
-      // Its lines are printable, and stay apart.
-      ...messageEvents(report, sender),
-    ].map((event) => entryOf(settings, event));
+    const events = eventsOf(report, isRecent ? (told?.holds ?? []) : knownHoldsOf(report));
     told = { atMs: report.atMs, holds: holdKeysOf(report) };
-    unsent = [...unsent, ...fresh].slice(-UNSENT_MAX);
+    await Promise.all([
+      // A message's lines are printable already, and must stay separate lines.
+      sendMessages(messageEvents(report, sender), signal),
+      sendEvents(events.map(printableIn), signal),
+    ]);
+  };
+};
+
+/** Sends events in order, and keeps for later ticks those that could not be sent. */
+const createQueue = (channel: string, { clients, settings, clock, log }: ReporterParts) => {
+  const attempt = createAttempt(channel, { clock, log });
+  let unsent: readonly PutEventsRequestEntry[] = [];
+  return async (events: readonly QuorateEvent[], abortSignal: AbortSignal): Promise<void> => {
+    unsent = [...unsent, ...events.map((event) => entryOf(settings, event))].slice(-UNSENT_MAX);
     await attempt(unsent.length > 0, async () => {
       for (const slice of slicesOf(unsent, EVENTS_PER_CALL)) {
         const command = new PutEventsCommand({ Entries: [...slice] });
