@@ -3,20 +3,20 @@
  * were in sync before its fault, and every other member of that time is still there and healthy. No deadline overrides this.
  */
 import type { Situation } from '../acts.ts';
-import { nodeAt } from '../judge/backups.ts';
+import { backupsOf, nodeAt } from '../judge/backups.ts';
 import { type Address, instanceIn, isSame } from '../observation.ts';
 import type { Backups } from '../side.ts';
 import { activeSide, type Diagnosis, evictionsOf } from '../state.ts';
 
 /** Why the member may hold the only copy of some data; `null`: it does not. */
 export const lastCopyRisk = (situation: Situation, node: Diagnosis): string | null => {
-  const { backups, nodes } = activeSide(situation.state);
-  const memory = nodes[node.instanceId];
-  if (backups !== undefined && hasNeverJoined(situation, node, backups)) return null;
-  if (backups === undefined || memory === undefined || backups.members.length === 0)
-    return 'backups have not been confirmed in sync';
+  const side = activeSide(situation.state);
+  const backups = backupsOf(side);
+  if (hasNeverJoined(situation, node, backups)) return null;
+  if (backups.members.length === 0) return 'backups have not been confirmed in sync';
   const isMember = backups.members.some(
-    ({ address, sinceMs }) => address === node.address && sinceMs === memory.uuidSinceMs,
+    ({ address, sinceMs }) =>
+      address === node.address && sinceMs === side.nodes[node.instanceId]?.uuidSinceMs,
   );
   if (!isMember && !backups.covered.includes(node.instanceId))
     return 'backups were not confirmed in sync while it was a member';
@@ -42,15 +42,12 @@ const isIntact = (
   { address, sinceMs }: Backups['members'][number],
 ): boolean => {
   const { state, cluster, nodes } = situation;
-  const [instanceId, memory] = nodeAt(activeSide(state).nodes, address) ?? [];
-  if (instanceId === undefined || memory === undefined)
-    return sinceMs === 0 && isListed(situation, address);
+  const known = nodeAt(activeSide(state).nodes, address);
+  if (known === undefined) return sinceMs === 0 && isListed(situation, address);
+  const [instanceId, memory] = known;
   const isHealthy =
-    cluster.core.includes(instanceId) &&
-    nodes.some((node) => node.instanceId === instanceId && node.suspicion === null);
-  const isEvicted = evictionsOf(state).some(
-    (each) => isSame({ instanceId })(each) && each.confirmedAtMs !== null,
-  );
+    cluster.core.includes(instanceId) && nodes.find(isSame({ instanceId }))?.suspicion === null;
+  const isEvicted = evictionsOf(state).some(isSame({ instanceId }));
   return memory.uuidSinceMs === sinceMs && isHealthy && !isEvicted;
 };
 

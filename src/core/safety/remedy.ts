@@ -30,22 +30,14 @@ export const withRemedy = (situation: Situation): Situation => {
   const { nowMs } = observation;
   const { remedy: before, ...state } = situation.state;
   // After a crash between kill and record, only the victim shows that the kill happened.
-  const killed = evictionsOf(state).findLast(
-    (each) =>
-      each.symptom !== undefined &&
-      each.fence > (before?.fence ?? 0) &&
-      (each.confirmedAtMs !== null ||
-        nodes.some((node) => isSame(each)(node) && node.isResponsive !== true)),
-  );
-  const remedy =
-    killed?.symptom === undefined
-      ? before
-      : {
-          fence: killed.fence,
-          instanceId: killed.instanceId,
-          symptom: killed.symptom,
-          seenAtMs: nowMs,
-        };
+  const [killed] = evictionsOf(state).flatMap(({ fence, instanceId, symptom, confirmedAtMs }) => {
+    const isKilled =
+      confirmedAtMs !== null || nodes.find(isSame({ instanceId }))?.isResponsive !== true;
+    return symptom !== undefined && fence > (before?.fence ?? 0) && isKilled
+      ? [{ fence, instanceId, symptom, seenAtMs: nowMs }]
+      : [];
+  });
+  const remedy = killed ?? before;
   if (remedy === undefined) return situation;
   const affected = nodes.filter((node) => symptomOf(node) === remedy.symptom);
   const seenAtMs = affected.some((node) => isEvictable(node, nowMs)) ? nowMs : remedy.seenAtMs;

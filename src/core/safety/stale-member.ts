@@ -4,9 +4,10 @@
  * deregistered, and evicted after the grace.
  */
 import { type Hold, heldBy, overrideFor, type Situation } from '../acts.ts';
+import { backupsOf } from '../judge/backups.ts';
 import { canServeWithoutMember } from '../judge/quorum-loss.ts';
-import { instanceIn } from '../observation.ts';
-import { activeSide, type Diagnosis, hostOf } from '../state.ts';
+import { instanceIn, isSame } from '../observation.ts';
+import { activeSide, type Diagnosis, hostOf, isHeldBy } from '../state.ts';
 import { otherLoss } from './last-copy.ts';
 import { graceEndOf } from './restart-grace.ts';
 
@@ -29,19 +30,16 @@ export const blocksDroppedMember = (situation: Situation, node: Diagnosis): read
 
 const doubtAbout = (situation: Situation, node: Diagnosis): string | null => {
   const { state, cluster } = situation;
-  const { backups, seats } = activeSide(state);
+  const side = activeSide(state);
+  const backups = backupsOf(side);
   if (hostOf(state, node.instanceId)?.report?.isStopping === true) return 'its service is stopping';
   if (!canServeWithoutMember(situation)) return 'the other members have no quorum';
-  const isAnotherMissing = seats.some(
-    ({ instanceId: id }) => id !== null && id !== node.instanceId && !cluster.core.includes(id),
-  );
-  const wasLeftBehind =
-    backups !== undefined &&
-    backups.members.length > 0 &&
-    !backups.covered.includes(node.instanceId) &&
-    backups.members.every(({ address }) => address !== node.address);
-  if (wasLeftBehind) return 'another member was lost at the same time';
-  if (backups !== undefined && backups.members.length > 0)
-    return otherLoss(situation, node, backups);
-  return isAnotherMissing ? 'another member is missing' : null;
+  if (backups.members.length === 0) {
+    const others = side.seats.filter((seat) => !isSame(node)(seat));
+    return others.every(isHeldBy(cluster.core)) ? null : 'another member is missing';
+  }
+  const isKnown =
+    backups.covered.includes(node.instanceId) ||
+    backups.members.some(({ address }) => address === node.address);
+  return isKnown ? otherLoss(situation, node, backups) : 'another member was lost at the same time';
 };

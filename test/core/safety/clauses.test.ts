@@ -1,0 +1,325 @@
+/** The gate's remaining clauses, each on a played situation in which one fact is changed. */
+import { describe, expect, it } from 'vitest';
+import type { Situation } from '../../../src/core/acts.ts';
+import { isAllGone } from '../../../src/core/failover/verify.ts';
+import type { CommandStatus } from '../../../src/core/observation.ts';
+import { blocksDestruction } from '../../../src/core/safety/gate.ts';
+import { lastCopyRisk } from '../../../src/core/safety/last-copy.ts';
+import { symptomOf, withRemedy } from '../../../src/core/safety/remedy.ts';
+import { blocksDuringRestart } from '../../../src/core/safety/restart-grace.ts';
+import { blocksDroppedMember } from '../../../src/core/safety/stale-member.ts';
+import type { NodeMemory } from '../../../src/core/side.ts';
+import {
+  type AskedHost,
+  activeSide,
+  type Diagnosis,
+  type Eviction,
+  type Outage,
+  type Rung,
+  type State,
+  withNode,
+} from '../../../src/core/state.ts';
+import { addressOf, idOf, instance, inventoryOf, result, T0, withHere } from '../world.ts';
+import { PARTLY_STALLED, play, STALLED, type Story } from './cluster.ts';
+
+type Change = (situation: Situation) => Situation;
+
+/** Played once, without any kill, up to second 12. */
+const situationOf = (nodes: Story['nodes'], more: Partial<Story> = {}): Situation =>
+  play({ nodes, untilS: 12, policy: { fleetKillsMax: 0 }, ...more }).situation;
+const NOW_MS = T0 + 12_000;
+const third = ({ nodes }: Situation): Diagnosis => nodes[2]!;
+
+const all =
+  (...changes: readonly Change[]): Change =>
+  (situation) =>
+    changes.reduce((each, change) => change(each), situation);
+const state =
+  (change: Partial<State>): Change =>
+  (each) => ({ ...each, state: { ...each.state, ...change } });
+const memory =
+  (n: number, change: Partial<NodeMemory>): Change =>
+  (each) => ({ ...each, state: withNode(each.state, idOf(n), change) });
+const node =
+  (n: number, change: Partial<Diagnosis>): Change =>
+  (each) => ({
+    ...each,
+    nodes: each.nodes.map((one) => (one.instanceId === idOf(n) ? { ...one, ...change } : one)),
+  });
+const core =
+  (...ns: number[]): Change =>
+  (each) => ({ ...each, cluster: { ...each.cluster, core: ns.map(idOf) } });
+const observed =
+  (change: Partial<Situation['observation']>): Change =>
+  (each) => ({ ...each, observation: { ...each.observation, ...change } });
+const thirdInstance = (change: Parameters<typeof instance>[1]): Change =>
+  observed({
+    inventory: { ok: true, value: inventoryOf([instance(1), instance(2), instance(3, change)]) },
+  });
+const host =
+  (change: Partial<AskedHost>, outage: Partial<Outage> = {}): Change =>
+  (each) =>
+    state({
+      asked: each.state.asked!.map((one) => ({
+        ...one,
+        ...change,
+        outage: { ...one.outage!, ...outage },
+      })),
+    })(each);
+const evicting = (n: number, change: Partial<Eviction> = {}): Change =>
+  state({
+    evictions: [
+      {
+        fence: 1,
+        instanceId: idOf(n),
+        address: addressOf(n),
+        condition: 'Stuck',
+        failingSinceMs: T0,
+        startedAtMs: T0,
+        confirmedAtMs: T0,
+        evictedAtMs: null,
+        begunBy: 'tolerance',
+        orderId: null,
+        rungs: [],
+        ...change,
+      },
+    ],
+  });
+const SUSPICION = { evidence: 'silence', sinceMs: T0, ripeAtMs: T0 + 99_000, cause: '' } as const;
+
+it('the gate has nothing against an instance that is no longer known', () => {
+  expect(blocksDestruction(situationOf({}), 'i-9')).toEqual([]);
+});
+
+describe('a stalled member may hold the last copy', () => {
+  const stalled = situationOf({ 3: { 1: STALLED } });
+  const forgotten: Change = (each) => {
+    const { 'i-2': _, ...nodes } = activeSide(each.state).nodes;
+    return { ...each, state: withHere(each.state, { nodes }) };
+  };
+
+  it.each<[string, boolean, Change]>([
+    ['nothing else is wrong', false, all()],
+    ['a peer is outside the healthy set', true, core(1)],
+    ['a peer in the healthy set is suspected', true, node(2, { suspicion: SUSPICION })],
+    ['a healthy peer is being evicted', true, evicting(2)],
+    ['a peer is still listed, but its instance is forgotten', true, all(forgotten, core(1))],
+  ])('when %s: %s', (_, isAtRisk, change) => {
+    const situation = change(stalled);
+    expect(lastCopyRisk(situation, third(situation)) !== null).toBe(isAtRisk);
+  });
+
+  it('when no healthy member is left to list the members outside the group', () => {
+    const { situation } = play({
+      size: 1,
+      nodes: { 1: { 1: STALLED } },
+      outsiders: () => [8, 9],
+      untilS: 12,
+    });
+    expect(lastCopyRisk(situation, situation.nodes[0]!)).toContain('10.0.0.8');
+  });
+});
+
+describe('a process that started under observation holds none of the data', () => {
+  const island = all(memory(3, { coreUuid: 'earlier', uuidSinceMs: T0 }))(
+    situationOf({ 3: { 1: 'island' } }, { backups: () => false }),
+  );
+
+  it.each<[string, boolean, Change]>([
+    ['it never joined', true, all()],
+    ['no healthy member could list it', false, core()],
+    ['it is listed', false, memory(3, { listedSinceMs: T0 })],
+    ['it was in the cluster', false, (each) => memory(3, { uuid: 'earlier' })(each)],
+    [
+      'only its name is new to Quorate, and its instance is old',
+      false,
+      memory(3, { coreUuid: null }),
+    ],
+  ])('when %s: %s', (_, isEmpty, change) => {
+    const situation = change(island);
+    expect(lastCopyRisk(situation, third(situation)) === null).toBe(isEmpty);
+  });
+});
+
+describe('the remedy check', () => {
+  const stalled = situationOf({ 3: { 1: STALLED } });
+  const healthy = situationOf({});
+  const dead = situationOf({ 3: { 1: 'down' } });
+  const OLD = { fence: 1, instanceId: 'i-9', symptom: 'stall', seenAtMs: NOW_MS - 300_000 };
+
+  it('knows no symptom of a silent member, and isolation of one that its peers do not reach', () => {
+    const hung = third(situationOf({ 3: { 1: 'hung' } }));
+    expect([symptomOf(hung), symptomOf({ ...hung, isResponsive: true })]).toEqual([
+      null,
+      'isolation',
+    ]);
+  });
+
+  it.each<[string, string | undefined, Situation]>([
+    ['a confirmed kill', 'i-3', evicting(3, { symptom: 'stall' })(stalled)],
+    [
+      'an eviction that has not killed yet',
+      undefined,
+      evicting(3, { symptom: 'stall', confirmedAtMs: null })(stalled),
+    ],
+    [
+      'a kill that only its victim shows',
+      'i-3',
+      evicting(3, { symptom: 'stall', confirmedAtMs: null })(dead),
+    ],
+    ['the kill of a silent member', undefined, evicting(3)(dead)],
+    [
+      'a kill before the one on record',
+      'i-9',
+      all(
+        evicting(3, { symptom: 'stall' }),
+        state({ remedy: { ...OLD, fence: 2, seenAtMs: NOW_MS } }),
+      )(dead),
+    ],
+    ['5 min without the symptom', undefined, state({ remedy: OLD })(healthy)],
+    [
+      '5 min, while a member has it within its tolerance',
+      'i-9',
+      state({ remedy: OLD })(situationOf({ 3: { 1: PARTLY_STALLED } })),
+    ],
+    ['5 min, while no member is seen healthy', 'i-9', all(state({ remedy: OLD }), core())(healthy)],
+    [
+      '5 min, while the eviction goes on',
+      'i-9',
+      all(state({ remedy: OLD }), evicting(9, { symptom: 'stall' }))(healthy),
+    ],
+  ])('after %s, remembers %s', (_, instanceId, situation) => {
+    expect(withRemedy(situation).state.remedy?.instanceId).toBe(instanceId);
+  });
+});
+
+describe('a member without a process has its grace', () => {
+  const down = situationOf({ 3: { 1: 'down' } });
+  const listed = memory(3, { listedSinceMs: T0 });
+  const NEW = { report: { askedAtMs: NOW_MS, service: 'starting', startedAtMs: null } };
+  const killed = (
+    outcome: Rung['outcome'],
+    leftMs: number,
+    status: CommandStatus = { status: 'pending' },
+  ): Change =>
+    all(
+      evicting(3, {
+        rungs: [
+          {
+            rung: 'kill',
+            startedAtMs: T0,
+            deadlineMs: NOW_MS + leftMs,
+            outcome,
+            detail: '',
+            commandId: 'kill',
+          },
+        ],
+      }),
+      observed({ commands: [result(3, 'kill', status)] }),
+    );
+  const retiring = (phase: 'safe' | 'undo'): Change =>
+    state({
+      retirement: {
+        fence: 1,
+        instanceId: 'i-3',
+        address: addressOf(3),
+        because: '',
+        orderId: null,
+        startedAtMs: T0,
+        desired: 3,
+        veterans: [],
+        phase,
+        phaseSinceMs: T0,
+        isAsked: false,
+        commandId: null,
+      },
+    });
+
+  it.each<[string, boolean, Change]>([
+    ['nothing else is known', true, all()],
+    ['its JVM is out of memory', false, host({ isExhausted: true })],
+    ['its peers wait for it', false, listed],
+    ['its peers wait for it, and another process is starting', true, all(listed, host(NEW))],
+    [
+      'its peers wait for the new process, which hangs',
+      false,
+      all(listed, host(NEW, { port: 'open' })),
+    ],
+    ['its instance is leaving the group', false, thirdInstance({ lifecycle: 'Terminating' })],
+    ['it is being replaced gracefully', false, retiring('safe')],
+    ['its replacement is being rolled back', true, retiring('undo')],
+    [
+      'it is fenced',
+      false,
+      state({
+        fences: [
+          {
+            fence: 1,
+            instanceId: 'i-3',
+            address: addressOf(3),
+            isMaster: false,
+            untilMs: 0,
+            hosts: [],
+          },
+        ],
+      }),
+    ],
+    ['its host has killed it', false, killed('done', 1)],
+    ['its host may still refuse the kill', true, killed('pending', 1)],
+    ['its host did not answer the kill in time', false, killed('pending', 0)],
+    ['the kill has failed', true, killed('failed', 0)],
+    [
+      'its host has just refused the kill',
+      true,
+      killed('pending', 0, { status: 'failed', detail: '' }),
+    ],
+  ])('when %s: %s', (_, hasGrace, change) => {
+    const situation = change(down);
+    expect(blocksDuringRestart(situation, third(situation)).length > 0).toBe(hasGrace);
+  });
+});
+
+describe('a dropped member whose service is stopping is spared', () => {
+  const stopping = situationOf(
+    { 3: { 1: 'hung', 10: 'dropped' } },
+    { host: () => 'running age=999 stopping' },
+  );
+
+  it.each<[string, boolean, Change]>([
+    ['it hangs', true, all()],
+    ['it responds, which is a matter for the gate', false, node(3, { isResponsive: true })],
+    ['it may be restarting, which is a matter for the gate', false, host({}, { mayRestart: true })],
+    ['it is out of memory', false, host({ isExhausted: true })],
+    ['its instance is stopped', false, thirdInstance({ ec2State: 'stopped' })],
+  ])('when %s: %s', (_, isSpared, change) => {
+    const situation = change(stopping);
+    expect(blocksDroppedMember(situation, third(situation)).length > 0).toBe(isSpared);
+  });
+
+  it('but not one that was dropped alone from a cluster that cannot report on backups', () => {
+    const alone = situationOf({ 3: { 1: 'hung', 10: 'dropped' } }, { backups: () => null });
+    expect(blocksDroppedMember(alone, third(alone))).toEqual([]);
+  });
+});
+
+describe('no old member can be read', () => {
+  const HUNG = { 1: 'hung' } as const;
+  const down = situationOf({ 1: HUNG, 2: HUNG, 3: HUNG });
+  const unsure: Change = (each) => ({
+    ...each,
+    state: withHere(each.state, { loss: { sinceMs: T0, sureSinceMs: null } }),
+  });
+
+  it.each<[string, boolean, Situation]>([
+    ['all hang', true, down],
+    [
+      'one was partly stalled before it hung',
+      true,
+      situationOf({ 1: { [-3]: PARTLY_STALLED, 1: 'hung' }, 2: HUNG, 3: HUNG }),
+    ],
+    ['one is healthy', false, situationOf({ 2: HUNG, 3: HUNG })],
+    ['that is not certain', false, unsure(down)],
+  ])('when %s: %s', (_, expected, situation) => {
+    expect(isAllGone(situation)).toBe(expected);
+  });
+});
