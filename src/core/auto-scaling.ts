@@ -9,7 +9,15 @@
  * Before the suspension, an EventBridge schedule is created that resumes the checks if Quorate stops running; Quorate postpones it for
  * as long as it runs. What a failover suspends besides is the failover's to resume.
  */
-import type { ActOutcome, MoveAct, Tick, Upkeep } from './acts.ts';
+import {
+  type ActOutcome,
+  acting,
+  type MoveAct,
+  type Planned,
+  type Tick,
+  type Upkeep,
+  watching,
+} from './acts.ts';
 import {
   failingApplications,
   type Instance,
@@ -17,16 +25,17 @@ import {
   inventoryOf,
   isLeaving,
   isSame,
+  otherSide,
   type SideName,
   targetOf,
 } from './observation.ts';
 import { blocksDestruction } from './safety/gate.ts';
-import { isPaused } from './safety/operator-intent.ts';
 import {
   activeSide,
   type Changed,
   type Diagnosis,
   evictionsOf,
+  type FailoverPhase,
   type State,
   type Still,
 } from './state.ts';
@@ -58,38 +67,80 @@ export const holdHealthChecks = (tick: Tick, state: State): Kept => {
   const failing = failingMembers(tick, inventory.value);
   const isProtecting = protectsMembers({ ...tick, state }, inventory.value, failing);
   if (tick.holds.length > 0)
-    return isProtecting ? renewedDuringPause(tick, still, inventory.value) : kept(still);
+    return isProtecting ? renewedWhileBlocked(tick, still, inventory.value) : kept(still);
   const isBad = isProtecting || failing.length > 1 || mayStartAgain(tick, inventory.value);
-  if (still === null) {
-    const isFirst = isBad && failover === null;
-    const first = { side, processes: [], badAtMs: nowMs, curingAtMs: nowMs, untilMs: 0 };
-    return kept(isFirst ? first : null);
+  // A failover suspends what runs when it begins, and resumes that itself.
+  if (
+    failoverEntry(state) !== undefined &&
+    (still === null || !isInForce(still, inventory.value)) &&
+    still?.side !== otherSide(side)
+  )
+    return kept(null);
+  if (still === null)
+    return kept(
+      isBad ? { side, processes: [], badAtMs: nowMs, curingAtMs: nowMs, untilMs: 0 } : null,
+    );
+  if (still.side !== side) {
+    // Traffic has left that group, but it may yet be retained or get the traffic back. Should the one call to resume fail, the schedule does it.
+    const isUndecided = failover?.phase === 'drain' || failover?.to === still.side;
+    return isUndecided ? kept(still) : letGo(still);
   }
-  // Traffic has left that group, which may yet be retained. Should the one call to resume fail, the schedule does it.
-  if (still.side !== side) return failover?.phase === 'drain' ? kept(still) : letGo(still);
-  // It suspends what runs when it begins, and resumes that itself.
-  if (failover !== null && !isInForce(still, inventory.value)) return kept(null);
-  const isCuring = failover !== null || isProtecting || isEvicting(tick, state);
+  const isFailingOver = failover !== null && isInForce(still, inventory.value);
+  const isCuring = isFailingOver || isProtecting || isEvicting(tick, state);
   const curingAtMs = isCuring ? nowMs : (still.curingAtMs ?? nowMs);
-  const now = {
-    ...still,
-    curingAtMs,
-    ...((isBad || failover !== null) && { badAtMs: nowMs }),
-  };
+  const now = { ...still, curingAtMs, ...((isBad || isFailingOver) && { badAtMs: nowMs }) };
   const isOver = nowMs - now.badAtMs >= QUIET_MS;
   if (isOver) return resume(tick, now, { sinceMs: now.badAtMs, left: null });
   if (isLeftToAutoScaling(now)) return resume(tick, now, { sinceMs: curingAtMs, left: now });
   return now.badAtMs === nowMs ? hold(now, inventory.value) : kept(now);
 };
 
-/** A pause keeps things as they are: without renewal, the schedule would hand the protected members to Auto Scaling. */
-const renewedDuringPause = (tick: Tick, still: Still | null, inventory: Inventory): Kept => {
+/** What a failover has suspended in the active group. */
+const failoverEntry = ({ failover, active }: State): Processes | undefined =>
+  failover?.changed
+    .filter((entry) => entry.what === 'processes')
+    .find(({ side, processes }) => side === active && processes.includes('ReplaceUnhealthy'));
+
+const ENDING: readonly FailoverPhase[] = ['retire', 'settle', 'undo'];
+
+/** A failover that ends would resume the health checks it suspended. While members need protection, they stay suspended, and are ours. */
+export const withSuspensionTakenOver = (tick: Tick, planned: Planned): Planned => {
+  const { plan, state } = planned;
+  const { failover, still, active: side } = state;
+  const { inventory, nowMs } = tick.observation;
+  const entry = failoverEntry(state);
+  if (entry === undefined || failover === null || !ENDING.includes(failover.phase)) return planned;
+  if (!inventory.ok || inventory.value.isCheckedByBalancer !== true || tick.holds.length > 0)
+    return planned;
+  if (!protectsMembers({ ...tick, state }, inventory.value, failingMembers(tick, inventory.value)))
+    return planned;
+  const processes = HASTY.filter((each) => entry.processes.includes(each));
+  const rest = entry.processes.filter((each) => !processes.some((taken) => taken === each));
+  const changed = failover.changed.flatMap((each) =>
+    each === entry ? (rest.length === 0 ? [] : [{ ...entry, processes: rest }]) : [each],
+  );
+  const acts = [
+    ...(plan.kind === 'act' ? plan.acts : []).filter(
+      (act) => act.kind !== 'unsuspend' || act.side !== side,
+    ),
+    ...(still === null || still.side === side ? [] : letGo(still).acts),
+  ];
+  const next = {
+    ...state,
+    failover: { ...failover, changed },
+    still: { side, processes, badAtMs: nowMs, curingAtMs: nowMs, untilMs: 0 },
+  };
+  if (acts.length === 0) return plan.kind === 'act' ? watching(plan, next) : { plan, state: next };
+  return plan.kind === 'act'
+    ? { plan: { ...plan, acts }, state: next }
+    : acting(plan, next, acts, 'the old group has no traffic');
+};
+
+/** While Quorate is paused or blind, things stay as they are: without renewal, the schedule would hand the members to Auto Scaling. */
+const renewedWhileBlocked = (tick: Tick, still: Still | null, inventory: Inventory): Kept => {
   const { policy, state, observation } = tick;
   const isRenewed =
-    policy.mode === 'act' &&
-    isPaused(observation) &&
-    still?.side === state.active &&
-    isInForce(still, inventory);
+    policy.mode === 'act' && still?.side === state.active && isInForce(still, inventory);
   const { nowMs } = observation;
   return isRenewed ? hold({ ...still, badAtMs: nowMs, curingAtMs: nowMs }, inventory) : kept(still);
 };
@@ -121,8 +172,15 @@ const protectsMembers = (
     );
   const isThreatened = (node: Diagnosis): boolean =>
     node.suspicion !== null || failing.some(isSame(node));
+  const responsive = staying.filter(
+    (node) => node.isResponsive === true && failing.some(isSame(node)),
+  );
+  // Load and long calls follow the data to the next member, and the remedy check would not see Auto Scaling's kill.
+  const isBusy = ({ instanceId, suspicion }: Diagnosis): boolean =>
+    suspicion?.evidence === 'stuck' || activeSide(state).nodes[instanceId]?.late !== undefined;
   return (
-    staying.filter((node) => node.isResponsive === true && failing.some(isSame(node))).length > 1 ||
+    responsive.length > 1 ||
+    responsive.some(isBusy) ||
     staying.some(
       (node) =>
         isDeregistered(node) ||
@@ -158,9 +216,16 @@ const resume = (
   const { side, processes } = still;
   if (processes.length === 0) return kept(left);
   const acts = resuming(tick, { what: 'processes', side, processes }, sinceMs);
-  return acts.some(({ kind }) => kind === 'unsuspend')
-    ? { ...letGo(still), still: left && { ...left, processes: [] } }
-    : { still, acts, reason: 'these members work: Auto Scaling must not replace them' };
+  if (acts.some(({ kind }) => kind === 'unsuspend'))
+    return { ...letGo(still), still: left && { ...left, processes: [] } };
+  // Until the health marks are cleared, the schedule must not resume the processes either.
+  const untilMs = tick.observation.nowMs + SUSPENDED_MS;
+  const isDue = untilMs - still.untilMs >= SUSPENDED_MS / 2;
+  return {
+    still: isDue ? { ...still, untilMs } : still,
+    acts: isDue ? [{ kind: 'suspend', side, processes, untilMs }, ...acts] : acts,
+    reason: 'Auto Scaling would replace healthy members that it has marked unhealthy',
+  };
 };
 
 const isInForce = ({ processes }: Still, { suspended }: Inventory): boolean =>

@@ -112,7 +112,9 @@ const holdsMove = (
   kind: Order['kind'],
   way: Way,
 ): readonly Hold[] => {
-  const busy = state.retirement ?? (kind === 'move' ? inFlightOf(state) : null);
+  // Without quorum, a graceful replacement cannot finish, and must not stand in the way.
+  const retirement = activeSide(state).loss === null ? state.retirement : null;
+  const busy = retirement ?? (kind === 'move' ? inFlightOf(state) : null);
   if (busy !== null) return [heldBy('I1', `${busy.instanceId} is on its way out: one at a time`)];
   if (kind !== 'move') return [];
   const { condition } = cluster;
@@ -165,13 +167,11 @@ const holdsOrder = (tick: Tick, order: NodeOrder, node: Diagnosis | undefined): 
   return blocksEviction(tick, instanceId, { isOrdered: true });
 };
 
-/** The member's removal has begun, and only the gate keeps it from going on. */
+/** The gate spares the member, and no other eviction is in flight. A graceful replacement waits for such a member, so it is no obstacle. */
 const isStoppedAtGate = (tick: Tick, node: Diagnosis): boolean => {
-  const { retirement } = tick.state;
-  const isStopping =
-    inFlightOf(tick.state) === null && retirement?.phase === 'stop' && isSame(node)(retirement);
+  const isDue = node.suspicion !== null || tick.state.retirement?.phase === 'stop';
   return (
-    (isStopping || evictionsOf(tick.state).some(isSame(node))) &&
+    (evictionsOf(tick.state).some(isSame(node)) || (isDue && inFlightOf(tick.state) === null)) &&
     blocksDestruction(tick, node.instanceId).length > 0
   );
 };

@@ -15,7 +15,7 @@ import {
   type Upkeep,
   withBlocks,
 } from './acts.ts';
-import { holdHealthChecks } from './auto-scaling.ts';
+import { holdHealthChecks, withSuspensionTakenOver } from './auto-scaling.ts';
 import { blocksUselessKill, isWaitedFor, keepAsides, setAside } from './evict/aside.ts';
 import { beginEviction, holdsGhost, planEviction } from './evict/eviction.ts';
 import { keepFences } from './evict/fence.ts';
@@ -77,9 +77,10 @@ const withRetained = (tick: Tick, planned: Planned): Planned => {
   return { state: kept.state, plan: withUpkeep(planned.plan, kept) };
 };
 
-const withHealthChecks = (tick: Tick, planned: Planned): Planned => {
+const withHealthChecks = (tick: Tick, given: Planned): Planned => {
   // A last look is about one victim, and may end all acts of its plan.
-  if (planned.plan.kind === 'act' && planned.plan.lastLook) return planned;
+  if (given.plan.kind === 'act' && given.plan.lastLook) return given;
+  const planned = withSuspensionTakenOver(tick, given);
   const kept = holdHealthChecks(tick, planned.state);
   const state = { ...planned.state, still: kept.still };
   return { state, plan: withUpkeep(planned.plan, kept) };

@@ -380,6 +380,8 @@ const inEveryPhase = {
   orderId: v.nullable(v.string()),
   /** An operator gave the command `failover`, which overrides the gate. */
   isForced: v.exactOptional(v.boolean()),
+  /** Present in a move back after an `abort`: whether the way there had copied every session. */
+  wasCopied: v.exactOptional(v.boolean()),
   from: SideName,
   /** The same in a rebuilding. */
   to: SideName,

@@ -4,7 +4,7 @@ import { RETAINED_GROUP } from '../../src/core/observation.ts';
 import { T0 } from '../core/world.ts';
 import type { MemoryStore } from '../fakes/memory-store.ts';
 import type { Played, Script } from './drive.ts';
-import { asks, FAULT_MS, MINUTE_MS, play, strike } from './play.ts';
+import { asks, FAULT_MS, MINUTE_MS, onceIn, ordered, play, strike } from './play.ts';
 import type { Member, TwoSides } from './two-sides.ts';
 
 const NO_STANDBY = { standby: false, sessions: false };
@@ -126,6 +126,48 @@ describe('a stalled cluster with a standby', () => {
     expect(played.reports.some(({ failover }) => failover?.phase === 'undo')).toBe(true);
     expect([destroyed(played), played.state.failover]).toEqual([[], null]);
   });
+});
+
+describe('a failover that ends under health checks of type ELB hands no member to Auto Scaling', () => {
+  it.each<[string, (world: TwoSides) => void]>([
+    ['stalls', (world) => becomes(world, 0, 'stalled', 1, 2, 3)],
+    ['loses its database', (world) => Object.assign(world, { isDatabaseDown: true })],
+  ])('when it is rolled back, and the old group %s meanwhile', async (_, fault) => {
+    const happens: Script['happens'] = (world, store) => {
+      ordered(world, store);
+      world.at(FAULT_MS + 5_000, () => fault(world));
+    };
+    const played = await playFor(9, { happens, isCheckedByBalancer: true, isMute: true });
+    expect([destroyed(played), played.state.failover]).toEqual([[], null]);
+  });
+
+  it('when the new group stalls while the old one is retired', async () => {
+    const happens: Script['happens'] = (world, store) => {
+      ordered(world, store);
+      onceIn('retire', { world, store }, () => becomes(world, 0, 'stalled', 4, 5, 6));
+    };
+    expect(destroyed(await playFor(4, { happens, isCheckedByBalancer: true }), 6)).toEqual([
+      1, 2, 3,
+    ]);
+  });
+});
+
+it('an abort whose move back fails retains the stalled group', async () => {
+  const happens: Script['happens'] = (world, store) => {
+    strike(3, 'stalled')(world);
+    onceIn('drain', { world, store }, () => asks(world, store, 'abort'));
+  };
+  const played = await playFor(8, {
+    happens,
+    unreachable: 40,
+    isCheckedByBalancer: true,
+    policy: { stallFailoverMs: 20_000 },
+  });
+  expect([destroyed(played), played.state.retained?.side, played.state.failover]).toEqual([
+    [],
+    'blue',
+    null,
+  ]);
 });
 
 describe('the retained group', () => {

@@ -63,9 +63,8 @@ describe('a cluster that was rebuilt in place and booted slowly', () => {
     expect(state.failover).toBeNull();
     expect(world.groups.blue.suspended).toEqual([]);
     expect(world.serving()).toEqual(world.members.slice(-3));
-    // No instance was launched after Auto Scaling's processes had been suspended.
-    const [still] = world.acts.filter(({ act }) => act.kind === 'suspend');
-    expect(world.members.at(-1)?.launchedAtMs).toBeLessThan(still?.atMs ?? 0);
+    // The three that died, and their three replacements.
+    expect(world.members).toHaveLength(6);
   });
 
   it('stays although its marks cannot be taken back: replacing is left suspended, and that is said', async () => {
@@ -85,9 +84,9 @@ describe('a cluster that was rebuilt in place and booted slowly', () => {
     expect(state).toMatchObject({ failover: null, sides: { blue: { cluster: 'Quorate' } } });
     expect(world.serving()).toHaveLength(3);
     expect(world.groups.blue.suspended).toContain('ReplaceUnhealthy');
-    expect(reports.flatMap(({ failover }) => failover?.because ?? []).at(-1)).toMatch(
-      /blue is left as it is: Auto Scaling would replace i-\d+, which works/,
-    );
+    expect(
+      reports.flatMap(({ outcome }) => (outcome?.kind === 'acted' ? outcome.outcomes : [])),
+    ).toContainEqual(expect.objectContaining({ kind: 'markHealthy', outcome: 'failed' }));
   });
 });
 

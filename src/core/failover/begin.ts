@@ -23,6 +23,7 @@ import {
   otherSide,
   type TargetState,
 } from '../observation.ts';
+import { lastCopyRisk } from '../safety/last-copy.ts';
 import { untagged } from '../safety/ownership.ts';
 import { failedRemedy } from '../safety/remedy.ts';
 import { blocksDuringRestart, graceEndOf } from '../safety/restart-grace.ts';
@@ -31,6 +32,7 @@ import {
   type Diagnosis,
   evictionsOf,
   type Failover,
+  HURTING,
   hostOf,
   isHeldBy,
   majorityOf,
@@ -252,8 +254,17 @@ export const wayOut = (situation: Situation, kind: 'loss' | 'order'): Way => {
   return { path: 'rebuild', because, expected: isSeen ? lostInPlace : UNTOLD, against };
 };
 
-const lossWithQuorum = ({ policy }: Situation): string =>
-  policy.standby && !policy.sessions ? NO_MAPS : NOTHING;
+const lossWithQuorum = (situation: Situation): string => {
+  const { policy, nodes } = situation;
+  if (!policy.standby) return NOTHING;
+  if (!policy.sessions) return NO_MAPS;
+  const atRisk = nodes.filter(
+    (node) => HURTING.includes(node.condition) && lastCopyRisk(situation, node) !== null,
+  );
+  return atRisk.length === 0
+    ? NOTHING
+    : `the sessions that only ${atRisk.map(({ instanceId }) => instanceId).join(' and ')} hold: a failover kills unhealthy members`;
+};
 
 const NO_MAPS = 'every session: the fleets file names no maps to carry';
 const NOTHING = 'no session that can be read';

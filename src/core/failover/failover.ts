@@ -3,7 +3,7 @@
 import { type Act, acting, type Hold, heldBy, type Planned, type Tick, watching } from '../acts.ts';
 import { interrupted } from '../evictions.ts';
 import { otherSide, targetOf } from '../observation.ts';
-import { blocksDestruction } from '../safety/gate.ts';
+import { blocksDestruction, isForcedFailover } from '../safety/gate.ts';
 import {
   type Diagnosis,
   type Failover,
@@ -15,8 +15,8 @@ import {
   withEnd,
   withSide,
 } from '../state.ts';
-import { isCarried, jobToUndo } from './sessions.ts';
-import { restore, shrinkOneByOne, withStale } from './undo.ts';
+import { isCarried, isRestoring, jobToUndo, reportOf } from './sessions.ts';
+import { restore, shrinkOneByOne, withRetainedGroup, withStale } from './undo.ts';
 
 const enter = (tick: Tick, state: State, failover: Failover): Planned => {
   const phaseSinceMs = tick.observation.nowMs;
@@ -36,11 +36,16 @@ export const nextPhase = (
 
 export const beginUndo = (
   tick: Tick,
-  failover: Failover,
+  given: Failover,
   undoneFor: string,
   more: { readonly abortedFor?: string; readonly isStandbyFit?: true } = {},
-): Planned =>
-  enter(tick, tick.state, {
+): Planned => {
+  // A move back that fails leaves the original group as the only holder of the sessions that were never copied.
+  const isRetained = given.wasCopied === false && given.phase !== 'undo';
+  const { state, failover } = isRetained
+    ? withRetainedGroup(tick, given, given.to)
+    : { state: tick.state, failover: given };
+  return enter(tick, state, {
     abortedFor: null,
     isSwitchAsked: failover.phase === 'switch',
     ...failover,
@@ -49,6 +54,7 @@ export const beginUndo = (
     undoneFor,
     changed: withStale(failover, isCarried(failover)),
   });
+};
 
 export const carryOut = (
   tick: Tick,
@@ -67,7 +73,7 @@ export const blocksInFailover = (
   { instanceId, isResponsive }: Diagnosis,
 ): readonly Hold[] => {
   const blocks = blocksDestruction(tick, instanceId);
-  const isSpared = isResponsive === true && tick.state.failover?.isForced !== true;
+  const isSpared = isResponsive === true && !isForcedFailover(tick.state);
   return blocks.length === 0 && isSpared
     ? [heldBy('I13', 'an automatic failover kills no responsive member', instanceId)]
     : blocks;
@@ -157,6 +163,10 @@ export const moveBack = (
   state: State = tick.state,
 ): Planned => {
   const fence = state.fence + 1;
+  const report = reportOf(tick.observation, failover);
+  const wasCopied =
+    !tick.policy.sessions ||
+    (!isRestoring(failover) && report?.unreachable === 0 && report.passes >= 1);
   const back: Failover = {
     ...failover,
     fence,
@@ -165,14 +175,15 @@ export const moveBack = (
     begunBy: 'order',
     isPlanned: false,
     isForced: false,
+    wasCopied,
     orderId: null,
     from: failover.to,
     to: failover.from,
     courier: null,
-    // The new job ends the old one. If this move fails, the side that users have left is removed.
+    // The new job ends the old one. If this move fails, the side that users have left is removed, unless it was never copied.
     changed: [
       ...failover.changed.filter(({ what }) => what !== 'courier'),
-      { what: 'size', side: failover.from, min: 0, desired: 0 },
+      ...(wasCopied ? [{ what: 'size', side: failover.from, min: 0, desired: 0 } as const] : []),
     ],
   };
   const { nowMs } = tick.observation;

@@ -144,8 +144,12 @@ const onNewSide = (tick: Tick, failover: Failover): Planned => {
   const { state } = tick;
   // The new size is the fleet's from now on, and users are where they belong.
   const changed = failover.changed.filter(({ what }) => what !== 'size');
-  const { retirement } = state;
+  const { retirement, retained } = state;
   const next = withChange({ ...failover, changed }, [
+    // An undo had begun to retain the group that has the traffic after all.
+    retained === undefined
+      ? null
+      : { what: 'processes', side: retained.side, processes: retained.processes },
     retirement && { what: 'standby', side: failover.from, node: targetOf(retirement) },
   ]);
   const there = swapped(state);
@@ -164,7 +168,7 @@ const swapped = (state: State): State => {
   const seats = state.sides[active].core.map((instanceId, at) => ({ seat: at + 1, instanceId }));
   // All of them were about members of the old side.
   const ended = { evictions: [], aside: [], retirement: null };
-  const { remedy: _, ...rest } = withSide(state, active, { seats });
+  const { remedy: _remedy, retained: _retained, ...rest } = withSide(state, active, { seats });
   return { ...rest, active, ...ended };
 };
 

@@ -18,7 +18,7 @@ import { harmProblems } from '../safety/ownership.ts';
 import { type Failover, isCurable, type SideDiagnosis } from '../state.ts';
 import { carryOut, isLate, nextPhase, planUndo } from './failover.ts';
 import { isCarried, isLevel, reportOf, withCourier } from './sessions.ts';
-import { isCourierOver, restore } from './undo.ts';
+import { isCourierOver, restore, withRetainedGroup } from './undo.ts';
 
 const KEPT = heldBy(
   'I10',
@@ -54,26 +54,10 @@ export const drain = (tick: Tick, failover: Failover, seen: SideDiagnosis | null
   return carryOut(tick, failover, [act], 'the courier finishes what it has in hand');
 };
 
-/** The failover ends, and the old group keeps running. Its suspended processes become the matter of retained.ts. */
+/** The failover ends, and the old group keeps running. */
 const retain = (tick: Tick, failover: Failover): Planned => {
-  const { state, observation } = tick;
-  const side = failover.from;
-  const there = failover.changed.filter(
-    (entry) => (entry.what === 'processes' || entry.what === 'standby') && entry.side === side,
-  );
-  const still = state.still?.side === side ? state.still : null;
-  const processes = there.flatMap((entry) => (entry.what === 'processes' ? entry.processes : []));
-  const standingBy = there.find((entry) => entry.what === 'standby')?.node;
-  const retained = {
-    side,
-    sinceMs: observation.nowMs,
-    processes: [...new Set([...processes, ...(still?.processes ?? [])])],
-    untilMs: 0,
-    ...(standingBy && { standingBy }),
-  };
-  const changed = failover.changed.filter((entry) => !there.includes(entry));
-  const next = { ...state, retained, still: still === null ? state.still : null };
-  return nextPhase(tick, { ...failover, changed }, 'settle', next);
+  const kept = withRetainedGroup(tick, failover, failover.from);
+  return nextPhase(tick, kept.failover, 'settle', kept.state);
 };
 
 const isEnding = (observation: Observation, failover: Failover): boolean =>

@@ -10,6 +10,7 @@ import {
   isDetached,
   isSetAside,
   type Observation,
+  type SideName,
 } from '../observation.ts';
 import {
   activeSide,
@@ -141,6 +142,31 @@ export const withStale = ({ changed, to }: Failover, isCarried: boolean): Failov
       ? { ...entry, isStale: true }
       : entry,
   );
+
+/** A group keeps running after the failover. What was changed there becomes the matter of retained.ts, and is not undone. */
+export const withRetainedGroup = (
+  { state, observation }: Tick,
+  failover: Failover,
+  side: SideName,
+): { readonly state: State; readonly failover: Failover } => {
+  const there = failover.changed.filter(
+    (entry) => (entry.what === 'processes' || entry.what === 'standby') && entry.side === side,
+  );
+  const still = state.still?.side === side ? state.still : null;
+  const processes = there.flatMap((entry) => (entry.what === 'processes' ? entry.processes : []));
+  const standingBy = there.find((entry) => entry.what === 'standby')?.node;
+  const retained = {
+    side,
+    sinceMs: observation.nowMs,
+    processes: [...new Set([...processes, ...(still?.processes ?? [])])],
+    untilMs: 0,
+    ...(standingBy && { standingBy }),
+  };
+  return {
+    state: { ...state, retained, still: still === null ? state.still : null },
+    failover: { ...failover, changed: failover.changed.filter((entry) => !there.includes(entry)) },
+  };
+};
 
 export const withChange = (failover: Failover, more: readonly (Changed | null)[]): Failover => ({
   ...failover,

@@ -33,7 +33,7 @@ export const backupsAfter = (
   const { nowMs, startedAtMs } = observation;
   const isGap =
     before.cluster === 'Blind' || Math.abs(startedAtMs - before.lastTickMs) > policy.blindGapMs;
-  const known = { ...(before.backups ?? UNKNOWN), ...(isGap && { watchedSinceMs: nowMs }) };
+  const known = { ...backupsOf(before), ...(isGap && { watchedSinceMs: nowMs }) };
   const resync = resyncAfter(before, now, observation);
   // Without a healthy member, no member list counts.
   if (now.core.length === 0) return { backups: known, resync };
@@ -51,6 +51,8 @@ const UNKNOWN: Backups = {
   safeRounds: 0,
   watchedSinceMs: 0,
 };
+
+export const backupsOf = ({ backups = UNKNOWN }: SideMemory): Backups => backups;
 
 /** The node at an address. EC2 reuses addresses, so the newest one counts. */
 export const nodeAt = (
@@ -74,13 +76,18 @@ const missingFrom = (listed: readonly Member[], members: readonly Member[]): rea
 
 /** A joiner is added at once: a migration never lowers the number of copies. A lost member stays until backups are in sync without it. */
 const withChanges = (backups: Backups, listed: readonly Member[], nowMs: number): Backups => {
-  const { members, askingSinceMs } = backups;
+  const { askingSinceMs } = backups;
+  const missing = missingFrom(listed, backups.members);
+  // A member outside the group that returns to its address is another process, and only its absence shows that.
+  const members = backups.members.map((each) =>
+    each.sinceMs === 0 && missing.includes(each) ? { ...each, sinceMs: -1 } : each,
+  );
   const known = new Set(members.map(({ address }) => address));
   const joined = members.length === 0 ? [] : listed.filter(({ address }) => !known.has(address));
   if (joined.length > 0)
     return { ...backups, members: [...members, ...joined], askingSinceMs: nowMs, safeRounds: 0 };
-  const isChanged = members.length === 0 || missingFrom(listed, members).length > 0;
-  return isChanged ? { ...backups, askingSinceMs: askingSinceMs ?? nowMs } : backups;
+  const isChanged = members.length === 0 || missing.length > 0;
+  return isChanged ? { ...backups, members, askingSinceMs: askingSinceMs ?? nowMs } : backups;
 };
 
 const withAnswers = (

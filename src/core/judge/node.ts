@@ -81,7 +81,8 @@ export const diagnoseNode = (judged: Judged, context: ClusterContext): Diagnosis
     crawling === null ? conditionOf(judged, context) : named('Stuck', crawling.cause),
     memory,
   );
-  const isUnresponsive = isOverdue && failing.evidence !== 'stuck';
+  const isUnresponsive =
+    isOverdue && failing.evidence !== 'stuck' && contentObservers(judged, policy).length === 0;
   const ripe = suspicion === null || observation.nowMs >= suspicion.ripeAtMs;
   const patient = !ripe && memory.condition !== 'Unknown';
   return {
@@ -377,7 +378,10 @@ const conditionOfFailing = (judged: Judged, context: ClusterContext): Named => {
   const { instance, memory, verdict, timers } = judged;
   const { policy, observation, core, listed } = context;
   if (verdict.verdict !== 'fails') return named('Unknown', 'is not failing');
-  const { cause, evidence } = verdict;
+  const stall = verdict.byObserver.find(
+    (each) => each.says === 'fails' && each.evidence === 'stuck',
+  );
+  const { cause, evidence } = stall?.says === 'fails' ? stall : verdict;
   const isListed = listed.has(instance.address);
   const isYoung = observation.nowMs - instance.launchedAtMs < policy.startupGraceMs;
   const isStalledAlone = evidence === 'stuck' && core.length === 0;
@@ -408,15 +412,13 @@ const conditionOfFailing = (judged: Judged, context: ClusterContext): Named => {
  * or its peers confirm the failure.
  */
 const disagreementOf = (judged: Judged, context: ClusterContext): string | null => {
-  const { instance, verdict, timers } = judged;
+  const { instance, timers } = judged;
   const { policy, core, troubled, cuts } = context;
   const { rounds, nowMs } = context.observation;
   const complaints = Object.entries(timers.streaks).filter(([, each]) =>
     lastedWholeTolerance(policy, each),
   );
-  const content = observersOf(verdict.byObserver, 'works').filter((observer) =>
-    complaints.every(([complainer]) => complainer !== observer),
-  );
+  const content = contentObservers(judged, policy);
   if (content.length > 0) return `but ${content.join(' and ')} gets good answers`;
   if (complaints.filter(([, { reached }]) => reached).length >= 2) return null;
   if (isDown(instance)) return null;
@@ -437,6 +439,13 @@ const disagreementOf = (judged: Judged, context: ClusterContext): string | null 
   if (isTold && (complaints.length >= 2 || troubled.length === 0)) return null;
   return 'and only our own probes say so';
 };
+
+/** Probers that get good answers, and that have not complained for a whole tolerance before. */
+const contentObservers = ({ verdict, timers }: Judged, policy: Policy): readonly string[] =>
+  observersOf(verdict.byObserver, 'works').filter((observer) => {
+    const streak = timers.streaks[observer];
+    return streak === undefined || !lastedWholeTolerance(policy, streak);
+  });
 
 /** No observer reaches the host, and other witnesses agree; or no command can be run on it. */
 const isHostSilent = (judged: Judged, context: ClusterContext): boolean => {

@@ -274,10 +274,12 @@ const failedBy = (
 export const suspicionOf = (policy: Policy, timers: Timers, cause: string): Suspicion | null => {
   const { failingSinceMs, streaks } = timers;
   if (failingSinceMs === null) return null;
-  const [last] = Object.values(streaks)
-    .map((streak) => expiryOf(policy, streak))
-    .sort((a, b) => b.ripeAtMs - a.ripeAtMs);
-  return last === undefined ? null : { ...last, sinceMs: failingSinceMs, cause };
+  const expiries = Object.values(streaks).map((streak) => expiryOf(policy, streak));
+  const [last] = expiries.sort((a, b) => b.ripeAtMs - a.ripeAtMs);
+  if (last === undefined) return null;
+  // A member that still answers one prober is stalled, however silent it is for the other.
+  const isStalled = expiries.some(({ evidence }) => evidence === 'stuck');
+  return { ...last, ...(isStalled && { evidence: 'stuck' }), sinceMs: failingSinceMs, cause };
 };
 
 /** Whether an observer complained for a whole tolerance. */

@@ -36,8 +36,15 @@ export const blocksDestruction = (
 };
 
 const isOverridden = (state: State, instanceId: InstanceId): boolean =>
-  (state.failover?.isForced === true && state.failover.from === state.active) ||
+  isForcedFailover(state) ||
   evictionsOf(state).some((each) => each.instanceId === instanceId && each.begunBy === 'order');
+
+/** An operator's failover overrides the gate in the group that it leaves, and only until it has switched, ended or is rolled back. */
+export const isForcedFailover = ({ failover, active }: State): boolean =>
+  failover?.isForced === true &&
+  failover.from === active &&
+  failover.phase !== 'undo' &&
+  failover.phase !== 'settle';
 
 /** What the gate has against the destructive actions of a plan. */
 export const blocksPlan = (situation: Situation, { plan, state }: Planned): readonly Hold[] => {
@@ -76,7 +83,7 @@ const victimOf = ({ state, nodes }: Situation, act: Act): InstanceId | null => {
 
 /**
  * Whether the old group may be retired after a failover: its sessions were copied and verified, or none of the members that held them
- * responds. Maps that the fleets file does not name are not protected.
+ * responds. Where the fleets file names no maps, only a stalled group is kept.
  *
  * @param old the old group; `null` while it cannot be read
  */
@@ -85,11 +92,15 @@ export const mayRetireGroup = (
   failover: Failover,
   old: SideDiagnosis | null,
 ): boolean => {
-  if (!situation.policy.sessions || isCopyVerified(situation, failover)) return true;
+  if (isCopyVerified(situation, failover)) return true;
+  if (!situation.policy.sessions)
+    return old?.nodes.every(({ condition }) => condition !== 'Stuck') ?? true;
   if (old === null) return false;
+  // Only in a move back has a group that started during the failover served users.
+  const isEmpty = (instanceId: InstanceId): boolean =>
+    failover.wasCopied === undefined &&
+    (old.memory.nodes[instanceId]?.uuidSinceMs ?? 0) > failover.startedAtMs;
   return old.nodes.every(
-    ({ instanceId, isResponsive }) =>
-      isResponsive !== true ||
-      (old.memory.nodes[instanceId]?.uuidSinceMs ?? 0) > failover.startedAtMs,
+    ({ instanceId, isResponsive }) => isResponsive !== true || isEmpty(instanceId),
   );
 };

@@ -3,7 +3,13 @@ import { describe, expect, it } from 'vitest';
 import { type Act, acting, type Situation } from '../../../src/core/acts.ts';
 import type { CourierReport } from '../../../src/core/observation.ts';
 import { blocksPlan, mayRetireGroup } from '../../../src/core/safety/gate.ts';
-import { activeSide, type Failover, type Fence, type State } from '../../../src/core/state.ts';
+import {
+  activeSide,
+  type Failover,
+  type Fence,
+  onward,
+  type State,
+} from '../../../src/core/state.ts';
 import { addressOf, idOf, T0 } from '../world.ts';
 import { play, STALLED, type Story } from './cluster.ts';
 import { failoverTo } from './failover.ts';
@@ -79,6 +85,19 @@ describe('a plan against a member that may hold the last copy', () => {
     ],
   ])('within %s', (_, change, rails) => {
     expect(railsAgainst(spared, [kill(3)], { failover: failoverTo(change) })).toEqual(rails);
+  });
+
+  it("after an operator's failover has ended or is rolled back", () => {
+    const forced = failoverTo({ isForced: true });
+    const undoing = {
+      ...forced,
+      phase: 'undo',
+      undoneFor: '',
+      abortedFor: null,
+      isSwitchAsked: false,
+    } as const;
+    for (const failover of [undoing, onward(forced, 'settle')])
+      expect(railsAgainst(spared, [kill(3)], { failover })).toEqual(['I13']);
   });
 });
 
@@ -164,7 +183,15 @@ describe('the old group after a failover', () => {
     expect(mayGo({ passes: 0 }, responsive, { startedAtMs: T0 - 60_000 })).toBe(true);
   });
 
-  it('may go when the fleets file names no maps to copy', () => {
-    expect(mayGo({ passes: 0 }, responsive, {}, false)).toBe(true);
+  it('stays in a move back, although its members started during the failover', () => {
+    expect(mayGo({ passes: 0 }, responsive, { startedAtMs: T0 - 60_000, wasCopied: true })).toBe(
+      false,
+    );
+  });
+
+  it('may go when the fleets file names no maps to copy, unless it is stalled', () => {
+    const healthy = situationOf({ nodes: {}, untilS: 0 });
+    const groups = [healthy, null, responsive];
+    expect(groups.map((old) => mayGo({ passes: 0 }, old, {}, false))).toEqual([true, true, false]);
   });
 });

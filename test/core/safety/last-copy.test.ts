@@ -91,6 +91,31 @@ describe('a stalled member', () => {
     expect(play({ ...story, untilS: 30 }).kills).toEqual(['25 kill 3']);
   });
 
+  it.each(['hung', 'off'] as const)('stays responsive while one prober finds it %s', (is) => {
+    const nodes = {
+      3: (s: number, observer: string) =>
+        s < 1 ? 'healthy' : s >= 20 && observer === 'probe-b' ? is : STALLED,
+    } as const;
+    expect(play({ nodes, backups: () => false, untilS: 60 })).toMatchObject({
+      kills: [],
+      blocks: ['I13 i-3'],
+    });
+  });
+
+  it('is spared after a member outside the group was restarted', () => {
+    const outsiders = (s: number) => (s < 1 || s >= 10 ? [9] : []);
+    expect(
+      play({ nodes: { 3: { 20: STALLED } }, outsiders, backups: (s) => s < 1, untilS: 30 }).blocks,
+    ).toEqual(['I13 i-3']);
+  });
+
+  it("is evicted by an operator's command also during the graceful replacement of another", () => {
+    const orders = { 1: ['replace', 1], 20: ['evict', 3] } as const;
+    expect(
+      play({ size: 5, nodes: { 3: { 5: STALLED }, 4: { 5: STALLED } }, orders, untilS: 22 }).kills,
+    ).toEqual(['20 kill 3']);
+  });
+
   it('is spared while another member hangs, and after that one is killed', () => {
     const { kills, blocks } = play({
       ...FIVE,
