@@ -80,9 +80,7 @@ export const createServices = (
   let agent: Agent = 'current';
   const { hypervisor } = options;
   dispatch.serve(ssmHandlers({ ssm, instances, hypervisor, agent: () => agent }));
-  const carryLater = async (): Promise<void> =>
-    void carry().catch((error: unknown) => onFailure('deliver events', error));
-  dispatch.serve(eventHandlers(dispatch, options.deliversLater === true ? carryLater : carry));
+  dispatch.serve(eventHandlers(dispatch, options.deliversLater ? later(carry, onFailure) : carry));
   const oneOffs = createOneOffs({ clients: dispatch.clients, authority, lookup, onFailure });
   dispatch.serve(oneOffs.handlers);
   const sources = { moto: dispatch.moto, raw, targets: eventTargets };
@@ -230,6 +228,12 @@ const createFunctionParts = (options: RegionOptions, means: FunctionMeans) => {
   dispatch.serve(handlers);
   return { invocations, schedules, alarms };
 };
+
+/** Starts a delivery and does not wait for it. */
+const later =
+  (carry: () => Promise<void>, onFailure: (what: string, error: unknown) => void) =>
+  async (): Promise<void> =>
+    void carry().catch((error: unknown) => onFailure('deliver events', error));
 
 const eventHandlers = ({ forward }: Dispatch, carry: () => Promise<void>): Handlers => ({
   events: {
