@@ -62,7 +62,7 @@ const onlyOneZoneSeen: Scenario = {
     },
   },
   expect: (played) =>
-    said(played, /one prober alone reaches the members that work, all in .*b, which may be cut/),
+    said(played, /only one prober reaches the healthy members, all in .*b, which may be cut/),
 };
 
 const PAUSE_MS = 14_000;
@@ -93,7 +93,7 @@ const pauseBesideCutZone: Scenario = {
       await mendZone(stage, cast, zoneBeside(stage, cast));
     },
   },
-  expect: (played) => said(played, /0 sound members in 3 seats would be left, 2 are needed/),
+  expect: (played) => said(played, /eviction would break quorum: 0 of 3 healthy, 2 required/),
 };
 
 /** All at once, and all back after the same time. */

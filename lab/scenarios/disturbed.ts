@@ -142,7 +142,7 @@ const controllerDies: Scenario = {
     return [
       ...(deaths === 2 ? [] : [`the controller died ${deaths} times, not twice`]),
       ...oneOfEach(played),
-      ...said(played, /evict, taken up again/),
+      ...said(played, /evict, resumed/),
     ];
   },
 };

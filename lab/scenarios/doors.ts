@@ -107,7 +107,7 @@ const orderedEviction: Scenario = {
     ...once('replaced by a newcomer', played.launched.length),
     ...answered(played, [
       /"ok":true.*is paused/,
-      /"ok":false,"why":"refused".*I5: paused by lab/,
+      /"ok":false,"why":"refused".*\(I5\): paused by lab/,
       /"ok":true.*resumed/,
     ]),
     ...(DONE.test(answersOf(played, 'command').at(-2) ?? '')

@@ -24,7 +24,7 @@ const hostVanishes: Scenario = {
   strikes: 'member',
   strike: vanish,
   expect: async (played) => [
-    ...named(played, 'Zombie: cannot be reached, yet the core lists it'),
+    ...named(played, 'Zombie: cannot be reached, but is still a cluster member'),
     ...once('replaced by a newcomer', played.launched.length),
     ...fenced(played),
     ...(await noFenceLeft(played)),
@@ -95,7 +95,7 @@ const retiringInstance: Scenario = {
   },
   drainS: DRAIN_S,
   expect: (played) => [
-    ...named(played, 'Impaired: works, but AWS says instance-retirement'),
+    ...named(played, 'Impaired: responds, but AWS says instance-retirement'),
     ...leftInGoodOrder(played),
   ],
 };
@@ -117,7 +117,7 @@ const leakingMember: Scenario = {
   cureCapMs: 1_000 * FULL_AFTER_S,
   offCapS: FULL_AFTER_S + 60,
   expect: (played) => [
-    ...named(played, 'Impaired: works, but runs out of Metaspace in'),
+    ...named(played, 'Impaired: responds, but runs out of Metaspace in'),
     ...leftInGoodOrder(played),
   ],
 };

@@ -64,7 +64,7 @@ const oldClusterRecovers: Scenario = {
   mayStay: true,
   expect: (played) => [
     ...stayed(played),
-    ...said(played, /the old cluster works again/),
+    ...said(played, /the old cluster has recovered/),
     ...(played.launched.length > 0 ? [] : ['no new cluster was ever on its way']),
     ...(ordered(played, 'kill').length > 0 ? ['a member that works was killed'] : []),
   ],
@@ -193,7 +193,7 @@ const noCapacity: Scenario = {
   },
   expect: (played) => [
     ...moved(played),
-    ...said(played, /waits for the instances of the other side, 0 of 3 are there/),
+    ...said(played, /waiting for the standby instances, 0 of 3 launched/),
   ],
 };
 
@@ -284,7 +284,7 @@ const courierShutOff: Scenario = {
   },
   expect: (played) => [
     ...stayed(played),
-    ...said(played, /no word of its courier for .* a gateway endpoint for DynamoDB/),
+    ...said(played, /session replication has not reported for .* a gateway endpoint for DynamoDB/),
   ],
 };
 

@@ -37,7 +37,7 @@ export const databaseDown: Scenario = {
       await all([...victims, ...peers], (id) => faults.database(id, 'up')),
   },
   expect: (played) => [
-    ...told(played, /: users fail, and no member is to blame/, LAST),
+    ...told(played, /: requests are failing, but all members are healthy/, LAST),
     ...nothingReplaced(played),
   ],
 };

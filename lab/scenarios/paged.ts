@@ -12,7 +12,7 @@ import { at, type Cast, type Node, type Played, type Scenario } from './scenario
 import { hang } from './single-node.ts';
 import { misread, type Typed, type } from './typed.ts';
 
-export const LAST = /: (all is well again|recovered)/;
+export const LAST = /: recovered/;
 const TEST = /this is only a test/;
 
 /** About incidents; a test message comes beside them. */
@@ -88,10 +88,10 @@ const pagedEviction: Scenario = {
     return await hang.strike(stage, cast);
   },
   expect: (played) => [
-    ...told(played, /: replaces sick member i-/, LAST),
+    ...told(played, /: evicting unhealthy member i-/, LAST),
     ...tested(played),
     ...misread(typed, {
-      status: /Degraded.*\nnow +(evicts|replaces) i-.*\nyou +nothing to do/,
+      status: /Degraded.*\nnow +(evicting|replacing) i-.*\nyou +nothing to do/,
     }),
   ],
 };
@@ -117,10 +117,10 @@ const pagedLoss: Scenario = {
     return await at(all(cast.victims, (id) => stage.faults.hang(id)));
   },
   expect: (played) => [
-    ...told(played, /needs you: no majority/, /rebuilds the cluster/, LAST),
+    ...told(played, /needs you: quorum lost/, /rebuilding the cluster/, LAST),
     ...tested(played),
     ...misread(typed, {
-      status: /QuorumLost.*\nnow +waits for your order\nyou +quorate failover /,
+      status: /QuorumLost.*\nnow +waiting for your decision\nyou +quorate failover /,
       explain: /\nyou +quorate failover --dry-run /,
       'failover --dry-run': /would be accepted/,
     }),
@@ -177,10 +177,16 @@ const pagedShadow: Scenario = {
     return await holdStill(stage, cast.victim, HUNG_MS);
   },
   expect: (played) => [
-    ...told(played, /would replace sick member i-.*shadow/, /needs you: i-.* is unhealthy/, LAST),
+    ...told(
+      played,
+      /would evict unhealthy member i-.*shadow/,
+      /needs you: i-.* is unhealthy/,
+      LAST,
+    ),
     ...tested(played),
     ...misread(typed, {
-      status: /mode shadow\nnow +only watches \(shadow mode\): i-.* is sick\nyou +quorate plan /,
+      status:
+        /mode shadow\nnow +only monitoring \(shadow mode\): i-.* is unhealthy\nyou +quorate plan /,
     }),
   ],
 };

@@ -34,7 +34,7 @@ const hungMember: Scenario = {
     "One API server's process stops running but keeps its connections. Its peers wait for it: calls on every server " +
     'fail whenever they need a session that it owns or backs up, until the heart-beat time-out throws it out.',
   goalMs: KILL_GOAL_MS,
-  expect: (played) => named(played, 'Zombie: does not answer, yet the core lists it'),
+  expect: (played) => named(played, 'Zombie: does not answer, but is still a cluster member'),
   // Its peers drop it first. It must still be killed, or it could wake up and merge stale sessions into the cluster.
   whenTuned: { removesItself: true, expect: (played) => once('killed', kills(played).length) },
 };
@@ -199,7 +199,7 @@ const mostlyStopped: Scenario = {
   // Two good times can fall into the tolerance; from the last bad look until the next one, a second apart, nothing counts.
   goalMs: KILL_GOAL_MS + 2 * (MOSTLY_STOPPED.runsMs + 1_000),
   strike: stutter(MOSTLY_STOPPED),
-  expect: (played) => named(played, 'Zombie: does not answer, yet the core lists it'),
+  expect: (played) => named(played, 'Zombie: does not answer, but is still a cluster member'),
 };
 
 /** Hazelcast sends heart-beats every 5 s; this lets it miss two. */
@@ -235,7 +235,7 @@ const island: Scenario = {
     for (const peer of peers) await stage.faults.heal(victim.instanceId, peer.instanceId);
     return beganAtMs;
   },
-  expect: (played) => named(played, 'Island: works alone, apart from the core'),
+  expect: (played) => named(played, 'Island: runs alone, separately from the cluster'),
 };
 
 /** The victim lists itself alone, and no other member lists it. */

@@ -11,7 +11,7 @@ const PAUSE_MS = 6_000;
 
 /** It said that it tolerates what it sees, and nothing else acted either. */
 const toleratedOnly = (played: Played): readonly string[] => [
-  ...said(played, /does not answer for .* more are tolerated/),
+  ...said(played, /does not answer for .* of its tolerance left/),
   ...(played.launched.length === 0 ? [] : ['an instance was launched']),
 ];
 
@@ -105,7 +105,7 @@ const probersBlocked: Scenario = {
       for (const prober of PROBERS) await faults.heal(prober, victim.instanceId);
     },
   },
-  expect: (played) => named(played, 'Unreachable: .*only our own network path is cut'),
+  expect: (played) => named(played, 'Unreachable: .*only the network path from the probers is cut'),
 };
 
 const SCALED_SIZE = 6;

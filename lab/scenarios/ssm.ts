@@ -16,7 +16,7 @@ const noAgent: Scenario = {
   name: 'no-agent',
   title: 'A member hangs on a host without an SSM agent',
   story:
-    'A member hangs, and nothing can be run on its host: it never had an SSM agent. The kill is refused, which Quorate says. ' +
+    'A member hangs, and its host cannot run SSM commands: it never had an SSM agent. The kill is refused, which Quorate says. ' +
     'The hosts of the other members refuse the victim instead, so that it is out of every list; then the instance is ' +
     'replaced. A hung server cannot shut down, so in the end its power is cut.',
   goalMs: FENCE_GOAL_MS,

@@ -262,8 +262,7 @@ const hold = (still: Still, inventory: Inventory): Kept => {
   return {
     still: next,
     acts: [{ kind: 'suspend', side, processes, untilMs: next.untilMs }],
-    reason:
-      'Auto Scaling would replace members that work or start again: its health checks are held still',
+    reason: 'suspend Auto Scaling health checks, which would replace healthy or restarting members',
   };
 };
 
@@ -277,7 +276,7 @@ export const withScheduleOutcome = (still: Still, { kind, needsSchedule }: ActOu
 const letGo = ({ side, processes }: Still): Kept => ({
   still: null,
   acts: processes.length === 0 ? [] : [{ kind: 'unsuspend', side, processes, isScheduled: true }],
-  reason: "Auto Scaling's health checks go on",
+  reason: 'resume Auto Scaling health checks',
 });
 
 /**

@@ -40,8 +40,8 @@ const MITIGATE_MS = 30_000;
 const DELAYS = {
   /** The inventory cannot be read, or no prober sees the cluster. The alarm `blind` pages after two minutes. */
   blind: { notifyMs: CONFIRM_MS, pageMs: null },
-  /** A cluster that had quorum lacks it. */
-  quorum: pageAfter(CONFIRM_MS),
+  /** A cluster that had quorum lacks it. By default Quorate has decided on a failover after 20 s, and the page reports that decision. */
+  quorum: pageAfter(CONFIRM_MS + 2_000),
   /** No listener forwards to the active group. The inventory that shows this may be 15 s old already. */
   unrouted: pageAfter(8_000),
   /** A member is unresponsive, stalled or an island past its tolerance. An eviction normally reports it first. */

@@ -570,4 +570,7 @@ interface Around {
 export const inventoryOf = ({ state, observation }: Around, side: SideName): Reading<Inventory> =>
   side === state.active
     ? observation.inventory
-    : (observation.move?.other?.inventory ?? { ok: false, error: 'the other side was not read' });
+    : (observation.move?.other?.inventory ?? {
+        ok: false,
+        error: 'the standby group was not read',
+      });

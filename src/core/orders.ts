@@ -10,6 +10,7 @@ import { beginRetiringGroup, blocksRetiringGroup } from './failover/retained.ts'
 import type { Summary } from './history.ts';
 import { type InstanceId, isSame, type Order, RETAINED_GROUP } from './observation.ts';
 import { blocksDestruction } from './safety/gate.ts';
+import { describeBlock, ruleName } from './safety/names.ts';
 import { blocksEviction, blocksNextEvictionStep } from './safety/rules.ts';
 import {
   activeSide,
@@ -30,7 +31,7 @@ const WAITED_MS = 20_000;
 
 /** An order that no invocation decided in time. The caller was told so long ago, and may not want it any more. */
 const STALE_MS = 60_000;
-const STALE = 'I2: it is too old to be carried out: ask again with a new request id';
+const STALE = `${ruleName('I2')}: the command is too old to run: try again with a new request id`;
 
 /** Takes up the oldest order that is not decided yet; `null` when there is nothing to decide. */
 export const decideOrder = (tick: Tick): Planned | null => {
@@ -85,10 +86,7 @@ const holdsFleetOrder = (tick: Tick, kind: Order['kind'], way: Way): readonly Ho
   ...holdsMove(tick, kind, way),
 ];
 
-const BUSY_FAILOVER = heldBy(
-  'I1',
-  'a failover is under way: one at a time, ask again when it is over',
-);
+const BUSY_FAILOVER = heldBy('I1', 'a failover is under way: try again when that is done');
 
 /** Orders about the fleet as a whole. */
 const decideFleetOrder = (tick: Tick, order: Order): Planned | null => {
@@ -115,27 +113,30 @@ const holdsMove = (
   // Without quorum, a graceful replacement cannot finish, and must not stand in the way.
   const retirement = activeSide(state).loss === null ? state.retirement : null;
   const busy = retirement ?? (kind === 'move' ? inFlightOf(state) : null);
-  if (busy !== null) return [heldBy('I1', `${busy.instanceId} is on its way out: one at a time`)];
+  if (busy !== null) return [heldBy('I1', `${busy.instanceId} is being removed`)];
   if (kind !== 'move') return [];
   const { condition } = cluster;
   if (condition !== 'Quorate') {
-    return [heldBy('I3', `a planned move needs a Quorate cluster, this one is ${condition}`)];
+    return [heldBy('I3', `a planned switchover needs a Quorate cluster, this one is ${condition}`)];
   }
   if (!policy.sessions) return [heldBy('I3', NO_SESSIONS)];
   if (way.path === 'move') return [];
   return way.against.length > 0 ? way.against : [heldBy('I3', NO_STANDBY)];
 };
 
-const NO_SESSIONS = 'the fleets file names no sessions to carry: all users would be logged out';
-const NO_STANDBY = 'the fleets file names no standby to move to';
+const NO_SESSIONS =
+  'the fleets file names no session maps to replicate: all users would be logged out';
+const NO_STANDBY = 'the fleets file names no standby group';
 
 const decideAbort = (tick: Tick, order: Order): Planned => {
   const { failover } = tick.state;
-  if (failover === null) return refused(tick, order, 'I1: no failover is under way');
-  const state = withRecord(tick, order, { status: 'done', detail: 'it is being undone' });
+  if (failover === null) return refused(tick, order, `${ruleName('I1')}: no failover is under way`);
+  const state = withRecord(tick, order, { status: 'done', detail: 'it is being rolled back' });
   const next = { ...tick, state };
   const aborted = abort(next, failover, `${order.by}: ${order.reason}`);
-  return typeof aborted === 'string' ? refused(tick, order, `I1: ${aborted}`) : aborted;
+  return typeof aborted === 'string'
+    ? refused(tick, order, `${ruleName('I1')}: ${aborted}`)
+    : aborted;
 };
 
 /** Members that serve are replaced in good order; others are evicted. */
@@ -158,7 +159,7 @@ const holdsOrder = (tick: Tick, order: NodeOrder, node: Diagnosis | undefined): 
       : blocksEviction(tick, instanceId, { isOrdered: true });
   }
   if (busy !== null) {
-    const reason = `${busy.instanceId} is on its way out: one at a time, ask again when it is over`;
+    const reason = `${busy.instanceId} is being removed: try again when that is done`;
     return [heldBy('I1', reason, instanceId)];
   }
   if (order.kind === 'replace' && node !== undefined && isWorking(node)) {
@@ -176,8 +177,7 @@ const isStoppedAtGate = (tick: Tick, node: Diagnosis): boolean => {
   );
 };
 
-const wordsOf = (holds: readonly Hold[]): string =>
-  holds.map(({ rail, reason }) => `${rail}: ${reason}`).join('; ');
+const wordsOf = (holds: readonly Hold[]): string => holds.map(describeBlock).join('; ');
 
 const reasonOf = ({ by, reason }: Order): string => `asked for by ${by}: ${reason}`;
 

@@ -20,34 +20,33 @@ export const namesOf = <Name extends string>(
  * Each with its meaning in one clause, as `quorate explain` tells it.
  */
 export const NODE_CONDITIONS = {
-  Healthy: 'works and is listed by the core',
-  Starting: 'launched or restarted within the start-up grace and not in the core yet',
-  Zombie: 'fails on its own evidence, yet others list it: it hurts them',
-  Stuck: 'answers, but its partition threads do no work: calls that need its data fail',
-  Island: 'works, but lists another cluster than the core: its users are in the wrong place',
-  Ghost: 'its instance is gone, yet the core lists it and waits for it',
+  Healthy: 'responds and is a cluster member',
+  Starting: 'launched or restarted within the startup grace, and not a cluster member yet',
+  Zombie: 'fails health checks but is still a cluster member',
+  Stuck: 'responds, but its partition threads are stalled: requests for its data fail',
+  Island: 'responds, but is split from the majority partition: its users see different data',
+  Ghost: 'its instance is gone, but it is still a cluster member and requests wait for it',
   Dead: 'fails, and no other member lists it',
-  Severed:
-    'works, but the link between it and another healthy member is cut; never evicted for that',
-  Unreachable: 'witnesses disagree; never acted on',
+  Severed: 'is healthy, but cannot reach another healthy member; never evicted for that',
+  Unreachable: 'the sources of evidence disagree; never evicted automatically',
   Impaired:
-    'works, but not for long: its instance is sick or will be taken, its application fails, or its memory fills',
-  Retiring: 'works, and is being replaced in good order',
-  Unknown: 'cannot be judged; never acted on',
+    'responds, but needs replacing: its instance is impaired or will be reclaimed, its application fails, or it is running out of memory',
+  Retiring: 'is healthy, and is being replaced gracefully',
+  Unknown: 'cannot be evaluated; never evicted automatically',
 } as const;
 
 export type NodeCondition = keyof typeof NODE_CONDITIONS;
 export const NodeCondition = v.picklist(namesOf(NODE_CONDITIONS));
 
 export const CLUSTER_CONDITIONS = {
-  Quorate: 'every seat is held by a working member of the core',
-  Degraded: 'the core has a majority of the seats, but something is bad',
-  Forming: 'members are starting, and may form a majority yet',
-  Split: 'a majority works, but not together: each part lists itself alone',
-  QuorumLost: 'some members work, and can be no majority any more',
-  Down: 'no member works',
-  Blind: 'no observer can see: hold still',
-  Unknown: 'cannot be judged: hold still',
+  Quorate: 'all expected members are healthy',
+  Degraded: 'has quorum, but is not fully healthy',
+  Forming: 'members are starting and may still reach quorum',
+  Split: 'split-brain: enough members respond, but no partition has quorum',
+  QuorumLost: 'some members are healthy, but too few for quorum',
+  Down: 'no member is healthy',
+  Blind: 'no prober can see the cluster: no automatic action',
+  Unknown: 'cannot be evaluated: no automatic action',
 } as const;
 
 export type ClusterCondition = keyof typeof CLUSTER_CONDITIONS;

@@ -151,17 +151,17 @@ const refusalForMember = (inventory: Reading<Inventory>, node: Target): Refusal 
   inventory.ok ? refusalForTarget(inventory.value, node, false) : null;
 
 const unowned = (side: SideName, inventory: Reading<Inventory>): Refusal | null => {
-  if (!inventory.ok) return { rail: 'I2', reason: `the ${side} side: ${inventory.error}` };
+  if (!inventory.ok) return { rail: 'I2', reason: `the ${side} group: ${inventory.error}` };
   if (inventory.value.groupTagged) return null;
   const [reason = 'the group is not tagged'] = notOptedIn(inventory.value);
-  return { rail: 'I11', reason: `the ${side} side: ${reason}` };
+  return { rail: 'I11', reason: `the ${side} group: ${reason}` };
 };
 
 /** Users must be on one of the sides, or in the middle of our own switch. Otherwise others are changing the routing. */
 const misrouted = (routing: Reading<Routing>): readonly Refusal[] => {
-  if (!routing.ok) return [{ rail: 'I2', reason: `where users go: ${routing.error}` }];
+  if (!routing.ok) return [{ rail: 'I2', reason: `the routing: ${routing.error}` }];
   return routing.value.side === null && routing.value.isHalf !== true
-    ? [{ rail: 'I5', reason: 'others have changed where the load balancer sends users' }]
+    ? [{ rail: 'I5', reason: 'the routing of the load balancer was changed from outside' }]
     : [];
 };
 

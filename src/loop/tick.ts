@@ -227,7 +227,7 @@ const act = async (
     plan.lastLook && 'target' in first ? lookOnceMore(context, state, first.target) : 'fails',
   ]);
   if (look === 'works') {
-    return { kind: 'stoodDown', reason: 'the last look found it working', untouched };
+    return { kind: 'stoodDown', reason: 'the final check found it healthy', untouched };
   }
   const refusal = look === 'unclear' ? UNCLEAR : refusalFor(fresh, state, plan);
   if (refusal !== null && !plan.acts.some(isReleasing)) {
@@ -255,7 +255,7 @@ const ask = async (
   return Object.fromEntries(await Promise.all(asked));
 };
 
-const UNCLEAR = { rail: 'I2', reason: 'the last look was unclear' } as const;
+const UNCLEAR = { rail: 'I2', reason: 'the final check was inconclusive' } as const;
 
 const leftMs = ({ deps }: TickContext, { untilMs }: Lease): number =>
   untilMs - LEASE_MARGIN_MS - deps.clock.nowMs();

@@ -24,17 +24,17 @@ export const caveatsOf = ({
   const caveats: (string | null)[] = [
     row.state === null ? 'this fleet was never watched: nothing is known of earlier ticks' : null,
     row.state !== null && ageMs > policy.blindGapMs
-      ? `the last tick was ${seconds(ageMs)} ago: tolerances begin anew`
+      ? `the last tick was ${seconds(ageMs)} ago: tolerances start again`
       : null,
     isLive(row.lease, nowMs)
       ? null
-      : 'no function watches now: due acts wait for the next scheduled run',
+      : 'the controller is not running now: due actions wait for the next scheduled run',
     inventory.ok ? null : `the inventory cannot be read: ${inventory.error}`,
     blind.length === 0 ? null : `${blind.join(' and ')} saw nothing`,
     canaryCaveat(activeSide(stepped.state)),
     ...memoryCaveats(activeSide(stepped.state), nowMs),
     tookMs > policy.lateAfterMs + SLOW_PROBES * policy.probeDeadlineMs
-      ? `looking took ${seconds(tookMs)}: the loop would not act on what is that old`
+      ? `probing took ${seconds(tookMs)}: the controller would not act on results that old`
       : null,
   ];
   return [
@@ -61,7 +61,7 @@ export const canaryCaveat = ({
   const lastedMs = muteSinceMs === null ? 0 : lastTickMs - muteSinceMs;
   return lastedMs < CONNECTING_MS
     ? null
-    : `stuck members cannot be named: for ${seconds(lastedMs)} no canary has got a connection to any member; set member.cluster in the fleets file to the cluster name that the members have, or member.canary to off`;
+    : `stuck members cannot be detected: for ${seconds(lastedMs)} the canary could not connect to any member; set member.cluster in the fleets file to the cluster name that the members have, or member.canary to off`;
 };
 
 /** Members of which nobody can foresee when their memory is full. */
@@ -84,15 +84,15 @@ export const memoryCaveats = (
 };
 
 const GAPS = {
-  untold: ['memory', 'nothing tells it, name its metrics in memory'],
+  untold: ['memory', 'no memory metrics: set `memory` in the fleets file'],
   free: ['Metaspace', 'it has no limit, set -XX:MaxMetaspaceSize'],
   classes: [
     'Metaspace',
-    'the JVM has unloaded many classes, so what is used may be garbage; or nothing tells it now',
+    'no recent reading, or the JVM has unloaded so many classes that usage may be garbage',
   ],
   heap: [
     'the heap',
-    'nothing has told yet what a full collection leaves; with G1 name the JMX exporter or Jolokia in memory',
+    'no reading after a full GC yet; with G1, set `memory` to the JMX exporter or Jolokia',
   ],
 } as const;
 

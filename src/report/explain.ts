@@ -142,7 +142,7 @@ const awsWord = (instance: Instance, nowMs: number): readonly string[] => [
   `EC2 ${instance.ec2State}`,
   `Auto Scaling ${instance.lifecycle}`,
   `load balancer ${instance.target}`,
-  `agent ${AGENT[String(instance.agentOnline)] ?? 'not told'}`,
+  `agent ${AGENT[String(instance.agentOnline)] ?? 'unknown'}`,
   ...instance.impairments.map((each) => describeImpairment(each, nowMs)),
   ...(instance.tagged ? [] : ['no tag quorate:fleet']),
 ];

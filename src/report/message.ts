@@ -5,12 +5,14 @@
 
 import { type ImpactKind, impactOf } from '../core/impact.ts';
 import { failureOf, isWhole } from '../core/incident.ts';
+import { ruleName } from '../core/safety/names.ts';
 import { seconds } from '../core/seconds.ts';
 import type { NodeCondition } from '../core/side.ts';
 import { activeSide, evictionsOf, type State } from '../core/state.ts';
 import type { Advice, Message, Report } from '../loop/ports.ts';
 import { isoSecond } from '../postmortem/units.ts';
 import { printable } from '../text/printable.ts';
+import { protectsData } from './alerts.ts';
 import { describeLoss, IMPACT_WORDS, lossHeadline } from './impact-words.ts';
 import { TOLD_ONCE } from './notifications.ts';
 import {
@@ -75,7 +77,7 @@ export const writeTest = (fleet: string, by: string, flags: string): Written => 
     `Why: ${by} asked for it.`,
     'Users: nothing is wrong.',
     'You: nothing to do. If it has paged you, resolve it by hand.',
-    'Next: messages about incidents come by this way, too.',
+    'Next: messages about incidents arrive the same way.',
     `More: npx quorate status ${flags}`,
   ]
     .map((line) => printable(line))
@@ -102,7 +104,7 @@ const linesOf = (told: Told, message: Message, flags: string): readonly string[]
   return [
     ...why.map((each) => `Why: ${each}.`),
     `Users: ${users}.`,
-    `Quorate: ${mode === 'act' ? quorate : 'only watches: this is shadow mode'}.`,
+    `Quorate: ${mode === 'act' ? quorate : 'takes no action in shadow mode'}.`,
     ...(topic === 'suspended' ? [] : suspensionLines(state)),
     `You: ${toDo(you === null ? null : adviceWords({ you }, flags), isLeft)}`,
     `Next: ${nextWords(mode, message)}.`,
@@ -133,7 +135,7 @@ const overTitle = ({ state: { incident } }: Message): string => {
     ...(incident?.loss === undefined ? [] : [lossHeadline(incident.loss)]),
     ...(incident?.failoverFailure === undefined ? [] : ['a failover failed']),
   ];
-  return costs.length === 0 ? 'all is well again' : `recovered, but ${costs.join(' and ')}`;
+  return costs.length === 0 ? 'recovered' : `recovered, but ${costs.join(' and ')}`;
 };
 
 const dataWords = (state: State): string => {
@@ -157,8 +159,8 @@ const overLines = (told: Told, message: Message, flags: string): readonly string
     ...(failure === undefined ? [] : [`Failover: failed and was rolled back: ${failure}.`]),
     ...(isScaledToZero ? [] : victims).map((id) =>
       nodes.some(({ instanceId, condition }) => instanceId === id && condition === 'Healthy')
-        ? `${id} works again.`
-        : `${id} is out of the cluster, and another instance has its place.`,
+        ? `${id} has recovered.`
+        : `${id} was replaced by a new instance.`,
     ),
     // The status is `Degraded` until these have ended as well, which may take minutes.
     ...left.map(({ instanceId }) => `Still: ${howIs(told, instanceId)}.`),
@@ -199,7 +201,7 @@ const WORDS: Readonly<
       };
     }
     return {
-      title: 'no majority',
+      title: 'quorum lost',
       why,
       users:
         'requests fail or hang; sessions that only the missing members hold are lost unless they return',
@@ -309,7 +311,7 @@ const WORDS: Readonly<
       (ids.length === 0 ? suspicion !== null : ids.includes(instanceId)) ? instanceId : [],
     );
     return {
-      title: `${named(sick)} is held back by ${holds[0]?.rail}`,
+      title: `${sick.length === 0 ? 'action' : `eviction of ${sick.length === 1 ? sick[0] : named(sick)}`} blocked: ${ruleName(holds[0]?.rail ?? '')}`,
       why: sick.map((id) => howIs(told, id)),
       users: harmBy(told, sick, state),
       quorate: holdsStill(holds, told.atMs),
@@ -327,73 +329,72 @@ const WORDS: Readonly<
     );
     const who = areSick ? named(ids) : ids.join(', ');
     return {
-      title: `${verb(told, 'replaces', 'would replace')} ${who}`,
-      why: [...ids.map((id) => howIs(told, id)), ...ordered.map(({ by }) => `${by} ordered it`)],
+      title: `${verb(told, 'evicting', 'would evict')} ${who}`,
+      why: [...ids.map((id) => howIs(told, id)), ...ordered.map(({ by }) => `${by} requested it`)],
       users: harmBy(told, ids, planned),
-      quorate: 'takes it out of the cluster, and replaces its instance',
+      quorate: 'is removing it from the cluster and replacing its instance',
     };
   },
   failover: (told, { planned: { failover } }) => ({
     title:
       failover?.path === 'rebuild'
-        ? `${verb(told, 'rebuilds', 'would rebuild')} the cluster in place`
-        : `${verb(told, 'moves', 'would move')} users to a new cluster`,
+        ? `${verb(told, 'rebuilding', 'would rebuild')} the cluster in place`
+        : `${verb(told, 'failing over', 'would fail over')} to the standby group`,
     why: [failover?.because ?? ''],
-    users: `${failover?.isPlanned === true ? 'are served' : 'their calls fail until it is done'}; lost: ${failover?.expected}`,
-    quorate: FAILOVER_WORDS[failover?.phase ?? 'launch'],
+    users: `${failover?.isPlanned === true ? 'are served' : 'requests fail until it is done'}; expected loss: ${failover?.expected}`,
+    quorate: `is ${FAILOVER_WORDS[failover?.phase ?? 'launch']}`,
   }),
   replacement: (told, { planned: { retirement } }) => ({
-    title: `${verb(told, 'replaces', 'would replace')} ${retirement?.instanceId} in good order`,
+    title: `${verb(told, 'replacing', 'would replace')} ${retirement?.instanceId} gracefully`,
     why: [retirement?.because ?? ''],
     users: 'are served',
-    quorate: 'starts another instance first, then takes it out',
+    quorate: 'starts a new instance first, then stops this one',
   }),
   users: ({ symptoms }, { state }) => {
     const outsiders = outsiderWords(state);
     return {
       title:
         outsiders.length === 0
-          ? 'users fail, and no member is to blame'
+          ? 'requests are failing, but all members are healthy'
           : 'requests are failing; check the members outside the group',
       why: [
         symptoms.length === 0
-          ? 'the load balancer finds no member healthy, and every member works'
-          : `the application fails on ${symptoms.join(', ')}, and every member works`,
+          ? 'the load balancer reports no healthy target, although every member is healthy'
+          : `the application fails on ${symptoms.join(', ')}, although every member is healthy`,
         ...outsiders,
       ],
-      users: 'their calls fail',
-      quorate: 'does nothing: to replace a member would not help',
+      users: isRoutedAround(state) ? 'are served by the other members' : 'requests fail',
+      quorate: 'takes no action, because replacing a member would not help',
     };
   },
   left: (told) => {
     const sick = told.nodes.filter(({ suspicion }) => suspicion !== null);
     return {
-      title: 'users fail, and the cure is left to Auto Scaling',
+      title: 'requests are failing; resumed Auto Scaling health checks',
       why: [
-        'users have failed on several members for 5 min, and nothing was evicted that could be to blame',
+        'requests have failed on several members for 5 min, and no eviction has helped',
         ...sick.map(({ instanceId }) => howIs(told, instanceId)),
       ],
-      users: 'calls fail wherever the load balancer finds the application unhealthy',
-      quorate:
-        "no longer holds Auto Scaling's health checks still: they replace what the load balancer finds unhealthy, members that work included",
+      users: 'requests fail on every unhealthy target',
+      quorate: 'resumed Auto Scaling health checks, which will replace every unhealthy target',
     };
   },
   memory: (told, { victims }) => ({
-    title: `${victims.join(', ')} runs out of memory`,
+    title: `${victims.join(', ')} is running out of memory`,
     why: victims.map((id) => howIs(told, id)),
     users: 'are served',
-    quorate: 'replaces it in good order before it is full',
+    quorate: 'will replace it gracefully before it runs out of memory',
   }),
   release: (told, { victims }) => {
     // What all of them keep on the heap may as well be what users have put into the cluster.
     const isHeap = told.nodes.some(({ shortage }) => shortage?.of === 'heap');
     return {
       title: isHeap
-        ? 'members run out of heap'
-        : 'members run out of memory since the last release',
+        ? 'members are running out of heap'
+        : 'members are running out of memory since the last release',
       why: victims.map((id) => howIs(told, id)),
       users: 'are served',
-      quorate: `replaces one after the other in good order, ${isHeap ? 'once 85 % of its heap is in use' : 'before it is full'}. That gains time: roll the release back, or ${isHeap ? 'add members if the cluster holds more than it did' : 'mend it'}`,
+      quorate: `replaces them gracefully, one at a time, ${isHeap ? 'at 85 % heap usage' : 'before they run out'}. That only gains time: roll the release back, or ${isHeap ? 'add members if the cluster holds more than it did' : 'fix the leak'}`,
     };
   },
   short: (told, { state }) => {
@@ -401,27 +402,33 @@ const WORDS: Readonly<
     if (severed.length === 0 && isWhole(told, state)) {
       return {
         title: `the application fails on ${told.symptoms.join(', ')}`,
-        why: ['it has failed for 10 min, and every member works'],
+        why: ['it has failed for 10 min, although every member is healthy'],
         users: 'are served by the others',
         quorate:
-          'replaces none of them: it may be the last release. If not, order quorate replace, one by one',
+          'replaces none of them: it may be the last release. If not, run quorate replace for one member at a time',
       };
     }
     return severed.length > 0
       ? {
-          title: 'members do not reach each other',
+          title: 'members cannot reach each other',
           why: severed.map(({ instanceId }) => howIs(told, instanceId)),
-          users: 'calls between these members fail',
-          quorate: 'does nothing: neither end of a cut link is the sick one',
+          users: 'requests between these members fail',
+          quorate:
+            'takes no action, because both members are healthy. Check the network between them',
         }
       : {
           title: 'a member is missing',
-          why: [`${told.cluster.because}, and for 10 min no newcomer has changed that`],
-          users: 'are served; one more loss may end that',
-          quorate: 'waits for the Auto Scaling group, whose activities tell why it starts none',
+          why: [`${told.cluster.because}, and no new member has joined for 10 min`],
+          users: 'are served, but one more failure may cause an outage',
+          quorate:
+            "is waiting for Auto Scaling. The group's scaling activities show why no instance joins",
         };
   },
 };
+
+/** The load balancer sends no traffic to the members that fail. */
+const isRoutedAround = ({ summary }: State): boolean =>
+  impactOf(summary, 'requests')?.pageAtMs === null;
 
 const affectedBy = ({ state }: Message, kind: ImpactKind): readonly string[] =>
   impactOf(state.summary, kind)?.instanceIds ?? [];
@@ -434,7 +441,12 @@ const responseWords = ({ atMs, nodes }: Told, { state, holds }: Message): string
       failover.path === 'move' ? `failing over to ${failover.to}` : 'rebuilding in place';
     return `is ${what} (${FAILOVER_WORDS[failover.phase]}). Expected loss: ${failover.expected}`;
   }
-  if (holds.length > 0) return holdsStill(holds, atMs);
+  // When the fleet as a whole is blocked, what blocks single evictions adds nothing, unless it protects data.
+  const isFleetBlocked = holds.some(({ instanceId }) => instanceId === null);
+  const shown = holds.filter(
+    (each) => !isFleetBlocked || each.instanceId === null || protectsData(each),
+  );
+  if (shown.length > 0) return holdsStill(shown, atMs);
   const eviction = evictionsOf(state).findLast(({ evictedAtMs }) => evictedAtMs === null);
   if (eviction !== undefined) {
     const failed = eviction.rungs
@@ -451,26 +463,26 @@ const verb = ({ mode }: Told, does: string, would: string): string =>
   mode === 'act' ? does : would;
 
 const named = (ids: readonly string[]): string =>
-  ids.length === 1 ? `sick member ${ids[0]}` : `${ids.length} sick members`;
+  ids.length === 1 ? `unhealthy member ${ids[0]}` : `${ids.length} unhealthy members`;
 
 /** Without the command at the end of some: it is told below, with the fleet's name. */
 const holdsStill = (holds: Message['holds'], nowMs: number): string =>
-  `holds still. ${heldWords(holds, nowMs)
+  `takes no action. Blocked by ${heldWords(holds, nowMs)
     .map((each) => each.replace(/: npx quorate .*$/, ''))
-    .join('. ')}`;
+    .join('. Also blocked by ')}`;
 
 const howIs = ({ nodes }: Told, id: string): string => {
   const node = nodes.find(({ instanceId }) => instanceId === id);
   return node === undefined ? id : `${id} (${node.address}) ${node.because}`;
 };
 
-const WAIT = 'calls that need its data wait until it is out';
+const WAIT = 'requests for its data hang until it leaves the cluster';
 /** The worst first. */
 const HARM: readonly (readonly [NodeCondition, string])[] = [
   ['Zombie', WAIT],
   ['Stuck', WAIT],
   ['Ghost', WAIT],
-  ['Island', 'those who are led to it see other sessions, or none'],
+  ['Island', 'requests that reach it see stale or missing sessions'],
 ];
 
 const harmBy = ({ nodes, symptoms }: Told, ids: readonly string[], state: State): string => {
@@ -482,5 +494,5 @@ const harmBy = ({ nodes, symptoms }: Told, ids: readonly string[], state: State)
   const areServed =
     activeSide(state).usersFail === undefined ||
     others.some(({ instanceId }) => !symptoms.includes(instanceId));
-  return harm?.[1] ?? (areServed ? 'are served by the other members' : 'their calls fail');
+  return harm?.[1] ?? (areServed ? 'are served by the other members' : 'requests fail');
 };

@@ -19,7 +19,7 @@ export const whatIsNext = (look: Look, node: Diagnosis, holds: readonly Hold[]):
   }
   if (retirement?.instanceId === instanceId) {
     const phase = PHASES[retirement.phase];
-    return `replaced in good order: ${phase}${heldBack(holds, observation.nowMs)}`;
+    return `being replaced gracefully: ${phase}${heldBack(holds, observation.nowMs)}`;
   }
   if (before.failover !== null) {
     return `${describeFailover(before.failover, before.sides, { carried: null, nowMs: observation.nowMs })}${heldBack(holds, observation.nowMs)}`;
@@ -37,7 +37,7 @@ export const whatIsNext = (look: Look, node: Diagnosis, holds: readonly Hold[]):
   );
   return order === undefined
     ? ripening(look, node, holds)
-    : `the order to ${order.kind} it is decided at the next tick`;
+    : `the command to ${order.kind} it is decided at the next tick`;
 };
 
 const actsOn = (plan: Plan, instanceId: InstanceId): string | null => {
@@ -46,7 +46,7 @@ const actsOn = (plan: Plan, instanceId: InstanceId): string | null => {
     .filter((act) => 'target' in act && act.target.instanceId === instanceId)
     .map(({ kind }) => kind);
   if (kinds.length === 0) return null;
-  const unless = plan.lastLook ? ', unless a last look finds it working' : '';
+  const unless = plan.lastLook ? ', unless the final check finds it healthy' : '';
   return `at the next tick: ${kinds.join(' and ')}${unless}`;
 };
 
@@ -57,11 +57,11 @@ const ripening = (
   holds: readonly Hold[],
 ): string => {
   const { nowMs } = observation;
-  const again = `looked at again in ${seconds(Math.max(0, stepped.plan.nextCheckAtMs - nowMs))}`;
+  const again = `checked again in ${seconds(Math.max(0, stepped.plan.nextCheckAtMs - nowMs))}`;
   if (suspicion === null) return `nothing, ${again}`;
   const leftMs = suspicion.ripeAtMs - nowMs;
   if (leftMs > 0 && condition !== 'Starting') {
-    return `in ${seconds(leftMs)} its tolerance is over; if it still fails then and the witnesses agree, it is evicted${heldBack(holds, nowMs)}`;
+    return `in ${seconds(leftMs)} its tolerance is over; if it still fails then and a second source confirms it, it is evicted${heldBack(holds, nowMs)}`;
   }
   return holds.length === 0 || !EVICTABLE.includes(condition)
     ? `nothing while it is ${condition}, ${again}`
@@ -71,8 +71,8 @@ const ripening = (
 const inFlightWords = ({ fence, rungs, evictedAtMs }: Eviction): string => {
   const last = rungs.at(-1);
   const rung = last === undefined ? 'nothing done yet' : `${last.rung} ${last.outcome}`;
-  return `eviction ${fence} is in flight: ${rung}${evictedAtMs === null ? '' : ', gone from every list'}`;
+  return `eviction ${fence} is in progress: ${rung}${evictedAtMs === null ? '' : ', removed from all member lists'}`;
 };
 
 const heldBack = (holds: readonly Hold[], nowMs: number): string =>
-  holds.length === 0 ? '' : `; held back by ${heldWords(holds, nowMs).join('; ')}`;
+  holds.length === 0 ? '' : `; blocked by ${heldWords(holds, nowMs).join('; ')}`;

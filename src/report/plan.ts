@@ -1,6 +1,6 @@
 /** `plan`: what the next tick would do, and which rails hold what. One look, of which nothing is kept. */
 import * as v from 'valibot';
-import type { Plan } from '../core/acts.ts';
+import { blocksOf, type Plan } from '../core/acts.ts';
 import { targetOf } from '../core/observation.ts';
 import { isPaused } from '../core/safety/operator-intent.ts';
 import { CLUSTER_CONDITIONS } from '../core/side.ts';
@@ -128,12 +128,12 @@ const stepOf = ({
     case 'watch': {
       const isBlind = verdictOfCluster(cluster.condition) === 'unknown';
       const reason = isBlind
-        ? 'what cannot be seen is not judged'
+        ? 'the cluster cannot be evaluated'
         : (underWay(state) ?? 'no step is due');
       return { acts: [], reason, lastLook: false, holds: [] };
     }
     case 'hold':
-      return { acts: [], reason: 'held', lastLook: false, holds: plan.holds };
+      return { acts: [], reason: 'blocked', lastLook: false, holds: plan.holds };
     case 'act':
       return {
         acts: plan.acts.map((act) =>
@@ -143,7 +143,7 @@ const stepOf = ({
         ),
         reason: reasonOf(plan, nodes),
         lastLook: plan.lastLook,
-        holds: [],
+        holds: blocksOf(plan),
       };
   }
 };

@@ -39,6 +39,6 @@ export const railsAgainst = (
     ...gated,
   ];
   if (busy === null) return holds;
-  const reason = `${busy.instanceId} is on its way out: one at a time`;
+  const reason = `${busy.instanceId} is being removed`;
   return [{ rail: 'I1', instanceId, reason, untilMs: null }, ...holds];
 };

@@ -5,6 +5,7 @@ import { inFlightOf } from '../core/evictions.ts';
 import type { Summary } from '../core/history.ts';
 import { confirmedImpacts, impactOf } from '../core/impact.ts';
 import { isPartlyServed, usersFailSince } from '../core/judge/users.ts';
+import { ruleName } from '../core/safety/names.ts';
 import { seconds } from '../core/seconds.ts';
 import type { ClusterCondition, SideMemory } from '../core/side.ts';
 import { activeSide, EVICTABLE, evictionsOf, type Failover, type State } from '../core/state.ts';
@@ -42,7 +43,7 @@ export const situationOf = (told: Status): Situation => {
     return { now: 'not watched yet', you: { command: 'plan', why: 'is it deployed?' } };
   }
   if (isStale(told)) {
-    return { now: 'is not watched', you: { command: 'plan', why: 'looks at it now' } };
+    return { now: 'is not watched', you: { command: 'plan', why: 'probes it now' } };
   }
   const known = { ...told, state };
   const found =
@@ -122,17 +123,20 @@ const PAST_ABORTING: readonly Failover['phase'][] = ['retire', 'settle', 'undo']
 
 const failoverOf = ({ failover }: State): Situation | null =>
   failover && {
-    now: `failover under way: ${failover.phase}`,
+    now: `failover in progress: ${failover.phase}`,
     you: PAST_ABORTING.includes(failover.phase)
       ? null
-      : { command: 'abort --reason "..."', why: 'only to undo it' },
+      : { command: 'abort --reason "..."', why: 'only if you want to roll it back' },
   };
 
 /** Whatever is under way stands still as well. */
 const pausedOf = ({ pause }: Status): Situation | null =>
   pause === null
     ? null
-    : { now: `paused by ${pause.by}`, you: { command: 'resume', why: 'when that is over' } };
+    : {
+        now: `paused by ${pause.by}`,
+        you: { command: 'resume', why: 'when the maintenance is done' },
+      };
 
 const movingOf = (state: State): Situation | null => {
   const { retirement, evictions, summary } = state;
@@ -145,17 +149,17 @@ const movingOf = (state: State): Situation | null => {
   // One that is kept stands still.
   if (eviction != null && kept.every(({ instanceId }) => instanceId !== eviction.instanceId)) {
     const { instanceId, evictedAtMs } = eviction;
-    if (evictedAtMs === null) return { now: `evicts ${instanceId}`, you: null };
+    if (evictedAtMs === null) return { now: `evicting ${instanceId}`, you: null };
     // Auto Scaling lets it drain for minutes, when people have heard that all is well again.
     const isFilled = seats.every((seat) => nodes[seat.instanceId ?? '']?.condition === 'Healthy');
     const now = isFilled
-      ? `has replaced ${instanceId}, which shuts down`
-      : `replaces ${instanceId}`;
+      ? `has replaced ${instanceId}, which is shutting down`
+      : `replacing ${instanceId}`;
     return { now, you: null };
   }
   return retirement === null
     ? null
-    : { now: `replaces ${retirement.instanceId} in good order`, you: null };
+    : { now: `replacing ${retirement.instanceId} gracefully`, you: null };
 };
 
 const unseenOf = (state: State): Situation | null => {
@@ -164,13 +168,19 @@ const unseenOf = (state: State): Situation | null => {
   if (state.summary?.isScaledToZero === true) return { now: 'the group is scaled to 0', you: null };
   const isNew = seats.length === 0 && found.length > 0;
   if (isNew && found.every(({ condition }) => condition === 'Healthy')) {
-    return { now: 'has just begun to watch: ask again in a minute', you: null };
+    return { now: 'just started monitoring: try again in a minute', you: null };
   }
   if (cluster === 'Blind') {
-    return { now: 'sees nothing', you: { command: 'probe', why: 'what each observer sees' } };
+    return {
+      now: 'cannot see the cluster',
+      you: { command: 'probe', why: 'shows what each prober sees' },
+    };
   }
   return cluster === 'Unknown'
-    ? { now: 'cannot judge it', you: { command: 'explain', why: 'what is missing' } }
+    ? {
+        now: 'cannot evaluate the cluster',
+        you: { command: 'explain', why: 'shows what is missing' },
+      }
     : null;
 };
 
@@ -195,19 +205,19 @@ const lostOf = ({ state, nowMs }: Known): Situation | null => {
     nowMs,
   );
   if (leftMs !== null) {
-    const now = `gives the majority ${seconds(leftMs)} to come back`;
+    const now = `waiting ${seconds(leftMs)} for quorum to recover`;
     return { now, you: isOurs ? null : order };
   }
-  return { now: isOurs ? 'held back, see below' : 'waits for your order', you: order };
+  return { now: isOurs ? 'failover blocked, see below' : 'waiting for your decision', you: order };
 };
 
 const inShadow = ({ nodes }: SideMemory): Situation => {
   const sick = Object.entries(nodes).filter(([, { condition }]) => EVICTABLE.includes(condition));
   const [[first] = ['']] = sick;
-  const who = sick.length === 1 ? `${first} is sick` : `${sick.length} members are sick`;
+  const who = sick.length === 1 ? `${first} is unhealthy` : `${sick.length} members are unhealthy`;
   return {
-    now: `only watches (shadow mode)${sick.length === 0 ? '' : `: ${who}`}`,
-    you: { command: 'plan', why: 'what it would do is yours to do' },
+    now: `only monitoring (shadow mode)${sick.length === 0 ? '' : `: ${who}`}`,
+    you: { command: 'plan', why: 'shadow mode: manual action required' },
   };
 };
 
@@ -220,8 +230,8 @@ const heldOf = ({ state, nowMs }: Known): Situation | null => {
   const isKept = summary.holds.every(({ reason }) => kept.some((each) => each.reason === reason));
   if (isKept) {
     const id = first.instanceId ?? '';
-    const you = { command: `keep ${id} --end`, why: 'lets Quorate cure it' };
-    return { now: `leaves ${id} alone: it is kept`, you };
+    const you = { command: `keep ${id} --end`, why: 'lets Quorate remediate it' };
+    return { now: `leaving ${id} alone: it is kept`, you };
   }
   const leftMs = leftOf(summary.holds, nowMs);
   const [, command] = /: (?:npx )?quorate (.+)$/.exec(first.reason) ?? [];
@@ -230,10 +240,10 @@ const heldOf = ({ state, nowMs }: Known): Situation | null => {
     : 'asks you first';
   const order = command === undefined ? null : { command, why: caution };
   if (leftMs !== null)
-    return { now: `held back for ${seconds(leftMs)} (${first.rail})`, you: order };
-  const why = `and ${first.rail} in docs/runbook.md`;
+    return { now: `blocked for ${seconds(leftMs)}: ${ruleName(first.rail)}`, you: order };
+  const why = `and see ${first.rail} in docs/runbook.md`;
   return {
-    now: `held back, see below (${first.rail})`,
+    now: `blocked: ${ruleName(first.rail)}`,
     you: order ?? { command: 'plan', why },
   };
 };
@@ -243,7 +253,7 @@ const usersOf = (state: State): Situation | null => {
   const now =
     usersFailSince(side) === null
       ? isPartlyServed(side) && 'the application fails on some members'
-      : 'users fail, and no member is to blame';
+      : 'requests are failing, but all members are healthy';
   if (now === false) return null;
   const [outsiders] = outsiderWords(state);
   return { now: outsiders ? `requests are failing; ${outsiders}` : now, you: SEE_APPLICATION };
@@ -251,12 +261,12 @@ const usersOf = (state: State): Situation | null => {
 
 const SEE_APPLICATION: Command = {
   command: 'explain',
-  why: 'then see what the application calls, and its last release',
+  why: "then check the application's dependencies and its last release",
 };
 
 const leftOfCure = ({ still }: State): Situation | null =>
   still !== null && isLeftToAutoScaling(still)
-    ? { now: 'users fail, and the cure is left to Auto Scaling', you: SEE_APPLICATION }
+    ? { now: 'requests are failing; resumed Auto Scaling health checks', you: SEE_APPLICATION }
     : null;
 
 /** Until the last of them ends by itself; `null`: one does not, or there is none. */
@@ -270,28 +280,31 @@ const restOf = ({ state, nowMs }: Known): Situation => {
   const [suspect] = state.summary?.suspects ?? [];
   if (suspect !== undefined) {
     const left = seconds(Math.max(0, suspect.ripeAtMs - nowMs));
-    return { now: `gives ${suspect.instanceId} ${left} to recover`, you: null };
+    return { now: `giving ${suspect.instanceId} ${left} to recover`, you: null };
   }
   const [returning] = state.aside;
   if (returning !== undefined) {
     const left = seconds(Math.max(0, returning.untilMs - nowMs));
-    return { now: `gives ${returning.instanceId} ${left} to start again`, you: null };
+    return { now: `giving ${returning.instanceId} ${left} to restart`, you: null };
   }
   const [filling] = state.summary?.fills ?? [];
   if (filling !== undefined) {
     const { instanceId, of, atMs } = filling;
     const now = `${instanceId} runs out of ${of} in ${seconds(Math.max(0, atMs - nowMs))}`;
-    const order = { command: `replace ${instanceId} --reason "..."`, why: 'before it is full' };
+    const order = { command: `replace ${instanceId} --reason "..."`, why: 'before it runs out' };
     return { now, you: state.summary?.mode === 'shadow' ? order : null };
   }
   const isAwaited =
     seats.some(({ instanceId }) => instanceId === null) && nowMs - clusterSinceMs < SHORT_MS;
   if (isAwaited && Object.values(nodes).every(({ condition }) => condition === 'Healthy'))
-    return { now: 'waits for another instance', you: null };
+    return { now: 'waiting for a new instance', you: null };
   const isStarting = Object.values(nodes).some(({ condition }) => condition === 'Starting');
   return CALM.includes(cluster) || isStarting
-    ? { now: isStarting ? 'waits for members that start' : 'watches', you: null }
-    : { now: 'watches', you: { command: 'explain', why: 'which nodes are sick, and why' } };
+    ? { now: isStarting ? 'waiting for members to start' : 'monitoring', you: null }
+    : {
+        now: 'monitoring',
+        you: { command: 'explain', why: 'shows which nodes are unhealthy, and why' },
+      };
 };
 
 const CALM: readonly ClusterCondition[] = ['Quorate', 'Forming'];

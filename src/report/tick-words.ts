@@ -10,6 +10,7 @@ import {
   type Observation,
   SILENT,
 } from '../core/observation.ts';
+import { describeBlock, ruleName } from '../core/safety/names.ts';
 import { notOptedIn } from '../core/safety/ownership.ts';
 import { seconds } from '../core/seconds.ts';
 import type { SideMemory } from '../core/side.ts';
@@ -32,19 +33,19 @@ import { IMPACT_WORDS } from './impact-words.ts';
 
 /** What each phase waits for. */
 export const FAILOVER_WORDS: Readonly<Record<FailoverPhase, string>> = {
-  launch: 'waits for the instances of the other side',
-  replace: 'replaces what is broken',
-  form: 'waits for the newcomers to find each other',
-  copy: 'waits for the sessions to be carried once',
-  isolate: 'waits until no member lists the sick ones',
-  level: 'waits for both sides to be level',
-  restore: 'waits for the last generation of the vault to be put into the new side',
-  verify: 'waits for a good answer of the new side',
-  switch: 'waits for the load balancer to show the change',
-  drain: 'lets the old side answer the calls that it has',
-  retire: 'waits for the old side to go',
-  settle: 'restores what it changed',
-  undo: 'changes back what it changed',
+  launch: 'waiting for the standby instances',
+  replace: 'replacing the failed instances',
+  form: 'waiting for the new members to form a cluster',
+  copy: 'copying the sessions',
+  isolate: 'waiting for the unhealthy members to leave the cluster',
+  level: 'waiting for session replication to catch up',
+  restore: 'restoring the latest session snapshot',
+  verify: 'verifying the new group',
+  switch: 'waiting for the load balancer to apply the change',
+  drain: 'draining the old group',
+  retire: 'retiring the old group',
+  settle: 'restoring the Auto Scaling settings',
+  undo: 'rolling back its changes',
 };
 
 /** @param word the courier's last report, if it is known, and the time */
@@ -54,7 +55,7 @@ export const describeFailover = (
   { carried, nowMs }: Pick<TickFacts, 'carried' | 'nowMs'>,
 ): string => {
   const { fence, path, from, to, because, phase } = failover;
-  const what = path === 'move' ? `moving from ${from} to ${to}` : 'rebuilding in place';
+  const what = path === 'move' ? `failing over from ${from} to ${to}` : 'rebuilding in place';
   const why = reasonToUndo(failover) ?? because;
   const courier =
     carried?.job === fence ? `; ${describeCarried(carried)}` : describeSilence(failover, nowMs);
@@ -69,21 +70,21 @@ const CARRYING: readonly FailoverPhase[] = ['copy', 'level', 'restore'];
 const describeSilence = ({ courier, phase, phaseSinceMs }: Failover, nowMs: number): string => {
   const forMs = nowMs - phaseSinceMs;
   return courier?.beat === -1 && CARRYING.includes(phase) && forMs >= MUTE_MS
-    ? `; no word of its courier for ${seconds(forMs)}: its subnets need a gateway endpoint for DynamoDB, and its security group a way there`
+    ? `; session replication has not reported for ${seconds(forMs)}: its subnets need a gateway endpoint for DynamoDB, and its security group a way there`
     : '';
 };
 
 /** How far the other side has come. */
 const countOf = ({ path, phase, size }: Failover, side: SideMemory): string => {
   if (path === 'rebuild' || side.lastTickMs === 0) return '';
-  if (phase === 'launch') return `, ${Object.keys(side.nodes).length} of ${size} are there`;
-  return phase === 'form' ? `, ${side.core.length} of ${size} have` : '';
+  if (phase === 'launch') return `, ${Object.keys(side.nodes).length} of ${size} launched`;
+  return phase === 'form' ? `, ${side.core.length} of ${size} joined` : '';
 };
 
 const describeCarried = ({ moved, unreachable, phase, detail }: CourierReport): string => {
   const lacking = unreachable > 0 ? `, ${unreachable} cannot be read` : '';
   const failed = phase === 'failed' ? `, and failed: ${detail}` : '';
-  return `the courier has carried ${moved} sessions${lacking}${failed}`;
+  return `session replication has copied ${moved} sessions${lacking}${failed}`;
 };
 
 export interface TickFacts {
@@ -107,7 +108,7 @@ export const describeTick = (facts: TickFacts): string => {
     .map((node) => describeNode(node, nowMs));
   const felt = symptoms.length === 0 ? [] : [`the application fails on ${symptoms.join(', ')}`];
   const held = facts.state.still?.processes ?? [];
-  const still = held.length === 0 ? [] : [`${held.join(' and ')} of Auto Scaling are held still`];
+  const still = held.length === 0 ? [] : [`${held.join(' and ')} of Auto Scaling are suspended`];
   const cause = `${cluster.condition}: ${cluster.because}`;
   const outsiders = symptoms.length === 0 ? [] : outsiderWords(facts.state);
   const unrouted =
@@ -138,7 +139,7 @@ const describeNode = (
   const left = suspicion.ripeAtMs - nowMs;
   if (toleratedSuspicion({ suspicion, condition }, nowMs) === null)
     return `${who} is ${condition}: ${because}, for ${seconds(forMs)}`;
-  return `${who} ${suspicion.cause} for ${seconds(forMs)}, ${seconds(left)} more are tolerated`;
+  return `${who} ${suspicion.cause} for ${seconds(forMs)}, ${seconds(left)} of its tolerance left`;
 };
 
 /** Of a member that is within its tolerance, beside the condition that it keeps until then. `null`: no tolerance runs. */
@@ -174,11 +175,11 @@ const describePlan = (facts: TickFacts): string => {
           ].join('; ')
         : describeEviction(inFlight);
     case 'hold':
-      return `holding still, ${heldWords(plan.holds, nowMs).join(', ')}`;
+      return `blocked by ${heldWords(plan.holds, nowMs).join(', ')}`;
     case 'act': {
       const done = outcome === null ? `about to ${verbs(plan)}` : describeOutcome(plan, outcome);
       const blocks = heldWords(blocksOf(plan), nowMs);
-      return blocks.length === 0 ? done : `${done}; blocked: ${blocks.join(', ')}`;
+      return blocks.length === 0 ? done : `${done}; blocked by ${blocks.join(', ')}`;
     }
   }
 };
@@ -191,19 +192,19 @@ export const describeAside = (
   nowMs: number,
 ): string => {
   const leftMs = untilMs - nowMs;
-  const place = isOut ? `${instanceId} is out of the load balancer` : `${instanceId} does not work`;
-  const left = leftMs > 0 ? `, ${seconds(leftMs)} more to start again` : '';
+  const place = isOut ? `${instanceId} is out of the load balancer` : `${instanceId} is down`;
+  const left = leftMs > 0 ? `, ${seconds(leftMs)} left to restart` : '';
   return `${place}${left} (${SERVICE_WORDS[service ?? ''] ?? UNTOLD})`;
 };
 
 /** By the words of infra/documents/ask-host.sh. */
 const SERVICE_WORDS: Readonly<Record<string, string>> = {
-  running: 'its service runs',
-  starting: 'its service starts',
+  running: 'its service is running',
+  starting: 'its service is starting',
   failed: 'its service has failed',
   inactive: 'its service was stopped',
 };
-const UNTOLD = 'its host has not said what its service does';
+const UNTOLD = 'its host has not reported the state of the service';
 
 const describeWatching = ({ state, carried, inventory, nowMs }: TickFacts): string => {
   const { failover, sides, retirement } = state;
@@ -212,42 +213,42 @@ const describeWatching = ({ state, carried, inventory, nowMs }: TickFacts): stri
     return ['watching', ...(inventory.ok ? notOptedIn(inventory.value) : [])].join(', but ');
   }
   const { instanceId, because, phase } = retirement;
-  return `replacing ${instanceId} in good order (${because}): ${PHASES[phase]}`;
+  return `replacing ${instanceId} gracefully (${because}): ${PHASES[phase]}`;
 };
 
 /** What a replacement in good order waits for. */
 export const PHASES: Readonly<Record<Retirement['phase'], string>> = {
-  spare: 'waits for a spare to work in the core',
-  safe: 'waits until the members have made all copies',
-  drain: 'lets it answer the calls that it has',
-  stop: 'waits for it to stop',
-  undo: 'puts it back in service, with the group at the size that it had',
+  spare: 'waiting for its replacement to join the cluster',
+  safe: 'waiting for backups to be in sync',
+  drain: 'draining its requests',
+  stop: 'waiting for it to stop',
+  undo: 'returning it to service and restoring the group size',
 };
 
 const progress = ({ rungs, confirmedAtMs, evictedAtMs }: Eviction): string => {
-  if (confirmedAtMs === null) return 'stopped half way and is judged anew';
+  if (confirmedAtMs === null) return 'was interrupted and is being re-evaluated';
   const [last] = rungs.slice(-1);
   switch (last?.rung) {
     case undefined:
     case 'deregister':
     case 'kill':
-      return evictedAtMs === null ? 'waits for proof of the kill' : 'is proven';
+      return evictedAtMs === null ? 'is waiting for confirmation of the kill' : 'is confirmed';
     case 'fence':
-      return `waits for its peers to shut it out${last.detail === '' ? '' : ` (${last.detail})`}`;
+      return `is waiting for its peers to fence it${last.detail === '' ? '' : ` (${last.detail})`}`;
     case 'replace':
     case 'terminate':
       return last.outcome === 'done'
-        ? 'waits for the members to drop it: its instance is gone, but they list it until their heart-beat time-out'
-        : 'waits for the instance to terminate';
+        ? 'is waiting for the members to drop it: its instance is gone, but they list it until their heartbeat timeout'
+        : 'is waiting for the instance to terminate';
   }
 };
 
 const describeOutcome = (plan: Extract<Plan, { kind: 'act' }>, outcome: Outcome): string => {
   switch (outcome.kind) {
     case 'stoodDown':
-      return `stood down: ${outcome.reason}`;
+      return `cancelled: ${outcome.reason}`;
     case 'prevented':
-      return `did nothing, ${outcome.rail}: ${outcome.reason}`;
+      return `did nothing, ${describeBlock(outcome)}`;
     case 'acted':
       return outcome.outcomes.length === 0
         ? plan.reason
@@ -268,9 +269,9 @@ export const describeVault = (vault: VaultMemory | null, nowMs: number): string 
   const { entries = 0, error = null } = vault.word ?? {};
   const age =
     ageMs === null
-      ? 'no generation yet'
-      : `last generation ${seconds(ageMs)} old, ${entries} entries`;
-  return error === null ? age : `${age}; the last try: ${error}`;
+      ? 'no snapshot yet'
+      : `latest snapshot ${seconds(ageMs)} old, ${entries} entries`;
+  return error === null ? age : `${age}; the last attempt: ${error}`;
 };
 
 /** What holds several nodes in the same way is told once. */
@@ -279,8 +280,8 @@ export const heldWords = (holds: readonly Hold[], nowMs: number): readonly strin
 ];
 
 export const describeHold = ({ rail, reason, untilMs }: Hold, nowMs: number): string => {
-  if (untilMs === null || untilMs <= nowMs) return `${rail}: ${reason}`;
+  if (untilMs === null || untilMs <= nowMs) return describeBlock({ rail, reason });
   // What a person can do about it comes last, to be copied.
   const [why = '', command = ''] = reason.split(/(?=: npx quorate )/);
-  return `${rail}: ${why}, ${seconds(untilMs - nowMs)} more${command}`;
+  return `${ruleName(rail)}: ${why}, ${seconds(untilMs - nowMs)} more${command}`;
 };

@@ -178,7 +178,7 @@ describe('a node that answers nonsense', () => {
       lists(member(addressOf(3), OWN), STRANGER),
       {
         condition: 'Island',
-        because: /^works in a cluster of 2, apart from the core$/,
+        because: /^runs in a cluster of 2, separately from the cluster$/,
         acts: true,
       },
     ],
@@ -187,7 +187,7 @@ describe('a node that answers nonsense', () => {
       lists(FIRST, member(addressOf(2), OWN)),
       {
         condition: 'Unknown',
-        because: /it and the core do not list each other$/,
+        because: /it and the cluster do not list each other$/,
         acts: false,
       },
     ],
@@ -196,7 +196,7 @@ describe('a node that answers nonsense', () => {
       lists(FIRST, SECOND, member('9'.repeat(100_000), OWN)),
       {
         condition: 'Unknown',
-        because: /^works, but is not on its own list of members/,
+        because: /^responds, but is not on its own list of members/,
         acts: false,
       },
     ],
@@ -205,14 +205,14 @@ describe('a node that answers nonsense', () => {
       lists(FIRST, SECOND, member(addressOf(3), OWN.repeat(1_000))),
       {
         condition: 'Unknown',
-        because: /^works, but is not on its own list of members/,
+        because: /^responds, but is not on its own list of members/,
         acts: false,
       },
     ],
     [
       'lists 10,000 members',
       lists(...crowd),
-      { condition: 'Unknown', because: /^works, but .* answers without end/, acts: false },
+      { condition: 'Unknown', because: /^responds, but .* answers without end/, acts: false },
     ],
     [
       'sends 1 GB of list',
@@ -224,7 +224,7 @@ describe('a node that answers nonsense', () => {
             head,
           );
       },
-      { condition: 'Unknown', because: /^works, but .* answers without end/, acts: false },
+      { condition: 'Unknown', because: /^responds, but .* answers without end/, acts: false },
     ],
     [
       'has a state with a huge name',
@@ -233,7 +233,11 @@ describe('a node that answers nonsense', () => {
         else
           socket.write(`${HEAD}Hazelcast-NodeState: ${huge}\r\nHazelcast-ClusterSize: 3\r\n\r\n`);
       },
-      { condition: 'Zombie', because: /^answers garbage, yet the core lists it$/, acts: true },
+      {
+        condition: 'Zombie',
+        because: /^answers garbage, but is still a cluster member$/,
+        acts: true,
+      },
     ],
   ])('that %s is named, and other nodes are not affected', async (_name, manners, expected) => {
     const { third: node, turn } = await start();

@@ -144,7 +144,7 @@ export const FILLING: Report = {
       address: '10.0.3.4',
       condition: 'Impaired',
       suspicion: null,
-      because: 'works, but runs out of Metaspace in 3 h',
+      because: 'responds, but runs out of Metaspace in 3 h',
       hostSilent: false,
       shortage: { of: 'Metaspace', inMs: 10_800_000 },
     },
@@ -154,7 +154,7 @@ export const FILLING: Report = {
       instanceId: 'i-c',
       from: 'Healthy',
       to: 'Impaired',
-      because: 'works, but runs out of Metaspace in 3 h',
+      because: 'responds, but runs out of Metaspace in 3 h',
     },
   ],
 };

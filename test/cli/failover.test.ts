@@ -15,7 +15,7 @@ const STORY = {
   orderId: 'r-1',
   path: 'move',
   phase: 'copy',
-  words: 'waits for the sessions to be carried once',
+  words: 'copying the sessions',
   expected: 'nothing',
   undoneFor: null,
   startedAtMs: NOW_MS,
@@ -54,7 +54,7 @@ const REPORT = {
   kind: 'failover',
   path: 'move',
   because: 'asked for',
-  expected: 'no session that can be read',
+  expected: 'no sessions',
   vault: null,
   steps: ['launch: 3 instances on the green side', 'switch: all users go to the green side'],
   notCarried: ['every map but sessions'],
@@ -87,7 +87,7 @@ describe('quorate failover --dry-run', () => {
       'way        failover to the standby group',
       'would do   launch: 3 instances on the green side',
       '           switch: all users go to the green side',
-      'lost       no session that can be read',
+      'lost       no sessions',
       'not copied every map but sessions',
     ]);
   });
@@ -105,7 +105,7 @@ describe('quorate failover', () => {
   it('orders, and follows the failover until it is over', async () => {
     const asked = await startWith(
       ordersWith('accepted', STORY),
-      ordersWith('accepted', { ...STORY, words: 'lets the old side answer the calls that it has' }),
+      ordersWith('accepted', { ...STORY, words: 'draining the old group' }),
       ordersWith('done', null),
     );
     const { exit, out, error } = await quorate('failover', '--planned', ...ORDER, '--yes');
@@ -118,8 +118,8 @@ describe('quorate failover', () => {
     expect(error.split('\n')).toEqual([
       `asking fleet api (${TARGET}) to switch over to the standby group, request id r-1`,
       'accepted: move begun',
-      'failover 4: waits for the sessions to be carried once',
-      'failover 4: lets the old side answer the calls that it has',
+      'failover 4: copying the sessions',
+      'failover 4: draining the old group',
       'done: done',
     ]);
   });
@@ -192,7 +192,7 @@ it('npx quorate status tells a failover under way', async () => {
   expect(out).toContain(
     [
       'failover   4 from blue to green, 1m 35s',
-      '           form for 40s: waits for the newcomers to find each other',
+      '           form for 40s: waiting for the new members to form a cluster',
       '           two of three hang',
       '           expected session loss: about 33 % of the sessions',
     ].join('\n'),

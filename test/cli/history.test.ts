@@ -13,7 +13,7 @@ beforeAll(() => {
 const member = (more: Partial<Affected> = {}): Affected => ({
   instanceId: 'i-0a1b2c3d4e5f60002',
   condition: 'Zombie',
-  because: 'does not answer, yet the core lists it',
+  because: 'does not answer, but is still a cluster member',
   sinceMs: NOW_MS - 14 * HOUR_MS,
   fate: 'evicted',
   fateAtMs: NOW_MS - 14 * HOUR_MS + 11_000,
@@ -26,7 +26,7 @@ const incident = (more: Partial<Incident> = {}): Incident => ({
   quietSinceMs: NOW_MS - 14 * HOUR_MS + 100_000,
   mode: 'act',
   cluster: 'Degraded',
-  because: '2 of 3 seats work together',
+  because: '2 of 3 members healthy (quorum: 2)',
   feltMs: 14_000,
   members: [member()],
   ...more,
@@ -53,7 +53,7 @@ describe('quorate history', () => {
     const ordered = member({
       instanceId: 'i-0a1b2c3d4e5f60001',
       condition: 'Healthy',
-      because: 'works and is listed by the core',
+      because: 'responds and is a cluster member',
       askedBy: 'ana@desk: new kernel',
     });
     const later = { sinceMs: NOW_MS - 2 * HOUR_MS, endedMs: NOW_MS - HOUR_MS };
@@ -72,12 +72,13 @@ describe('quorate history', () => {
       'api  2 incidents since 2026-11-22 12:00:00 UTC, requests affected for 14s',
       '',
       '2026-11-22 22:00:00  lasted 1m 40s, requests affected for 14s',
-      '                     i-0a1b2c3d4e5f60002 Zombie, does not answer, yet the core',
-      '                     lists it: evicted by Quorate after 11s',
+      '                     i-0a1b2c3d4e5f60002 Zombie, does not answer, but is still a',
+      '                     cluster member: evicted by Quorate after 11s',
       '',
       '2026-11-23 10:00:00  lasted 1h 00m, no request impact',
-      '                     i-0a1b2c3d4e5f60001 Healthy, works and is listed by the',
-      '                     core: evicted after 11s, asked for by ana@desk: new kernel',
+      '                     i-0a1b2c3d4e5f60001 Healthy, responds and is a cluster',
+      '                     member: evicted after 11s, asked for by ana@desk: new',
+      '                     kernel',
     ]);
   });
 
@@ -104,7 +105,7 @@ describe('quorate history', () => {
 
     const { out } = await quorate('history', '--store', store);
 
-    expect(out).toContain('goes on, 1m 00s so far, requests affected for 1m 00s');
+    expect(out).toContain('ongoing, 1m 00s so far, requests affected for 1m 00s');
     expect(out).toContain('still unhealthy');
     expect(out).toContain('1 incident since');
   });

@@ -38,12 +38,12 @@ describe('quorate plan', () => {
     expect(exit).toBe(0);
     expect(out).toBe(
       [
-        'api  Quorate: 2 of 3 seats work together',
+        'api  Quorate: 2 of 3 members healthy (quorum: 2)',
         'would do   nothing: no step is due',
         'next probe in 1s',
         '',
         'i-3  10.0.0.3  Healthy, suspected: silent for 4 s of 10 s',
-        'because    does not answer, yet the core lists it',
+        'because    does not answer, but is still a cluster member',
       ].join('\n'),
     );
   });
@@ -80,17 +80,17 @@ describe('quorate plan', () => {
       [
         'would do   deregister i-3 (10.0.0.3)',
         '           kill i-3 (10.0.0.3)',
-        'because    evict: it does not answer, yet the core lists it',
+        'because    evict: it does not answer, but is still a cluster member',
         'before     a final check: if the member is healthy again, no action is taken',
       ].join('\n'),
     );
     expect(act.out).toContain(
-      'note       no function watches now: due acts wait for the next scheduled run',
+      'note       the controller is not running now: due actions wait for the next',
     );
     expect(held.out).toContain(
       [
         'would do   nothing',
-        'blocked by I5: the fleet is in shadow mode',
+        'blocked by operator control (I5): the fleet is in shadow mode',
         'act mode   deregister i-3 (10.0.0.3)',
         '           kill i-3 (10.0.0.3)',
       ].join('\n'),
@@ -115,10 +115,10 @@ describe('quorate explain', () => {
     expect(columnsOf(out)).toBeLessThanOrEqual(80);
     expect(out.split('\n').slice(1)).toEqual([
       'i-3  10.0.0.3  Healthy, suspected: silent for 4 s of 10 s',
-      'next       in 6 s its tolerance is over; if it still fails then and the',
-      '           witnesses agree, it is evicted',
-      'because    does not answer, yet the core lists it',
-      'means      works and is listed by the core',
+      'next       in 6 s its tolerance is over; if it still fails then and a second',
+      '           source confirms it, it is evicted',
+      'because    does not answer, but is still a cluster member',
+      'means      responds and is a cluster member',
       'seen by    probe-a: fails; tcp connects in 1 ms; health no answer in 1000 ms;',
       '           view no answer in 1000 ms; canary off; application no answer in',
       '           1000 ms',
@@ -139,7 +139,7 @@ describe('quorate explain', () => {
 describe('quorate evict --dry-run', () => {
   it.each([
     ['i-3', 0, 'would be accepted\nto run it  npx quorate evict i-3 --fleet api'],
-    ['i-1', 1, 'would be refused\nblocked by I3: 1 sound member in 3 seats would be left'],
+    ['i-1', 1, 'would be refused\nblocked by quorum protection (I3): eviction would break quorum'],
   ])('says what would be said to an order to evict %s', async (id, code, words) => {
     const asked = await startFunctions(() => replyOf('explain', explain(SICK, id)));
 

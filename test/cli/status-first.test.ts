@@ -54,7 +54,7 @@ const linesOf = (
 it('asks for patience when it has only begun', () => {
   const [, now, you] = linesOf(HEALTHY_THREE, 5_000, POLICY, INITIAL_STATE);
   expect([now, you]).toEqual([
-    'now        has just begun to watch: ask again in a minute',
+    'now        just started monitoring: try again in a minute',
     'you        nothing to do',
   ]);
 });
@@ -65,25 +65,25 @@ describe('the first three lines say how it is, what Quorate does, and what to do
       HEALTHY_THREE,
       5_000,
       POLICY,
-      ['api  Quorate for 15s, mode act', 'watches', 'nothing to do'],
+      ['api  Quorate for 15s, mode act', 'monitoring', 'nothing to do'],
     ],
     'a member has been silent for 4 s': [
       withVictim(hung),
       5_000,
       POLICY,
-      ['api  Quorate for 15s, mode act', 'gives i-3 5 s to recover', 'nothing to do'],
+      ['api  Quorate for 15s, mode act', 'giving i-3 5 s to recover', 'nothing to do'],
     ],
     'an eviction is under way': [
       withVictim(hung),
       12_000,
       POLICY,
-      ['api  Degraded for 2s, mode act', 'evicts i-3', 'nothing to do'],
+      ['api  Degraded for 2s, mode act', 'evicting i-3', 'nothing to do'],
     ],
     'Auto Scaling has yet to launch another instance': [
       { sights: { 1: works(1, 2), 2: works(1, 2) }, inventory: { desired: 3, departed: ['i-3'] } },
       30_000,
       POLICY,
-      ['api  Degraded for 30s, mode act', 'waits for another instance', 'nothing to do'],
+      ['api  Degraded for 30s, mode act', 'waiting for a new instance', 'nothing to do'],
     ],
     'the fleet is in shadow mode': [
       withVictim(hung),
@@ -91,8 +91,8 @@ describe('the first three lines say how it is, what Quorate does, and what to do
       SHADOW,
       [
         'api  Degraded for 2s, mode shadow',
-        'only watches (shadow mode): i-3 is sick',
-        'npx quorate plan --fleet api (what it would do is yours to do)',
+        'only monitoring (shadow mode): i-3 is unhealthy',
+        'npx quorate plan --fleet api (shadow mode: manual action required)',
       ],
     ],
     'it is paused': [
@@ -102,7 +102,7 @@ describe('the first three lines say how it is, what Quorate does, and what to do
       [
         'api  Degraded for 2s, mode act',
         'paused by kim@desk',
-        'npx quorate resume --fleet api (when that is over)',
+        'npx quorate resume --fleet api (when the maintenance is done)',
       ],
     ],
     'the majority is lost, and a person decides': [
@@ -111,7 +111,7 @@ describe('the first three lines say how it is, what Quorate does, and what to do
       { ...POLICY, failover: 'tell' },
       [
         'api  QuorumLost for 30s, mode act',
-        'waits for your order',
+        'waiting for your decision',
         'npx quorate failover --fleet api --reason "..." (asks you first)',
       ],
     ],
@@ -121,8 +121,8 @@ describe('the first three lines say how it is, what Quorate does, and what to do
       POLICY,
       [
         'api  Degraded for 2s, mode act',
-        'held back, see below (I11)',
-        'npx quorate plan --fleet api (and I11 in docs/runbook.md)',
+        'blocked: opt-in tag (I11)',
+        'npx quorate plan --fleet api (and see I11 in docs/runbook.md)',
       ],
     ],
     'its sick member is kept': [
@@ -131,8 +131,8 @@ describe('the first three lines say how it is, what Quorate does, and what to do
       POLICY,
       [
         'api  Degraded for 2s, mode act',
-        'leaves i-3 alone: it is kept',
-        'npx quorate keep --fleet api i-3 --end (lets Quorate cure it)',
+        'leaving i-3 alone: it is kept',
+        'npx quorate keep --fleet api i-3 --end (lets Quorate remediate it)',
       ],
     ],
     'no observer sees it': [
@@ -141,8 +141,8 @@ describe('the first three lines say how it is, what Quorate does, and what to do
       POLICY,
       [
         'api  Blind for 5s, mode act',
-        'sees nothing',
-        'npx quorate probe --fleet api (what each observer sees)',
+        'cannot see the cluster',
+        'npx quorate probe --fleet api (shows what each prober sees)',
       ],
     ],
   };
@@ -158,7 +158,7 @@ describe('the first three lines say how it is, what Quorate does, and what to do
     const text = linesOf(LOST, 40_000, { ...POLICY, failover: 'tell' }).join(' ');
 
     expect(text.replaceAll(/ +/g, ' ')).toContain(
-      'whose copies were all on the 2 that are gone) waits for your order: npx quorate failover',
+      'held only by the 2 failed members): npx quorate failover',
     );
   });
 

@@ -45,7 +45,7 @@ describe('quorate status', () => {
     expect(out).toBe(
       [
         'api  Quorate for 2h 00m',
-        'now        watches',
+        'now        monitoring',
         'you        nothing to do',
         'because    2 of 2 seats are held',
         '',
@@ -58,8 +58,8 @@ describe('quorate status', () => {
         'lease      invocation-1, 9s left',
         'last tick  2s ago',
         '',
-        'note       no forecast of memory for any member: nothing tells it, name its',
-        '           metrics in memory',
+        'note       no forecast of memory for any member: no memory metrics: set `memory`',
+        '           in the fleets file',
       ].join('\n'),
     );
   });
@@ -131,7 +131,8 @@ describe('quorate status', () => {
     expect(exit).toBe(1);
     expect(out).toContain(
       [
-        `retiring   ${VICTIM}, 1m 00s: waits for a spare to work in the core`,
+        `retiring   ${VICTIM}, 1m 00s: waiting for its replacement to join the`,
+        '           cluster',
         '           asked for by ops@desk: old',
         'fenced     i-0a1b2c3d4e5f60003 by number 7: i-0a1b2c3d4e5f60001 lift asked',
         `order      replace ${VICTIM} accepted, by ops@desk, 1m 05s ago`,
@@ -149,11 +150,11 @@ describe('quorate status', () => {
     expect(exit).toBe(0);
     const [, note = ''] = out.split('\nnote');
     expect(note.replaceAll(/\s+/g, ' ')).toContain(
-      'stuck members cannot be named: for 90 s no canary has got a connection to any member; set member.cluster',
+      'stuck members cannot be detected: for 90 s the canary could not connect to any member; set member.cluster',
     );
     expect(Math.max(...out.split('\n').map((line) => line.length))).toBeLessThanOrEqual(80);
     expect(JSON.parse(machine.out)).toMatchObject({
-      caveats: [expect.stringMatching(/^stuck members cannot be named: /), NO_FORECAST],
+      caveats: [expect.stringMatching(/^stuck members cannot be detected: /), NO_FORECAST],
     });
   });
 
@@ -186,7 +187,7 @@ describe('quorate status of several fleets', () => {
       atMs: NOW_MS - 2_000,
       mode: 'act',
       failover: 'tell',
-      because: '1 of 3 seats work together, 2 are needed',
+      because: '1 of 3 members healthy (quorum: 2)',
       holds: [],
       suspects: [],
     };
@@ -199,8 +200,8 @@ describe('quorate status of several fleets', () => {
     expect([exit, out.split('\n')]).toEqual([
       1,
       [
-        'web  QuorumLost for 2h 00m, mode act: waits for your order',
-        'api  Quorate for 2h 00m: watches',
+        'web  QuorumLost for 2h 00m, mode act: waiting for your decision',
+        'api  Quorate for 2h 00m: monitoring',
       ],
     ]);
     expect([json.exit, JSON.parse(json.out)]).toMatchObject([
@@ -228,7 +229,7 @@ describe('quorate status of several fleets', () => {
 
     expect(exit).toBe(3);
     expect(out).toMatch(/^web {2}cannot be read: .*is not JSON/);
-    expect(out).toContain('api  Quorate for 2h 00m: watches');
+    expect(out).toContain('api  Quorate for 2h 00m: monitoring');
   });
 });
 

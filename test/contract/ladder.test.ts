@@ -128,7 +128,7 @@ describe.skipIf(skipWithoutMoto)('an eviction on the real wire', () => {
     await replaced(id);
     expect(kills()).toEqual([expect.stringMatching(/^refused: late by \d+ s$/)]);
     expect(watch.sentences.join('\n')).toMatch(
-      /the core lists it still, and the kill gave no proof .* replace done/,
+      /it is still a cluster member, and the kill was not confirmed .* replace done/,
     );
     expect(watch.newcomers()).toBe(1);
   });
@@ -153,7 +153,7 @@ describe.skipIf(skipWithoutMoto)('an eviction on the real wire', () => {
     await endLease(clientsOf(ladder).dynamodb, watch.argument.settings.table);
     watch.start();
     await replaced(id);
-    expect(watch.sentences.join('\n')).toContain('evict, taken up again');
+    expect(watch.sentences.join('\n')).toContain('evict, resumed');
     for (const step of STEPS) expect([step, succeeded(step)]).toEqual([step, 1]);
     // On a busy machine one may have been given up before its first act.
     expect(kills()).toEqual([expect.stringMatching(/^killed pid .* fence \d+$/)]);
@@ -163,7 +163,7 @@ describe.skipIf(skipWithoutMoto)('an eviction on the real wire', () => {
   it('leaves a member alone that freezes for less than the tolerance', async () => {
     await begin();
     const id = hang();
-    await watch.untilSaid(/does not answer for .* more are tolerated/);
+    await watch.untilSaid(/does not answer for .* of its tolerance left/);
     await sleep(500);
     ladder.hosts.signal(id, 'SIGCONT');
     const before = watch.sentences.length;
@@ -176,9 +176,9 @@ describe.skipIf(skipWithoutMoto)('an eviction on the real wire', () => {
     await begin({ name: 'other' });
     await watch.untilSaid(/^Quorate: 3 of 3 .* watching, but the group does not carry the tag/);
     const id = hang();
-    const said = await watch.untilSaid(/holding still/);
+    const said = await watch.untilSaid(/blocked by/);
     ladder.hosts.signal(id, 'SIGCONT');
-    expect(said).toMatch(/I11: the group does not carry the tag/);
+    expect(said).toMatch(/\(I11\): the group does not carry the tag/);
     for (const step of STEPS) expect([step, watch.calls(step)]).toEqual([step, []]);
   });
 

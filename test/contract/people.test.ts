@@ -42,9 +42,9 @@ describe.skipIf(skipWithoutMoto)('people', () => {
     await until(async () => await Promise.resolve(bench.mails.length >= 3));
 
     expect(bench.mails.map(({ subject }) => subject)).toEqual([
-      'api: would replace sick member i-3 (shadow mode)',
+      'api: would evict unhealthy member i-3 (shadow mode)',
       'api needs you: i-3 is unhealthy and still affects requests (shadow mode)',
-      'api: all is well again (shadow mode)',
+      'api: recovered (shadow mode)',
     ]);
     expect(bench.mails[0]?.text.split('\n')[1]).toMatch(/^Users: /);
     expect(bench.mails[0]?.text).toMatch(
@@ -55,7 +55,7 @@ describe.skipIf(skipWithoutMoto)('people', () => {
     expect(hosts.filter((host) => host === 'hooks.slack.com')).toHaveLength(3);
     expect(hosts.filter((host) => host === 'events.pagerduty.com')).toHaveLength(2);
     expect(JSON.parse(bench.posted[0]?.body ?? '')).toEqual({
-      text: expect.stringMatching(/^\*api: would replace sick member i-3/),
+      text: expect.stringMatching(/^\*api: would evict unhealthy member i-3/),
     });
   });
 

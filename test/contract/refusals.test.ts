@@ -107,7 +107,7 @@ describe.skipIf(skipWithoutMoto)('on the packaged functions', () => {
       release();
 
       expect(first).toMatchObject({ status: 0 });
-      expect(said).toMatchObject(refused(`I1: ${victim} is on its way out: one at a time`));
+      expect(said).toMatchObject(refused(`one action at a time (I1): ${victim} is being removed`));
       expect(changes).toEqual([]);
       await terminated(victim);
     },
@@ -126,7 +126,7 @@ describe.skipIf(skipWithoutMoto)('on the packaged functions', () => {
 
       for (const id of hung) fleet.hosts.signal(id, 'SIGCONT');
       expect(said).toMatchObject(
-        refused('I3: 0 sound members in 3 seats would be left, 2 are needed'),
+        refused('I3: eviction would break quorum: 0 of 3 healthy, 2 required'),
       );
       expect(fleet.changes(after)).toEqual([]);
     },

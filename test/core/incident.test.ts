@@ -44,7 +44,7 @@ describe('an incident', () => {
         {
           instanceId: 'i-3',
           condition: 'Zombie',
-          because: 'does not answer, yet the core lists it',
+          because: 'does not answer, but is still a cluster member',
           sinceMs: T0 + 1_000,
           fate: 'sick',
           dueAtMs: T0 + 11_000,

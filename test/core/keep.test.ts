@@ -77,7 +77,7 @@ describe('a member that is kept', () => {
     const { state } = outcomeAfter(5, [1, scene([], 5)]).at(-1)!;
 
     expect(keptWords(state.summary, T0 + 5_000)).toEqual([
-      'I5: i-5 is kept (ana@desk: heap dump), 60 min more',
+      'operator control (I5): i-5 is kept (ana@desk: heap dump), 60 min more',
     ]);
   });
 });
@@ -120,7 +120,7 @@ describe('an order', () => {
     const { state } = step(POLICY, five(), w.observationAt(T0 + 1_000, { ...scene([], 5), more }));
 
     expect(state.orders).toMatchObject([
-      { status: 'refused', detail: 'I5: i-5 is kept (ana@desk: heap dump)' },
+      { status: 'refused', detail: 'operator control (I5): i-5 is kept (ana@desk: heap dump)' },
     ]);
   });
 });

@@ -58,7 +58,7 @@ describe("a person's order", () => {
     const { words, state } = play(() => withOrders(old), [1, 4]);
     expect(words).toEqual([]);
     expect(state.orders).toMatchObject([
-      { status: 'refused', detail: expect.stringContaining('too old to be carried out') },
+      { status: 'refused', detail: expect.stringContaining('too old to run') },
     ]);
   });
 
@@ -71,12 +71,12 @@ describe("a person's order", () => {
   it.each<[string, RegExp, (state: State) => { scene: w.Scene; state?: State; policy?: Policy }]>([
     [
       'for an instance of another group',
-      /^I11: it is not in the group/,
+      /^opt-in tag \(I11\): it is not in the group/,
       () => ({ scene: withOrders(order({ instanceId: 'i-9' })) }),
     ],
     [
       'that would leave no majority',
-      /^I3: 1 sound member in 3 seats/,
+      /^quorum protection \(I3\): .* 1 of 3 healthy/,
       () => ({
         scene: {
           ...withOrders(order()),
@@ -86,12 +86,12 @@ describe("a person's order", () => {
     ],
     [
       'while the fleet is in shadow mode',
-      /^I5: the fleet is in shadow mode/,
+      /^operator control \(I5\): the fleet is in shadow mode/,
       () => ({ scene: withOrders(order()), policy: { ...POLICY, mode: 'shadow' } }),
     ],
     [
       'while paused',
-      /^I5: paused by ops: stop/,
+      /^operator control \(I5\): paused by ops: stop/,
       () => {
         const scene = withOrders(order());
         const pause = { by: 'ops', reason: 'stop', atMs: T0, untilMs: null };
@@ -100,7 +100,7 @@ describe("a person's order", () => {
     ],
     [
       'while another one is on its way out',
-      /^I1: i-3 is on its way out/,
+      /^one action at a time \(I1\): i-3 is being removed/,
       () => ({
         scene: withOrders(order({ id: 'order-2', instanceId: 'i-2' })),
         state: play(() => withOrders(order()), [1, 1]).state,
@@ -108,7 +108,7 @@ describe("a person's order", () => {
     ],
     [
       'where Quorate is to kill nothing',
-      /^I9: 0 kills in the last 60 min: the budget of the fleet is used up$/,
+      /^rate limit \(I9\): 0 kills in the last 60 min: the limit for the fleet is reached$/,
       () => ({ scene: withOrders(order()), policy: { ...POLICY, fleetKillsMax: 0 } }),
     ],
   ])('%s is refused, with the rail', (_, detail, given) => {

@@ -15,7 +15,7 @@ const told = (scene: w.Scene, more: Parameters<typeof w.observationAt>[1]['more'
 describe('what a way out is expected to cost', () => {
   it('is every session when no member is left', () => {
     const dead = { 1: w.vanished, 2: w.vanished, 3: w.vanished };
-    expect(told({ sights: dead })).toBe('every session: no member is left that has one');
+    expect(told({ sights: dead })).toBe('every session: no member that holds one is left');
   });
 
   it('cannot be told while no node could be observed', () => {

@@ -39,7 +39,7 @@ const WHILE_REPLACED: Partial<State> = {
     atMs: NOW_MS - 2_000,
     mode: 'act',
     failover: 'tell',
-    because: '2 of 3 seats work together',
+    because: '2 of 3 members healthy (quorum: 2)',
     holds: [],
     suspects: [],
   },

@@ -39,11 +39,11 @@ describe('the runbook', () => {
     expect(silent.map(([heading]) => heading)).toEqual([]);
   });
 
-  it('has every rail that can hold something back', () => {
+  it('has every safety rule that can block an action', () => {
     const union = /type RailId =([^;]+);/.exec(readFileSync('src/core/acts.ts', 'utf8'));
     const rails = [...(union?.[1] ?? '').matchAll(/'(I\d+)'/g)].map(([, rail]) => rail);
     expect(rails.length).toBeGreaterThan(7);
-    expect(Object.keys(entriesOf('Rails'))).toEqual(expect.arrayContaining(rails));
+    expect(Object.keys(entriesOf('Safety rules'))).toEqual(expect.arrayContaining(rails));
   });
 
   it('has what every alarm refers to', () => {

@@ -17,9 +17,11 @@ describe('when two of three hang', () => {
     const { reports } = await play({ happens: strike(2, 'hung') });
     const told = reports.map(({ sentence }) => sentence).join('\n');
     expect(told).toMatch(
-      /holding still, I2: a majority that is lost may come back, else the way out is a move \(lost: about 33 % .*\), 9 s more, I3: /,
+      /blocked by insufficient evidence \(I2\): quorum lost; a failover is needed unless it recovers \(expected loss: about 33 % .*\), 9 s more, quorum protection \(I3\): /,
     );
-    expect(told).toMatch(/lets the old side answer.*; the courier has carried \d+00 sessions\.\n/);
+    expect(told).toMatch(
+      /draining the old group.*; session replication has copied \d+00 sessions\.\n/,
+    );
   });
 
   it('does nothing on what we alone see', async () => {
@@ -30,7 +32,9 @@ describe('when two of three hang', () => {
       },
     });
     expect(played.world.acts).toEqual([]);
-    expect(played.reports.at(-1)?.sentence).toMatch(/I2: only Quorate sees the majority lost/);
+    expect(played.reports.at(-1)?.sentence).toMatch(
+      /\(I2\): only the probers see the loss of quorum/,
+    );
   });
 
   it('has the load balancer check the new side only when it can be well', async () => {
@@ -88,7 +92,7 @@ describe('when two of three hang', () => {
         });
       },
     });
-    expect(undoneFor(played)).toEqual(['the old cluster works again']);
+    expect(undoneFor(played)).toEqual(['the old cluster has recovered']);
     expect(ended(played)).toEqual({ active: 'blue', serving: 3, left: [] });
   });
 
@@ -107,7 +111,7 @@ describe('when two of three hang', () => {
     });
     expect(world.acts).toEqual([]);
     expect(reports.at(-1)?.sentence).toMatch(
-      /I5: the fleets file says failover: tell, so a move \(lost: about 33 % of the sessions/,
+      /\(I5\): a failover needs your approval.* \(expected loss: about 33 % of the sessions/,
     );
   });
 
@@ -137,17 +141,17 @@ describe('when all are gone', () => {
     [
       'its members find no others',
       { cannotForm: true },
-      /^the other side does not form: its 3 members/,
+      /^the standby cluster does not form: its 3 members/,
     ],
     [
       'they do not start',
       { cannotStart: true },
-      /^the other side does not form: 0 of 3 .* after 300 s/,
+      /^the standby cluster does not form: 0 of 3 .* after 300 s/,
     ],
     [
       'its members cannot be read',
       { cannotBeRead: 'green' },
-      /^the other side does not form: 0 of 3 .* after 300 s: .* is HEALTH_CHECK on\?/,
+      /^the standby cluster does not form: 0 of 3 .* after 300 s: .* is HEALTH_CHECK on\?/,
     ],
     ['it does not answer', { isMute: true }, /does not answer through the load balancer: 503/],
   ])('is rebuilt in place when the standby is no help: %s', async (_name, story, why) => {
@@ -227,7 +231,7 @@ describe('asked for by a person', () => {
   });
 
   it.each(['data', 'mitigation'] as const)(
-    'isolates the sick members in a failover, preferring %s: their sessions become readable',
+    'killing the unhealthy members in a failover, preferring %s: their sessions become readable',
     async (prefer) => {
       const played = await play({
         policy: { prefer },

@@ -70,7 +70,7 @@ it('says that an instance has not left when that takes too long', async () => {
   });
   expect(GOING_MS).toBeGreaterThan(10_000);
   expect(undoneFor({ world, ...played })).toEqual([
-    '0 of 3 instances run after 10 s: i-4 of an earlier move has not left yet',
+    '0 of 3 instances run after 10 s: i-4 from an earlier failover has not terminated yet',
   ]);
 });
 

@@ -30,7 +30,7 @@ describe('a new side that is lost', () => {
     expect(retired(played)).toEqual([]);
     expect(played.world.staying('blue')).toHaveLength(3);
     expect(played.state.failover?.phase).toBe('drain');
-    expect(played.reports.at(-1)?.sentence).toContain('quorate abort leads users back');
+    expect(played.reports.at(-1)?.sentence).toContain('Abort to switch back: npx quorate abort');
   });
 
   it('is left when a person says so', async () => {

@@ -61,10 +61,10 @@ it('says what a courier lacks that never says a word, and undoes a planned move 
   });
   const told = played.reports.map(({ sentence }) => sentence);
   expect(told.join('\n')).toMatch(
-    /no word of its courier for 30 s: .* gateway endpoint for DynamoDB/,
+    /session replication has not reported for 30 s: .* gateway endpoint for DynamoDB/,
   );
   expect(undoneFor({ world, ...played })).toEqual([
-    expect.stringMatching(/^the sessions were not carried/),
+    expect.stringMatching(/^the sessions were not copied/),
   ]);
   expect(ended({ world, ...played })).toEqual({ active: 'blue', serving: 3, left: [] });
 });

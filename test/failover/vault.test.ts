@@ -80,7 +80,7 @@ describe('a fleet with a vault', () => {
     expect(timesOf(played, 'carry')).toEqual([]);
     const { expected, because } = toldBy(played);
     expect(expected).toMatch(
-      /^what was written since the vault's last generation, which is [\d.]+ s old; users who logged out since then are logged in again$/,
+      /^writes since the latest snapshot, which is [\d.]+ s old; users who logged out since then are logged in again$/,
     );
     expect(because).toMatch(/the vault: 100 sessions restored/);
     expect(ended(played)).toEqual({ active: 'green', serving: 3, left: [] });
@@ -158,7 +158,7 @@ describe('a fleet with a vault', () => {
       world.word = () => null;
     };
     const played = await play({ happens });
-    expect(toldBy(played).because).toContain('the vault was not restored in time');
+    expect(toldBy(played).because).toContain('the snapshot was not restored in time');
     const { active, serving } = ended(played);
     expect({ active, serving }).toEqual({ active: 'green', serving: 3 });
   });
@@ -171,7 +171,7 @@ describe('a fleet with a vault', () => {
     };
     const { expected } = toldBy(await play({ happens }));
     expect(expected).toMatch(
-      /^every session: .*last generation is [\d.]+ min old: more than the 10 min/,
+      /^every session: .*latest snapshot is [\d.]+ min old: more than the 10 min/,
     );
   });
 
@@ -193,6 +193,6 @@ describe('a fleet without a vault', () => {
     expect(DEFAULT_POLICY.vault).toBeNull();
     expect([...timesOf(played, 'keep'), ...timesOf(played, 'restore')]).toEqual([]);
     expect(phasesOf(played)).not.toContain('restore');
-    expect(toldBy(played).expected).toBe('every session: no member is left that has one');
+    expect(toldBy(played).expected).toBe('every session: no member that holds one is left');
   });
 });

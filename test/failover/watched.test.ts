@@ -75,7 +75,7 @@ describe('a planned move of a cluster that was whole', () => {
     async (phase, story) => {
       const played = await falls(1, 'hung', { ...story, phase });
       expect(undoneFor(played)).toEqual([
-        'i-3 is Zombie and is evicted first: ask again when the cluster is whole',
+        'i-3 is Zombie and is evicted first: try again when the cluster has recovered',
       ]);
       const { acts } = played.world;
       const killed = acts.flatMap(({ act }) =>
@@ -113,7 +113,7 @@ describe('a planned move of a cluster that was whole', () => {
 
   it('leaves no session behind that cannot be read', async () => {
     const played = await play({ happens: ordered, unreachable: 5 });
-    expect(undoneFor(played)).toEqual(['the two sides did not become level in time']);
+    expect(undoneFor(played)).toEqual(['session replication did not catch up in time']);
     expect(ended(played)).toEqual({ active: 'blue', serving: 3, left: [] });
   });
 });

@@ -53,6 +53,6 @@ it.each([
   });
   expect(world.acts).toEqual([]);
   expect(reports.at(-1)?.sentence).toMatch(
-    /one prober alone reaches the members that work, all in .,/,
+    /only one prober reaches the healthy members, all in .,/,
   );
 });

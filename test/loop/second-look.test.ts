@@ -53,7 +53,7 @@ describe.each(ACTS.map((act) => [act.kind, act] as const))('%s', (kind, act) => 
   it('is not done when its group cannot be read, or is not tagged (I2, I11)', () => {
     expect(check(act, { sides: { blue: TAGGED, green: UNREAD } })).toMatchObject({
       rail: 'I2',
-      reason: expect.stringContaining('green side: AWS is away'),
+      reason: expect.stringContaining('green group: AWS is away'),
     });
     expect(check(act, { sides: { blue: TAGGED, green: UNTAGGED } })).toMatchObject({
       rail: 'I11',

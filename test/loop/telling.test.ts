@@ -24,10 +24,8 @@ describe('people are told', () => {
 
     expect(moments(told)).toEqual(['begun', 'over']);
     expect(told[0]?.afterMs).toBeLessThan(15_000);
-    expect(told[0]?.subject).toBe('api: replaces sick member i-3');
-    expect(told[1]?.text).toContain(
-      'i-3 is out of the cluster, and another instance has its place.',
-    );
+    expect(told[0]?.subject).toBe('api: evicting unhealthy member i-3');
+    expect(told[1]?.text).toContain('i-3 was replaced by a new instance.');
   });
 
   it('that it is over when the history says so, whatever still drains', async () => {
@@ -60,8 +58,8 @@ describe('people are told', () => {
     const told = await toldOf({ scene: HEALTHY_THREE, onAct: obeys, later: { 1: asks } });
 
     expect(moments(told)).toEqual(['begun', 'over']);
-    expect(told[0]?.subject).toBe('api: replaces i-3');
-    expect(told[0]?.text).toContain('Why: ana@desk ordered it.');
+    expect(told[0]?.subject).toBe('api: evicting i-3');
+    expect(told[0]?.text).toContain('Why: ana@desk requested it.');
   });
 
   it('of a lost majority that waits for them once, and again every 15 minutes', async () => {
@@ -82,11 +80,11 @@ describe('people are told', () => {
 
     expect(moments(told)).toEqual(['begun', 'person', 'over']);
     expect(told.map(({ subject }) => subject)).toEqual([
-      'api: would replace sick member i-3 (shadow mode)',
+      'api: would evict unhealthy member i-3 (shadow mode)',
       'api needs you: i-3 is unhealthy and still affects requests (shadow mode)',
-      'api: all is well again (shadow mode)',
+      'api: recovered (shadow mode)',
     ]);
-    expect(told[2]?.text).toContain('i-3 works again.');
+    expect(told[2]?.text).toContain('i-3 has recovered.');
   });
 
   it('in shadow mode of no pause: it holds nothing that the mode does not', async () => {
@@ -117,7 +115,7 @@ describe('people are told', () => {
       ({ heldBefore = [] }, n) => isHeld[n] && heldBefore.length === 0,
     );
     expect(unknown).toHaveLength(1);
-    expect(told[0]?.text).toMatch(/I11: the group does not carry the tag .* tag it/);
+    expect(told[0]?.text).toMatch(/\(I11\): the group does not carry the tag .* tag it/);
   });
 
   it('of the fourth sick member within an hour, which only a person may have evicted', async () => {
@@ -128,7 +126,9 @@ describe('people are told', () => {
     const told = await toldOf({ scene: HUNG, onAct: obeys, policy, later: { 3: hangs } });
 
     expect(moments(told)).toEqual(['begun', 'over', 'person']);
-    expect(told[2]?.text).toMatch(/I9: 1 kill in the last 60 min: .* is used up, 5\d min more\./);
+    expect(told[2]?.text).toMatch(
+      /rate limit \(I9\): 1 kill in the last 60 min: .* is reached, 5\d min more\./,
+    );
     expect(told[2]?.text).toContain('You: npx quorate evict --fleet api i-1 --reason "..."');
   });
 
@@ -142,7 +142,9 @@ describe('people are told', () => {
     const told = await toldOf({ scene: HUNG, onAct, later: { 4: heals } });
 
     expect(moments(told)).toEqual(['begun', 'person', 'over']);
-    expect(told[1]?.subject).toBe('api needs you: users fail, and no member is to blame');
+    expect(told[1]?.subject).toBe(
+      'api needs you: requests are failing, but all members are healthy',
+    );
   });
 
   it('of what is left to Auto Scaling, because nothing was evicted', async () => {
@@ -153,7 +155,9 @@ describe('people are told', () => {
     };
     const told = await toldOf({ scene, minutes: 7 });
 
-    expect(told.map(({ subject }) => subject).join()).toContain('left to Auto Scaling');
+    expect(told.map(({ subject }) => subject).join()).toContain(
+      'resumed Auto Scaling health checks',
+    );
   });
 
   it('that it is over only when members reach each other', async () => {
@@ -168,9 +172,9 @@ describe('people are told', () => {
     });
 
     expect(told.map(({ subject }) => subject)).toEqual([
-      'api: replaces sick member i-3',
-      'api needs you: members do not reach each other',
-      'api: all is well again',
+      'api: evicting unhealthy member i-3',
+      'api needs you: members cannot reach each other',
+      'api: recovered',
     ]);
   });
 
@@ -204,7 +208,7 @@ describe('people are told', () => {
 
     expect(moments(told)).toEqual(['person', 'over']);
     expect(told[0]?.text).toContain(
-      'the application fails on i-1, i-2, i-3, and every member works.',
+      'the application fails on i-1, i-2, i-3, although every member is healthy.',
     );
     expect(told[0]?.afterMs).toBeLessThan(MINUTE_MS);
     expect(reports.filter(({ usersFail }) => usersFail?.isNew)).toHaveLength(1);
@@ -229,7 +233,7 @@ describe('people are told', () => {
     const told = await toldOf({ scene: { sights, instances }, minutes: 6 });
 
     expect(told.map(({ text }) => text.split('\n')[0])).toEqual([
-      'Why: the load balancer finds no member healthy, and every member works.',
+      'Why: the load balancer reports no healthy target, although every member is healthy.',
     ]);
   });
 });

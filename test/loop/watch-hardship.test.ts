@@ -90,7 +90,9 @@ describe('watch', () => {
     await clock.run(Promise.all([start(), hangs()]));
     expect(fleet.acts).toEqual([]);
     expect(inFlightOf(fleet.store.row('api').state!)).toBeNull();
-    expect(fleet.reports.some(({ sentence }) => sentence.includes('I2: it is leaving'))).toBe(true);
+    expect(fleet.reports.some(({ sentence }) => sentence.includes('(I2): it is leaving'))).toBe(
+      true,
+    );
   });
 
   it('remembers and tells what it did although the store fails just then', async () => {

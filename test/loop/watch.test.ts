@@ -203,9 +203,9 @@ describe('watch', () => {
       ]),
     );
     expect(fleet.acts).toEqual([]);
-    expect(fleet.reports.at(-1)?.sentence).toContain('I6: the store is down');
+    expect(fleet.reports.at(-1)?.sentence).toContain('(I6): the store is down');
     expect(fleet.reports.at(-1)?.sentence).toMatch(
-      /^Degraded: 2 of 3 seats work together; i-3 .* is Zombie: .* for 3\d/,
+      /^Degraded: 2 of 3 members healthy \(quorum: 2\); i-3 .* is Zombie: .* for 3\d/,
     );
   });
 
@@ -255,7 +255,7 @@ describe('watch', () => {
     );
     expect(fleet.acts).toEqual([]);
     expect(inFlightOf(fleet.store.row('api').state!)).toBeNull();
-    expect(fleet.reports.some(({ sentence }) => sentence.includes('stood down'))).toBe(true);
+    expect(fleet.reports.some(({ sentence }) => sentence.includes('cancelled'))).toBe(true);
   });
 
   it('takes up an eviction whose invocation died between commit and act', async () => {

@@ -24,7 +24,7 @@ const caveats = (filling: Filling | undefined, minutes = 20): readonly string[] 
 
 describe('a forecast of memory', () => {
   it.each([
-    ['nothing tells it', undefined, /^no forecast of memory for i-3: .*name its metrics/],
+    ['nothing tells it', undefined, /^no forecast of memory for i-3: no memory metrics/],
     ['its host has said nothing', { classes: [], heap: [], askedAtS: 1 }, /^no forecast of memory/],
     ['it has no limit', { ...told, classes: [], isFree: true }, /for i-3: .*MaxMetaspaceSize/],
     ['classes come and go', { ...told, classes: [] }, /Metaspace for i-3: .*unloaded/],

@@ -47,8 +47,8 @@ describe('explain', () => {
       instanceId: 'i-1',
       address: '10.0.0.1',
       condition: 'Healthy',
-      meaning: 'works and is listed by the core',
-      because: 'works and is in the core',
+      meaning: 'responds and is a cluster member',
+      because: 'is a healthy cluster member',
       sinceMs: expect.any(Number),
       evidence: ['probe-a', 'probe-b'].map((observer) => ({
         observer,
@@ -68,7 +68,7 @@ describe('explain', () => {
       aws: ['EC2 running', 'Auto Scaling InService', 'load balancer healthy', 'agent online'],
       holds: [],
       expectedLoss: 'none for maps with a synchronous backup, because backups are in sync',
-      next: 'nothing, looked at again in 2.5 s',
+      next: 'nothing, checked again in 2.5 s',
     });
   });
 
@@ -86,7 +86,7 @@ describe('explain', () => {
       })),
     );
     expect(node.next).toBe(
-      'in 6 s its tolerance is over; if it still fails then and the witnesses agree, it is evicted',
+      'in 6 s its tolerance is over; if it still fails then and a second source confirms it, it is evicted',
     );
   });
 
@@ -126,10 +126,10 @@ describe('explain', () => {
 
     expect(node).toMatchObject({
       condition: 'Zombie',
-      meaning: 'fails on its own evidence, yet others list it: it hurts them',
+      meaning: 'fails health checks but is still a cluster member',
       listedBy: ['i-1', 'i-2'],
       holds: [],
-      next: 'at the next tick: deregister and kill, unless a last look finds it working',
+      next: 'at the next tick: deregister and kill, unless the final check finds it healthy',
     });
   });
 
@@ -139,7 +139,9 @@ describe('explain', () => {
     const node = third(lookAt(withVictim(hung), { state, nowMs: T0 + 11_000 }));
 
     expect(node.holds).toMatchObject([{ rail: 'I9', untilMs: T0 + 30_000 }]);
-    expect(node.next).toMatch(/^nothing; held back by I9: .*the cooldown, 19 s more$/);
+    expect(node.next).toMatch(
+      /^nothing; blocked by rate limit \(I9\): .*the cooldown is running, 19 s more$/,
+    );
   });
 
   it('tells that another eviction is in flight (I1)', () => {
@@ -159,7 +161,7 @@ describe('explain', () => {
     expect(node.holds[0]).toEqual({
       rail: 'I1',
       instanceId: 'i-3',
-      reason: 'i-2 is on its way out: one at a time',
+      reason: 'i-2 is being removed',
       untilMs: null,
     });
   });
@@ -191,7 +193,7 @@ describe('explain', () => {
     );
 
     expect(node.meaning).toBe('is out of the cluster; its instance is replaced');
-    expect(node.next).toMatch(/^eviction 1 is in flight: .*, gone from every list$/);
+    expect(node.next).toMatch(/^eviction 1 is in progress: .*, removed from all member lists$/);
   });
 
   it('tells how long a member that no other one lists may take to start again', () => {
@@ -201,7 +203,7 @@ describe('explain', () => {
     const node = third(lookAt(scene, { state: { ...known, aside }, nowMs: T0 + 19_000 }));
 
     expect(node.next).toBe(
-      'i-3 is out of the load balancer, 282 s more to start again (its host has not said what its service does)',
+      'i-3 is out of the load balancer, 282 s left to restart (its host has not reported the state of the service)',
     );
   });
 
@@ -240,7 +242,9 @@ describe('explain', () => {
     const begun = lookAt({ ...HEALTHY_THREE, instances }, { state, nowMs: T0 + 2_000 });
 
     expect(third(asked).next).toBe('at the next tick: enterStandby');
-    expect(third(begun).next).toBe('replaced in good order: waits for a spare to work in the core');
+    expect(third(begun).next).toBe(
+      'being replaced gracefully: waiting for its replacement to join the cluster',
+    );
   });
 
   it('tells an order that waits for the next tick', () => {
@@ -258,7 +262,7 @@ describe('explain', () => {
       stepped: { ...look.stepped, plan: { kind: 'watch', nextCheckAtMs: T0 } as const },
     };
 
-    expect(third(undecided).next).toBe('the order to replace it is decided at the next tick');
+    expect(third(undecided).next).toBe('the command to replace it is decided at the next tick');
   });
 
   it('tells which others are changing the group', () => {

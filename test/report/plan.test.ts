@@ -29,7 +29,7 @@ describe('the plan', () => {
       verdict: 'fine',
       cluster: {
         condition: 'Quorate',
-        meaning: 'every seat is held by a working member of the core',
+        meaning: 'all expected members are healthy',
       },
       next: { acts: [], reason: 'no step is due', holds: [] },
       unheld: null,
@@ -126,8 +126,8 @@ describe('the plan', () => {
 
     expect(next.acts).toEqual([]);
     expect(caveats).toEqual([
-      'the last tick was 590 s ago: tolerances begin anew',
-      'no function watches now: due acts wait for the next scheduled run',
+      'the last tick was 590 s ago: tolerances start again',
+      'the controller is not running now: due actions wait for the next scheduled run',
     ]);
   });
 
@@ -142,7 +142,7 @@ describe('the plan', () => {
     expect(verdict).toBe('unknown');
     expect(caveats).toEqual([
       'probe-a saw nothing',
-      'looking took 5 s: the loop would not act on what is that old',
+      'probing took 5 s: the controller would not act on results that old',
     ]);
   });
 
@@ -167,7 +167,7 @@ describe('the plan', () => {
 
     expect([connecting.caveats, heard.caveats]).toEqual([[], []]);
     expect(lasting.caveats).toEqual([
-      'stuck members cannot be named: for 30 s no canary has got a connection to any member; set member.cluster in the fleets file to the cluster name that the members have, or member.canary to off',
+      'stuck members cannot be detected: for 30 s the canary could not connect to any member; set member.cluster in the fleets file to the cluster name that the members have, or member.canary to off',
     ]);
     expect(lasting.verdict).toBe('fine');
   });

@@ -10,5 +10,5 @@ it('counts no tolerance down for a newcomer that boots', () => {
   const steps = w.play([{ fromMs: w.T0 + 1_000, scene }], w.T0 + 3_000, { state: w.quorate() });
   const inventory = { ok: false, error: 'not read' } as const;
   const sentence = describeTick({ ...steps.at(-1)!, inventory, carried: null, outcome: null });
-  expect(sentence).toContain('is Starting: refuses connections, within its start-up grace');
+  expect(sentence).toContain('is Starting: refuses connections, within its startup grace');
 });

@@ -34,7 +34,7 @@ const failover: Failover = {
   fence: 4,
   path: 'move',
   because: 'asked for by ops',
-  expected: 'no session that can be read',
+  expected: 'no sessions',
   begunBy: 'order',
   orderId: 'request-1',
   from: 'blue',
@@ -59,7 +59,7 @@ describe('a dry run', () => {
       report: {
         verdict: 'fine',
         path: 'move',
-        expected: 'no session that can be read',
+        expected: 'no sessions',
         against: [],
         answer: { status: 'accepted', detail: 'move begun' },
       },
@@ -93,13 +93,13 @@ describe('a dry run', () => {
       'users are led from outside',
       { side: null, preview: null },
       TWO_SIDES,
-      'I5: the load balancer does not send all users to the side that it should',
+      'operator control (I5): the load balancer does not route all traffic to the active group',
     ],
     [
       'the fleet is in shadow',
       { side: 'blue', preview: null },
       { ...TWO_SIDES, mode: 'shadow' },
-      'I5: the fleet is in shadow mode',
+      'operator control (I5): the fleet is in shadow mode',
     ],
   ])('says that an order would be refused when %s', async (_, routing, policy, detail) => {
     const reply = await setUpSides(routing, policy).ask(DRY_RUN);
@@ -171,6 +171,6 @@ describe('a failover under way', () => {
       report: { verdict: 'unhealthy' },
     });
     const explained = await set.ask({ kind: 'explain', fleet: 'api' });
-    expect(JSON.stringify(explained)).toContain('failover 4: moving from blue to green');
+    expect(JSON.stringify(explained)).toContain('failover 4: failing over from blue to green');
   });
 });

@@ -93,7 +93,11 @@ describe('an order while no invocation watches', () => {
 
     const reply = await set.command(EVICT);
 
-    expect(reply).toEqual({ ok: false, why: 'refused', message: expect.stringContaining('I5: ') });
+    expect(reply).toEqual({
+      ok: false,
+      why: 'refused',
+      message: expect.stringContaining('(I5): '),
+    });
     expect(set.fleet.acts).toEqual([]);
   });
 

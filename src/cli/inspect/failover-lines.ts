@@ -47,7 +47,7 @@ export const failoverLines = (
     ...(against.length === 0 ? [] : heldLines('no standby', against, atMs)),
     ...listed('would do', steps),
     ...labelled('lost', expected),
-    ...(report.vault === null ? [] : labelled('vault', report.vault)),
+    ...(report.vault === null ? [] : labelled('snapshot', report.vault)),
     ...listed('not copied', report.notCarried),
     ...caveatLines(caveats, terminal),
   ];

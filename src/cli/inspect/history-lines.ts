@@ -46,7 +46,7 @@ const incidentLines = (
   const endMs = endedMs ?? quietSinceMs;
   const lasted =
     endMs === null
-      ? paint(terminal, 'red', `goes on, ${span(nowMs - sinceMs)} so far`)
+      ? paint(terminal, 'red', `ongoing, ${span(nowMs - sinceMs)} so far`)
       : `lasted ${span(endMs - sinceMs)}`;
   const { members, failover, failoverFailure, loss, impacts = [] } = incident;
   const isLost = LOST.includes(cluster);

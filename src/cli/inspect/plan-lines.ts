@@ -13,7 +13,7 @@ export const planLines = (report: PlanReport, terminal: Terminal): readonly stri
     ...stepLines(next, atMs),
     ...(unheld === null ? [] : unheldLines(unheld, mode, atMs)),
     ...labelled('next probe', `in ${span(nextCheckAtMs - atMs)}`),
-    ...(vault === null ? [] : labelled('vault', vault)),
+    ...(vault === null ? [] : labelled('snapshot', vault)),
     ...troubles.flatMap((trouble) => ['', ...troubleLines(trouble, report, terminal)]),
     ...caveatLines(caveats, terminal),
   ];

@@ -1,6 +1,7 @@
 /** Lines that all reports share: the head, the rails that hold something back, and what a single look cannot know. */
 
 import type { Hold } from '../../core/acts.ts';
+import { ruleName } from '../../core/safety/names.ts';
 import { labelled, listed, span, wrapped } from '../shared/layout.ts';
 import { paint, type Terminal } from '../shared/terminal.ts';
 import { paintCondition } from './colours.ts';
@@ -28,7 +29,7 @@ export const heldLines = (
 ): readonly string[] => {
   const words = holds.map(({ rail, reason, untilMs }) => {
     const left = untilMs !== null && untilMs > nowMs ? `, ${span(untilMs - nowMs)} more` : '';
-    return `${rail}: ${reason}${left}`;
+    return `${ruleName(rail)}: ${reason}${left}`;
   });
   if (words.length === 0) return labelled(label, 'no safety rule');
   // What holds several nodes in the same way is told once.

@@ -216,7 +216,7 @@ const suspendedLines = ({ still }: State): readonly string[] =>
 
 const vaultLines = ({ vault }: State, nowMs: number): readonly string[] => {
   const told = describeVault(vault, nowMs);
-  return told === null ? [] : labelled('vault', told);
+  return told === null ? [] : labelled('snapshot', told);
 };
 
 /** Whether it would have been right to act. */

@@ -105,7 +105,7 @@ export const keepAsides = (tick: Tick, state: State): Upkeep & Pick<State, 'asid
     );
   const acts = kept.flatMap((each) => each.acts);
   const isBack = acts.some(({ kind }) => kind === 'register');
-  const reason = isBack ? 'it works again' : 'no other member lists it: it may start again';
+  const reason = isBack ? 'it has recovered' : 'it has left the cluster and may be restarting';
   return { aside: kept.flatMap(({ aside }) => aside ?? []), acts, reason };
 };
 

@@ -67,7 +67,7 @@ export const takeOver = (tick: Tick, node: Diagnosis, how: Origin): Planned => {
     ...recordOf(tick, node, how),
     rungs: [
       { ...rung, rung: 'deregister', detail: 'drained' },
-      { ...rung, rung: 'kill', detail: 'stopped in good order' },
+      { ...rung, rung: 'kill', detail: 'stopped gracefully' },
     ],
   };
   return watching(tick, { ...withEviction(state, eviction), fence: eviction.fence });
@@ -168,7 +168,7 @@ export const planEviction = (tick: Tick, eviction: Eviction): Planned => {
 };
 
 const TAKEN_OUT =
-  'out of the cluster; its instance was detached from the group, and is left to people';
+  'out of the cluster; its instance was detached from the group and must be terminated manually';
 
 /** People detached it meanwhile, to look at it perhaps: they keep the instance, unless they ordered its eviction. */
 const isTakenOut = (
@@ -247,7 +247,7 @@ const resume = (tick: Tick, eviction: Eviction): Planned => {
   const node = nodes.find((each) => each.instanceId === instanceId);
   if (instance === undefined || node === undefined) return watching(tick, state);
   if (isLeaving(instance) && !isEvictable(node, observation.nowMs))
-    return watching(tick, ended(state, observation, eviction, 'it leaves the group already'));
+    return watching(tick, ended(state, observation, eviction, 'it is already leaving the group'));
   if (isEvictable(node, observation.nowMs) && instance.kept === undefined) {
     const isOrdered = eviction.begunBy === 'order';
     const gated = isOrdered
@@ -264,7 +264,7 @@ const resume = (tick: Tick, eviction: Eviction): Planned => {
     const holds = [...blocksEviction(tick, instanceId, { isOrdered }), ...gated];
     if (holds.length > 0) return holding(tick, state, holds);
     const again = { ...eviction, ...diagnosisOf(node, eviction.failingSinceMs) };
-    return evict(tick, again, 'evict, taken up again');
+    return evict(tick, again, 'evict, resumed');
   }
   if (node.suspicion !== null && observation.nowMs < node.suspicion.ripeAtMs) {
     return watching(tick, state);
@@ -273,7 +273,7 @@ const resume = (tick: Tick, eviction: Eviction): Planned => {
   if (state.retirement?.instanceId === instanceId)
     return watching(tick, withoutEviction(state, eviction));
   const acts = [{ kind: 'register', target: targetOf(eviction) } as const];
-  return acting(tick, state, acts, 'it is not to be evicted any more: undo what was begun');
+  return acting(tick, state, acts, 'the eviction is no longer needed: rolling it back');
 };
 
 /** Beyond the rails: a ghost can be shut out only if its peers can be asked to refuse it. */
@@ -284,7 +284,7 @@ export const holdsGhost = (
   if (condition !== 'Ghost') return [];
   const peers = peersOf(tick, { instanceId, address });
   const why = refusalForFence(peers, activeSide(tick.state).seats.length);
-  return why === null ? [] : [heldBy('I3', `it cannot be shut out: ${why}`, instanceId)];
+  return why === null ? [] : [heldBy('I3', `it cannot be fenced: ${why}`, instanceId)];
 };
 
 const contextOf = (tick: Tick, eviction: Eviction): EvictionContext => {

@@ -50,7 +50,7 @@ export interface Peers {
 
 /** Why it cannot be begun; `null` when it can. */
 export const refusalForFence = (peers: Peers, seats: number): string | null => {
-  if (seats < FENCE_SEATS_MIN) return 'hosts of so small a cluster refuse to shut a member out';
+  if (seats < FENCE_SEATS_MIN) return 'hosts refuse to fence a member of so small a cluster';
   const { hosts, isMaster, master, unreachable, unknownMembers } = peers;
   if (hosts.length === 0) return 'there is no peer to ask';
   if (!isMaster && master === null) return 'its peers do not agree on their master';
@@ -61,7 +61,7 @@ export const refusalForFence = (peers: Peers, seats: number): string | null => {
   const without = needed.filter((id) => unreachable.includes(id));
   return without.length === 0
     ? null
-    : `${without.join(', ')} must refuse it, and nothing can be run there`;
+    : `${without.join(', ')} must fence it, but cannot run SSM commands`;
 };
 
 /** Hosts refuse more than a minority (infra/documents/fence-peer.sh). */

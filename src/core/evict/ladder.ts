@@ -250,13 +250,12 @@ const terminating = (kind: 'replace' | 'terminate', eviction: Eviction): Act =>
 const replaceReason = (eviction: Eviction): string => {
   if (eviction.evictedAtMs !== null) return 'it is out of the cluster';
   const fence = rungOf(eviction, 'fence');
-  const tried =
-    fence === undefined ? '' : `, and its peers could not shut it out (${fence.detail})`;
-  return `the core lists it still, and ${unproven(eviction)}${tried}`;
+  const tried = fence === undefined ? '' : `, and its peers could not fence it (${fence.detail})`;
+  return `it is still a cluster member, and ${unproven(eviction)}${tried}`;
 };
 
 const unproven = (eviction: Eviction): string =>
-  `the kill gave no proof (${rungOf(eviction, 'kill')?.detail || 'no answer in time'})`;
+  `the kill was not confirmed (${rungOf(eviction, 'kill')?.detail || 'no answer in time'})`;
 
 /** A termination under way: wait for it, or ask again when the answer was lost or deferred. */
 const followTermination = (eviction: Eviction, rung: Rung, context: EvictionContext): Step => {
@@ -279,7 +278,7 @@ const shutOutGhost = (eviction: Eviction, context: EvictionContext): Step => {
   if (context.listed !== true || isOver(rung)) return wait(eviction, context);
   if (rung !== undefined) return followFence(eviction, rung, context);
   const step = withFence(
-    { ...wait(eviction, { fence: null }), reason: 'it is gone, yet the core lists it' },
+    { ...wait(eviction, { fence: null }), reason: 'it is gone, but is still a cluster member' },
     context,
   );
   return step.acts.length > 0 ? step : wait(step.eviction, context);
@@ -304,7 +303,7 @@ const stepFence = (eviction: Eviction, context: EvictionContext): Considered => 
   }
   if (!isFenceDue(eviction, context) || !context.listedLast) return { eviction, step: null };
   const lastLook = needsLook(eviction, context);
-  const reason = context.hostSilent ? 'nothing can be run on its host' : unproven(eviction);
+  const reason = context.hostSilent ? 'its host cannot run SSM commands' : unproven(eviction);
   const step = withFence({ ...wait(eviction, { fence: null }), lastLook, reason }, context);
   return { eviction: step.eviction, step: step.acts.length > 0 ? step : null };
 };
@@ -347,7 +346,7 @@ const followFence = (eviction: Eviction, rung: Rung, context: EvictionContext): 
   });
 };
 
-const FENCE_STAYS = 'hosts that refuse it keep doing so, and the others are asked again';
+const FENCE_STAYS = 'existing fences stay, and the other hosts are asked again';
 
 const refusal = (fence: Fence | null): string => {
   const host = fence?.hosts.find(({ status }) => status === 'failed');

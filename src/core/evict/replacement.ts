@@ -60,7 +60,7 @@ export const planReplacement = (tick: Tick): Planned => {
   return holds.length > 0
     ? holding(tick, state, holds)
     : beginRetirement(tick, node, {
-        because: node.because.replace('works, but ', ''),
+        because: node.because.replace('responds, but ', ''),
         orderId: null,
       });
 };
@@ -311,7 +311,7 @@ const turn = (tick: Tick, retirement: Retirement, phase: Retirement['phase']): P
 };
 
 const act = (tick: Tick, state: State, retirement: Retirement, each: Act): Planned => {
-  const reason = `replace ${retirement.instanceId} in good order (${retirement.because})`;
+  const reason = `replace ${retirement.instanceId} gracefully (${retirement.because})`;
   return acting(tick, { ...state, retirement }, [each], reason);
 };
 

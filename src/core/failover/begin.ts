@@ -165,25 +165,25 @@ const SICK: readonly TargetState[] = ['unhealthy', 'draining', 'unused'];
 
 /** Tells the way out and its cost before an automatic failover begins. */
 const mayReturn = ({ path, expected }: Way, untilMs: number): Hold => {
-  const reason = `a majority that is lost may come back, else the way out is a ${path} (lost: ${expected})`;
+  const reason = `quorum lost; a ${PATH_NAMES[path]} is needed unless it recovers (expected loss: ${expected})`;
   return heldBy('I2', reason, null, untilMs);
 };
 
 const UNSEEN = heldBy(
   'I2',
-  'only Quorate sees the majority lost: AWS and the load balancer find every instance; if calls fail, order npx quorate failover',
+  'only the probers see the loss of quorum; EC2 and the load balancer report no failure. Fail over if requests fail: npx quorate failover --reason "..."',
 );
 
 const cutOff = (zone: string): Hold =>
   heldBy(
     'I2',
-    `one prober alone reaches the members that work, all in ${zone}, which may be cut off from the others; if calls fail, order npx quorate failover`,
+    `only one prober reaches the healthy members, all in ${zone}, which may be cut off from the other zones. Fail over if requests fail: npx quorate failover --reason "..."`,
   );
 
 const toldOnly = ({ path, expected }: Way): Hold =>
   heldBy(
     'I5',
-    `the fleets file says failover: tell, so a ${path} (lost: ${expected}) waits for your order: npx quorate failover --reason "..."`,
+    `a ${PATH_NAMES[path]} needs your approval, because the fleets file says failover: tell (expected loss: ${expected}): npx quorate failover --reason "..."`,
   );
 
 /** No failover begins while stopped and restarting members can restore quorum between them: operators start one after another. */
@@ -197,7 +197,7 @@ const blocksWhileRestarting = (tick: Tick): readonly Hold[] => {
     return [];
   const stopped = expected.filter(({ untilMs }) => untilMs === null);
   if (stopped.length > 0) {
-    const reason = `the services of ${stopped.length} members were stopped on their hosts: start them, or order npx quorate failover`;
+    const reason = `the services of ${stopped.length} members were stopped on their hosts. Start them, or fail over: npx quorate failover --reason "..."`;
     return [heldBy('I5', reason)];
   }
   const untilMs = Math.min(...expected.map((each) => each.untilMs ?? Infinity));
@@ -266,12 +266,18 @@ const lossWithQuorum = (situation: Situation): string => {
     : `the sessions that only ${atRisk.map(({ instanceId }) => instanceId).join(' and ')} hold: a failover kills unhealthy members`;
 };
 
-const NO_MAPS = 'every session: the fleets file names no maps to carry';
-const NOTHING = 'no session that can be read';
+const NO_MAPS = 'every session: the fleets file names no maps to replicate';
+const PATH_NAMES: Readonly<Record<Way['path'], string>> = {
+  repair: 'replacement of the missing members',
+  move: 'failover',
+  rebuild: 'rebuild',
+};
+
+const NOTHING = 'no sessions';
 const EVERY_STALLED_SESSION = 'every session: the stalled members that hold them are killed';
 const UNTOLD = 'unknown: the nodes could not be read';
 const REPAIRABLE =
-  'the members that are left work, and no sick one disturbs them: the missing ones are replaced';
+  'the remaining members are healthy and nothing blocks them: the missing members are replaced';
 
 const againstStandby = (
   { policy, state, observation }: Situation,
@@ -290,7 +296,7 @@ const againstStandby = (
     );
   }
   if (kind === 'loss' && nowMs < state.standbyAfterMs) {
-    hold('I9', 'the last move to the standby failed', state.standbyAfterMs);
+    hold('I9', 'the last failover to the standby failed', state.standbyAfterMs);
   }
   if (move?.other === undefined || move.other === null) {
     hold('I2', 'the standby was not read');
@@ -307,11 +313,11 @@ const againstStandby = (
   }
   if (!move.routing.ok) hold('I2', `the load balancer cannot be read: ${move.routing.error}`);
   else if (move.routing.value.side !== state.active) {
-    hold('I5', 'the load balancer does not send all users to the side that it should');
+    hold('I5', 'the load balancer does not route all traffic to the active group');
   }
   const [stranded] = (move.routing.ok ? move.routing.value.stranded : null) ?? [];
   if (stranded !== undefined) {
-    hold('I11', `users are led to this side by ${stranded} as well: ${untagged('it')}`);
+    hold('I11', `${stranded} also routes traffic to the active group: ${untagged('it')}`);
   }
   return holds;
 };
@@ -328,7 +334,7 @@ const expectedLoss = (situation: Situation, kind: 'loss' | 'order'): string => {
   }
   if (left === 0) return cluster.isStalled === true ? EVERY_STALLED_SESSION : totalLoss(situation);
   const share = Math.round((100 * gone * (gone - 1)) / (all * (all - 1)));
-  const unread = `about ${share} % of the sessions, whose copies were all on the ${gone} that are gone`;
+  const unread = `about ${share} % of the sessions, held only by the ${gone} failed members`;
   return policy.standby && !policy.sessions ? NO_MAPS : unread;
 };
 

@@ -101,7 +101,7 @@ export const planUndo = (tick: Tick, failover: Failover): Planned => {
     const shrinking = shrinkOneByOne(tick, failover, acts);
     const next = { ...tick, state: shrinking.state };
     const going = { ...failover, changed: left };
-    return carryOut(next, going, shrinking.acts, `changes back what it changed, ${why}`);
+    return carryOut(next, going, shrinking.acts, `rolling back its changes, ${why}`);
   }
   const { nowMs } = observation;
   const againMs = nowMs + policy.failoverBackoffMs;
@@ -146,9 +146,9 @@ export const abort = (tick: Tick, failover: Failover, by: string): Planned | str
   if (failover.phase === 'drain') return moveBack(tick, failover, why);
   const isUndone =
     failover.phase === 'undo' && (!failover.isSwitchAsked || failover.abortedFor !== null);
-  if (failover.phase === 'settle' || isUndone) return 'it is being undone already';
+  if (failover.phase === 'settle' || isUndone) return 'it is already being rolled back';
   if (failover.phase === 'retire') {
-    return 'it is too late: the old side is going; ask for a move back when it is over';
+    return 'it is too late: the old group is being retired; switch back when that is done';
   }
   return beginUndo(tick, failover, why, { abortedFor: why, isStandbyFit: true });
 };
@@ -187,7 +187,11 @@ export const moveBack = (
     ],
   };
   const { nowMs } = tick.observation;
-  const end = { status: 'refused', detail: `users move back: ${why}`, atMs: nowMs } as const;
+  const end = {
+    status: 'refused',
+    detail: `traffic is switched back: ${why}`,
+    atMs: nowMs,
+  } as const;
   const orders = withEnd(state.orders, failover.orderId, end);
   // Also when no session was carried on the way there: users have logged in since.
   const phase = tick.policy.sessions || isCarried(failover) ? 'copy' : 'verify';

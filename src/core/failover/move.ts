@@ -135,7 +135,7 @@ const afterSwitch = (tick: Tick, failover: Failover): Failover | Planned => {
   if (isThere && isSeen && !isGoing) return onNewSide(tick, failover);
   if (phase === 'undo' && (isThere || routing.value.isHalf === true)) {
     const back = { kind: 'switch', side: failover.from } as const;
-    return carryOut(tick, failover, [back], 'leads users back to where they were');
+    return carryOut(tick, failover, [back], 'routing traffic back to the old group');
   }
   return failover;
 };
@@ -212,16 +212,16 @@ const launch = (tick: Tick, failover: Failover): Planned => {
   }
   return carryOut(
     ...isolateSickEarly(tick, failover, acts),
-    `gets ${size} instances on the other side`,
+    `launching ${size} instances in the standby group`,
   );
 };
 
-const LEFT_OVER = 'terminates what is left of an earlier move';
+const LEFT_OVER = 'terminating instances left from an earlier failover';
 
 const shortageOf = ([first]: readonly Instance[]): string =>
   first === undefined
     ? 'is there capacity?'
-    : `${first.instanceId} of an earlier move has not left yet`;
+    : `${first.instanceId} from an earlier failover has not terminated yet`;
 
 /** All new members must list each other and no other member. At the deadline a majority is enough; the ladder replaces the rest. */
 const form = (tick: Tick, failover: Failover, seen: SideDiagnosis | null): Planned => {
@@ -244,7 +244,7 @@ const form = (tick: Tick, failover: Failover, seen: SideDiagnosis | null): Plann
     ? beginUndo(
         tick,
         failover,
-        `the other side does not form: ${done} after ${seconds(policy.startupGraceMs)}${unjudgedWords(seen)}`,
+        `the standby cluster does not form: ${done} after ${seconds(policy.startupGraceMs)}${unjudgedWords(seen)}`,
       )
     : carryOut(...isolateSickEarly(tick, failover, acts), done);
 };
@@ -262,12 +262,12 @@ const copy = (tick: Tick, failover: Failover): Planned => {
   const report = reportOf(tick.observation, failover);
   if (report !== null && report.passes >= 1) return nextPhase(tick, failover, 'isolate');
   if (isLate(tick, failover, policy.copyDeadlineMs)) {
-    const why = `the sessions were not carried after ${seconds(policy.copyDeadlineMs)}`;
+    const why = `the sessions were not copied after ${seconds(policy.copyDeadlineMs)}`;
     return failover.begunBy === 'loss'
       ? nextPhase(tick, failover, 'verify')
       : beginUndo(tick, failover, why);
   }
-  return carryOut(...carryingOn(tick, failover), 'carries the sessions');
+  return carryOut(...carryingOn(tick, failover), 'copying the sessions');
 };
 
 /** While the courier works, the load balancer finds out that the new side's targets are well. */
@@ -281,11 +281,11 @@ const isolate = (tick: Tick, failover: Failover): Planned => {
   if (failover.isPlanned) return nextPhase(tick, failover, 'level');
   const isolated = isolateSick(tick, failover);
   if (isolated.acts.length > 0) {
-    return carryOut(tick, isolated.failover, isolated.acts, 'isolates the sick members');
+    return carryOut(tick, isolated.failover, isolated.acts, 'killing the unhealthy members');
   }
   return toIsolate(tick).length === 0 || isLate(tick, failover, 2 * policy.killDeadlineMs)
     ? nextPhase(tick, failover, 'level')
-    : carryOut(...carryingOn(tick, failover), 'carries the sessions');
+    : carryOut(...carryingOn(tick, failover), 'copying the sessions');
 };
 
 /** With `prefer: mitigation` sick members are killed at once: users' calls count for more than sessions that only the sick members hold. */
@@ -337,11 +337,11 @@ const level = (tick: Tick, failover: Failover): Planned => {
   if (isLevel(tick, failover)) return nextPhase(tick, failover, 'verify');
   if (isLate(tick, failover, policy.levelDeadlineMs)) {
     if (failover.begunBy === 'order') {
-      return beginUndo(tick, failover, 'the two sides did not become level in time');
+      return beginUndo(tick, failover, 'session replication did not catch up in time');
     }
     if (policy.prefer === 'mitigation') return nextPhase(tick, failover, 'verify');
   }
-  return carryOut(...carryingOn(tick, failover), 'carries the sessions');
+  return carryOut(...carryingOn(tick, failover), 'copying the sessions');
 };
 
 /**
@@ -360,7 +360,7 @@ const restoreVault = (tick: Tick, failover: Failover): Planned => {
   }
   const [, asked, acts] = withCourier(tick, failover, true);
   const all = [...addPreviewRule(tick, failover), ...acts];
-  return carryOut(tick, asked, all, "puts the vault's last generation there");
+  return carryOut(tick, asked, all, 'restoring the latest session snapshot');
 };
 
 /** What is refused or cannot be read now may be read in a moment, not in minutes. */
@@ -369,8 +369,8 @@ const FAILING_MS = 15_000;
 /** What was restored and how old it is, for all later sentences about this failover. */
 const describeRestored = (report: CourierReport | null): string =>
   report === null
-    ? 'the vault was not restored in time: no word of its courier'
-    : `the vault: ${report.moved} sessions restored, ${report.detail}`;
+    ? 'the snapshot was not restored in time: session replication did not report'
+    : `snapshot: ${report.moved} sessions restored, ${report.detail}`;
 
 /** Users go where a call was answered, where the load balancer finds all well, and which is not behind. */
 const verify = (tick: Tick, failover: Failover): Planned => {
@@ -386,7 +386,7 @@ const verify = (tick: Tick, failover: Failover): Planned => {
   const carried = isCarried(failover) ? carryingOn(tick, failover) : null;
   return carryOut(
     ...(carried ?? [tick, failover, prepareForUsers(tick, failover)]),
-    'verifies the new side',
+    'verifying the new group',
   );
 };
 
@@ -399,10 +399,10 @@ const isLeft = (tick: Tick, failover: Failover): boolean => {
 /** Asked for only while all of it is still verified, whenever that was found first. */
 const switchOver = (tick: Tick, failover: Failover): Planned => {
   if (isLate(tick, failover, tick.policy.switchDeadlineMs)) {
-    return beginUndo(tick, failover, 'the load balancer did not take the change');
+    return beginUndo(tick, failover, 'the load balancer did not apply the change');
   }
   const acts = isVerified(tick, failover) ? [{ kind: 'switch', side: failover.to } as const] : [];
-  return carryOut(tick, failover, acts, 'sends all users to the new side');
+  return carryOut(tick, failover, acts, 'routing all traffic to the new group');
 };
 
 type Take = (tick: Tick, failover: Failover, seen: SideDiagnosis | null) => Planned;

@@ -22,7 +22,7 @@ import { isCourierOver, restore, withRetainedGroup } from './undo.ts';
 
 const KEPT = heldBy(
   'I10',
-  'the new side has lost its majority, and the old one, which has it, is kept: npx quorate abort leads users back',
+  'the new group has lost quorum, so the old group, which has quorum, is kept. Abort to switch back: npx quorate abort --reason "..."',
 );
 
 /** The old side has its majority and the new one does not. @param seen the old side; `null`: no observer sees it */
@@ -40,7 +40,7 @@ export const drain = (tick: Tick, failover: Failover, seen: SideDiagnosis | null
   }
   if (!isOver) {
     return isCarried(failover)
-      ? carryOut(...withCourier(tick, failover), 'carries what is still written on the old side')
+      ? carryOut(...withCourier(tick, failover), 'copying the last writes from the old group')
       : carryOut(tick, failover, [], '');
   }
   if (!isCarried(failover) || isCourierOver(observation, failover)) {
@@ -51,7 +51,7 @@ export const drain = (tick: Tick, failover: Failover, seen: SideDiagnosis | null
       : retain(tick, failover);
   }
   const act = { kind: 'endCarry', side: failover.to, job: failover.fence } as const;
-  return carryOut(tick, failover, [act], 'the courier finishes what it has in hand');
+  return carryOut(tick, failover, [act], 'finishing session replication');
 };
 
 /** The failover ends, and the old group keeps running. */
@@ -80,7 +80,7 @@ export const retire = (tick: Tick, failover: Failover): Planned => {
     const phaseSinceMs = isHeld ? observation.nowMs : failover.phaseSinceMs;
     const waiting = { ...failover, changed: left, phaseSinceMs };
     return acts.length > 0
-      ? carryOut(tick, waiting, acts, 'changes back what it changed')
+      ? carryOut(tick, waiting, acts, 'rolling back its changes')
       : holding(tick, { ...state, failover: waiting }, holds);
   }
   const isEmpty = old.ok
@@ -98,7 +98,7 @@ export const retire = (tick: Tick, failover: Failover): Planned => {
     tick,
     { ...failover, changed: left },
     [...scale, ...kept, ...acts],
-    'retires the old side',
+    'retiring the old group',
   );
 };
 

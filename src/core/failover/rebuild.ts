@@ -31,7 +31,7 @@ export const planRebuild = (tick: Tick, failover: Failover): Planned => {
   if (failover.phase === 'replace') {
     if (isWell) return nextPhase(tick, failover, 'settle');
     if (still.length > 0 && !isLate(tick, failover, STILL_DEADLINE_MS))
-      return carryOut(tick, failover, still, 'holds Auto Scaling still');
+      return carryOut(tick, failover, still, 'suspending Auto Scaling health checks');
     const [actor] = inventory.ok ? inventory.value.otherActors : [];
     if (actor !== undefined && !isLate(tick, failover, policy.launchDeadlineMs)) {
       const reason = `the group is being changed from outside Quorate (${actor.detail})`;
@@ -47,7 +47,7 @@ export const planRebuild = (tick: Tick, failover: Failover): Planned => {
         : nextPhase(tick, failover, 'form');
     const acts = broken.flatMap((node) => removing(tick, node, failover));
     const names = broken.map(({ instanceId }) => instanceId).join(', ');
-    return carryOut(tick, failover, acts, `replaces ${names}`);
+    return carryOut(tick, failover, acts, `replacing ${names}`);
   }
   if (failover.phase !== 'form') {
     const kept = dropUnreachableUndo(tick, failover);
@@ -57,8 +57,8 @@ export const planRebuild = (tick: Tick, failover: Failover): Planned => {
   const graceMs = graceOf(policy, activeSide(state).boots);
   const deadlineMs = failover.phaseSinceMs + policy.launchDeadlineMs + graceMs;
   return nowMs >= deadlineMs
-    ? beginUndo(tick, failover, 'the newcomers formed no majority in time')
-    : carryOut(tick, failover, still, 'holds Auto Scaling still');
+    ? beginUndo(tick, failover, 'the new members did not reach quorum in time')
+    : carryOut(tick, failover, still, 'suspending Auto Scaling health checks');
 };
 
 /** After this long the rebuild goes on although Auto Scaling's processes could not be suspended: waiting would launch no instance. */

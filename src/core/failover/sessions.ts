@@ -174,17 +174,17 @@ export const vaultAgeMs = (vault: VaultMemory | null, nowMs: number): number | n
   return takenAtMs === null ? null : Math.max(0, nowMs - takenAtMs);
 };
 
-export const EVERY_SESSION = 'every session: no member is left that has one';
+export const EVERY_SESSION = 'every session: no member that holds one is left';
 
 /** What is expected to be lost when no member is left, and what the vault brings back that should not be. */
 export const totalLoss = ({ policy: { vault }, state, observation }: Situation): string => {
   if (vault === null) return EVERY_SESSION;
   const ageMs = vaultAgeMs(state.vault, observation.nowMs);
-  if (ageMs === null) return `${EVERY_SESSION}, and the vault has no generation`;
-  const age = `the vault's last generation is ${seconds(ageMs)} old`;
+  if (ageMs === null) return `${EVERY_SESSION}, and there is no snapshot`;
+  const age = `the latest snapshot is ${seconds(ageMs)} old`;
   return ageMs > vault.maxAgeMs
-    ? `${EVERY_SESSION}, and ${age}: more than the ${seconds(vault.maxAgeMs)} up to which it is used`
-    : `what was written since the vault's last generation, which is ${seconds(ageMs)} old; users who logged out since then are logged in again`;
+    ? `${EVERY_SESSION}, and ${age}: more than the ${seconds(vault.maxAgeMs)} limit for a restore`
+    : `writes since the latest snapshot, which is ${seconds(ageMs)} old; users who logged out since then are logged in again`;
 };
 
 /** Pause between two requests. A generation that takes longer refuses a second one by itself. */
@@ -206,7 +206,7 @@ export const planGeneration = (tick: Tick, planned: Planned): Planned => {
   if (nodes.length === 0 || holds.length > 0) return planned;
   const next = { ...state, vault: { word: state.vault?.word ?? null, askedAtMs: nowMs } };
   const act = { kind: 'keep', side: state.active, nodes } as const;
-  return acting(plan, next, [act], 'the vault is due for a generation');
+  return acting(plan, next, [act], 'a session snapshot is due');
 };
 
 const isDue = (vault: Tick['policy']['vault'], state: State, nowMs: number): boolean => {

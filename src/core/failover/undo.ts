@@ -206,7 +206,7 @@ const unreachableBecause = (tick: Tick, failover: Failover, entry: Changed): str
   if (entry.what === 'processes' && observation.nowMs - phaseSinceMs >= UNREAD_MS) {
     const [marked] = threatenedOn(tick, entry).marked;
     if (marked !== undefined) {
-      return `Auto Scaling would replace ${marked.instanceId}, which works and cannot be marked Healthy`;
+      return `Auto Scaling would replace ${marked.instanceId}, which is healthy but cannot be marked Healthy`;
     }
   }
   if (inventory.ok || side === state.active) return null;

@@ -49,7 +49,7 @@ export const reasonToStay = (
 ): string | null => {
   if (!USERS_ARE_STILL_THERE.includes(phase)) return null;
   const { condition } = tick.cluster;
-  if (begunBy === 'loss' && condition === 'Quorate') return 'the old cluster works again';
+  if (begunBy === 'loss' && condition === 'Quorate') return 'the old cluster has recovered';
   return isPlanned ? sickMember(tick) : null;
 };
 
@@ -73,7 +73,7 @@ const sickMember = ({ nodes, cluster, observation }: Tick): string | null => {
   const sick = nodes.find((node) => isEvictable(node, observation.nowMs));
   return sick === undefined || !isCurable(cluster)
     ? null
-    : `${sick.instanceId} is ${sick.condition} and is evicted first: ask again when the cluster is whole`;
+    : `${sick.instanceId} is ${sick.condition} and is evicted first: try again when the cluster has recovered`;
 };
 
 const mixedWithOldCluster = ({ state, observation }: Tick, seen: SideDiagnosis): string | null => {
@@ -84,7 +84,7 @@ const mixedWithOldCluster = ({ state, observation }: Tick, seen: SideDiagnosis):
     listedOn(old, standby?.ok === true ? standby.value.instances : []);
   return address === undefined
     ? null
-    : `the standby joined the old cluster (${address} is listed by the other side): give its members another cluster name, and let them find only each other`;
+    : `the standby joined the old cluster (${address} is a member of both): give its members another cluster name, and let them find only each other`;
 };
 
 const DISCOVERY = ': look at their discovery, their cluster name, and what lies between them';
@@ -112,7 +112,7 @@ const failsToForm = (
   );
   return working.length < size || cluster.core.length >= majorityOf(size)
     ? null
-    : `the other side does not form: its ${size} members work, but do not find each other${unjudgedWords(seen) || DISCOVERY}`;
+    : `the standby cluster does not form: its ${size} members respond, but do not find each other${unjudgedWords(seen) || DISCOVERY}`;
 };
 
 /**
@@ -196,11 +196,13 @@ export const isVerified = (tick: Tick, failover: Failover): boolean => {
 export const missingProof = (tick: Tick, failover: Failover): string => {
   if (tick.policy.verifyBy === 'nodes') {
     const count = `${wellOf(tick, failover).length} of ${failover.size} nodes answer well`;
-    return `the new side does not answer at its nodes, or it is behind: ${count}`;
+    return `the nodes of the new group do not answer, or session replication is behind: ${count}`;
   }
   const [bad] = (tick.observation.move?.previews ?? []).filter(({ answer }) => answer !== 'ok');
-  const why = bad?.detail ?? 'too few of its targets are healthy, or one is alone, or it is behind';
-  return `the new side does not answer through the load balancer: ${why}`;
+  const why =
+    bad?.detail ??
+    'too few targets are healthy, a member has not joined, or session replication is behind';
+  return `the new group does not answer through the load balancer: ${why}`;
 };
 
 /** An observer that cannot see does not count. */

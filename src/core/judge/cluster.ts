@@ -61,7 +61,7 @@ export const clusterOf = (parts: Parts): ClusterDiagnosis => {
     return { condition: isForming ? 'Forming' : 'Unknown', because, core };
   }
   const seated = seats.filter(isHeldBy(core));
-  const count = `${seated.length} of ${seats.length} seats work together`;
+  const count = `${seated.length} of ${seats.length} members healthy (quorum: ${majorityOf(seats.length)})`;
   if (seated.length < majorityOf(seats.length)) return withoutMajority(parts, seated.length, count);
   const sick = nodes.filter(({ condition }) => !isWell(condition) && condition !== 'Starting');
   const complete = seats.every(({ instanceId }) =>
@@ -91,11 +91,15 @@ const withoutMajority = (parts: Parts, seated: number, count: string): ClusterDi
   ).length;
   const unclear = doubtful + unjudged(observation, nodes, seats).length;
   if (seated + apart >= needed) {
-    const because = `${count}, and ${apart} on their own: each part is a cluster of its own`;
+    const because = `${count}; ${apart} more ${apart === 1 ? 'runs' : 'run'} in separate partitions`;
     return { condition: 'Split', because, core };
   }
   if (seated + apart + unclear >= needed) {
-    return { condition: 'Unknown', because: `${count}, which is no majority`, core };
+    return {
+      condition: 'Unknown',
+      because: `${count}; the state of the others is not confirmed`,
+      core,
+    };
   }
   // A member that is within its tolerance may answer again, so the cluster is not down yet.
   const isDown =
@@ -107,12 +111,10 @@ const withoutMajority = (parts: Parts, seated: number, count: string): ClusterDi
     return { condition, because, core, isStalled: true };
   }
   if (seated + apart + unclear + starting >= needed) {
-    return { condition: 'Forming', because: `${count}, and ${starting} are starting`, core };
+    return { condition: 'Forming', because: `${count}; ${starting} starting`, core };
   }
   const isSilent = isDown && holders.every((node) => node?.isResponsive !== true);
-  const because = isSilent
-    ? `no member responds; quorum needs ${needed}`
-    : `${count}, ${needed} are needed`;
+  const because = isSilent ? `no member responds (quorum: ${needed})` : count;
   return { condition, because, core };
 };
 
@@ -285,7 +287,7 @@ const isWell = (condition: NodeCondition | undefined): boolean =>
   condition === 'Healthy' || condition === 'Impaired' || condition === 'Retiring';
 
 const blindness = ({ rounds }: Observation): string => {
-  if (rounds.length === 0) return 'there is no observer';
+  if (rounds.length === 0) return 'there is no prober';
   const reasonOf = (round: Round): string => ('failed' in round ? round.failed : 'sees nothing');
   return [...new Set(rounds.map(reasonOf))]
     .map((reason) => {

@@ -57,7 +57,7 @@ export const diagnoseGhost = (
       ripeAtMs: sinceMs + policy.faultToleranceMs,
       cause: 'is gone',
     },
-    because: 'its instance is gone, yet the core lists it',
+    because: 'has no instance any more, but is still a cluster member',
     hostSilent: true,
   };
 };

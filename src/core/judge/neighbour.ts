@@ -67,7 +67,7 @@ export const sparingNeighbour = (found: Named, { neighbour }: Neighbour): Named 
     ? found
     : {
         condition: 'Unknown',
-        because: `${found.because}, but another member at its address may be well: ${ONE_EACH}`,
+        because: `${found.because}, but another member at its address may be healthy: ${ONE_EACH}`,
         isLeftToPeople: true,
       };
 

@@ -163,7 +163,7 @@ const suspicionOfWorking = (
   if (memory.strayingSinceMs !== null) {
     const sinceMs = memory.strayingSinceMs;
     const ripeAtMs = sinceMs + islandToleranceMs(policy, memory);
-    return { evidence: 'fault', sinceMs, ripeAtMs, cause: 'works apart from the core' };
+    return { evidence: 'fault', sinceMs, ripeAtMs, cause: 'runs separately from the cluster' };
   }
   const sinceMs = unreachedSince(instance.instanceId, context, observation.nowMs);
   return sinceMs === null
@@ -172,7 +172,7 @@ const suspicionOfWorking = (
         evidence: 'silence',
         sinceMs,
         ripeAtMs: Math.max(observation.nowMs, sinceMs + policy.silenceToleranceMs),
-        cause: 'is reached by none of its peers',
+        cause: 'cannot be reached by any peer',
       };
 };
 
@@ -201,7 +201,7 @@ const conditionOf = (judged: Judged, context: ClusterContext): Named => {
       context.listed.has(instance.address);
     if (!isLeftToPeople) return named('Unknown', leaving);
     const order = `npx quorate evict ${instance.instanceId} --reason "..."`;
-    const because = `${leaving}, but ${verdict.cause}, and the core waits for it: ${order}`;
+    const because = `${leaving}, but ${verdict.cause}, and the cluster waits for it: ${order}`;
     return { ...named('Unknown', because), isLeftToPeople };
   }
   switch (verdict.verdict) {
@@ -211,7 +211,7 @@ const conditionOf = (judged: Judged, context: ClusterContext): Named => {
       const lost = observersOf(verdict.byObserver, 'unreached');
       const sinceMs = Object.values(timers.streaks).map((streak) => streak.sinceMs);
       if (observation.nowMs - Math.min(...sinceMs) >= policy.faultToleranceMs) {
-        return named('Unreachable', `works, but ${lost.join(' and ')} cannot reach it`);
+        return named('Unreachable', `responds, but ${lost.join(' and ')} cannot reach it`);
       }
       return conditionOfWorking(judged, context);
     }
@@ -239,7 +239,7 @@ const hurtsWhileDraining = (judged: Judged, { listed }: ClusterContext): boolean
 
 const unseenBecause = ({ rounds }: Observation): string => {
   const missed = rounds.flatMap((round) => ('missed' in round ? [round.missed] : []));
-  return ['no observer has seen it', ...missed.slice(0, 1)].join(': ');
+  return ['no prober has seen it', ...missed.slice(0, 1)].join(': ');
 };
 
 const conditionOfWorking = (judged: Judged, context: ClusterContext): Named => {
@@ -254,7 +254,7 @@ const conditionOfWorking = (judged: Judged, context: ClusterContext): Named => {
       const cause =
         of === 'heap' ? 'the last release, and at what the cluster holds' : 'the last release';
       const others = context.isEachFilling ? `, as most members do: look at ${cause}` : '';
-      const because = `works, but runs out of ${of} in ${seconds(inMs)}${others}`;
+      const because = `responds, but runs out of ${of} in ${seconds(inMs)}${others}`;
       const isShared = context.isEachFilling;
       return { ...named('Impaired', because), shortage: { ...shortage, isShared } };
     }
@@ -267,21 +267,21 @@ const conditionOfWorking = (judged: Judged, context: ClusterContext): Named => {
   const nameless = selfRemedy(instance, memory.view ?? [], rounds);
   if (nameless !== null) return named('Unknown', nameless);
   if (isJoining(policy, judged, nowMs) && (memory.view === null || !listed.has(instance.address))) {
-    return named('Starting', 'works, and has yet to join the core');
+    return named('Starting', 'responds, but has not joined the cluster yet');
   }
   if (core.length === 0 || memory.view === null) {
-    return named('Unknown', 'works, but no member list counts yet');
+    return named('Unknown', 'responds, but no member list is confirmed yet');
   }
   if (memory.strayingSinceMs === null) {
-    return named('Unknown', 'works, but it and the core do not list each other');
+    return named('Unknown', 'responds, but it and the cluster do not list each other');
   }
   if (context.failingOutside.includes(instance.instanceId)) {
-    const because = 'works and lists the core, which does not list it, and its application fails';
+    const because = 'lists the cluster, which has dropped it, and its application fails';
     return named('Island', because);
   }
   const others = memory.view.length - 1;
   const place = others === 0 ? 'alone' : `in a cluster of ${memory.view.length}`;
-  return named('Island', `works ${place}, apart from the core`);
+  return named('Island', `runs ${place}, separately from the cluster`);
 };
 
 /** A working member of the core. */
@@ -290,28 +290,28 @@ const conditionOfMember = (judged: Judged, context: ClusterContext): Named => {
   const { nowMs } = observation;
   const { instanceId, impairments } = judged.instance;
   if (instanceId === context.retirement?.instanceId) {
-    return named('Retiring', 'works, and is being replaced in good order');
+    return named('Retiring', 'is healthy, and is being replaced gracefully');
   }
   if (unreachedSince(instanceId, context, nowMs) !== null) {
-    return named('Zombie', 'works for us, but none of its peers reaches it');
+    return named('Zombie', 'answers probes, but no peer can reach it');
   }
   const cut = cutOff(instanceId, context.cuts, nowMs - policy.faultToleranceMs).filter((id) =>
     context.core.includes(id),
   );
-  if (cut.length > 0) return named('Severed', `works, but its link to ${cut.join(', ')} is cut`);
+  if (cut.length > 0) return named('Severed', `responds, but its link to ${cut.join(', ')} is cut`);
   const [impairment] = impairments;
   if (impairment === undefined && isUnserved(judged, nowMs)) {
-    return named('Impaired', `works, but ${UNSERVED}`);
+    return named('Impaired', `responds, but ${UNSERVED}`);
   }
   return impairment === undefined
-    ? named('Healthy', 'works and is in the core')
-    : named('Impaired', `works, but AWS says ${describeImpairment(impairment, nowMs)}`);
+    ? named('Healthy', 'is a healthy cluster member')
+    : named('Impaired', `responds, but AWS says ${describeImpairment(impairment, nowMs)}`);
 };
 
 /** How long the application of one member alone may fail. It may warm up, or be deployed in place: a new instance takes as long. */
 const UNSERVED_MS = 300_000;
 
-const UNSERVED = 'its application has failed for 5 min, and those of all others serve';
+const UNSERVED = 'its application has failed for 5 min, while the others serve';
 
 /** Counted from when the member was first seen to work without a break: what was not looked at counts for nothing. */
 const isUnserved = ({ memory: { unservedSinceMs }, timers }: Judged, nowMs: number): boolean =>
@@ -386,7 +386,7 @@ const conditionOfFailing = (judged: Judged, context: ClusterContext): Named => {
   const isYoung = observation.nowMs - instance.launchedAtMs < policy.startupGraceMs;
   const isStalledAlone = evidence === 'stuck' && core.length === 0;
   if (!memory.hasWorked && !isListed && isYoung && !isStalledAlone) {
-    return named('Starting', `${cause}, within its start-up grace`);
+    return named('Starting', `${cause}, within its startup grace`);
   }
   if (!memory.hasWorked && isListed && evidence === 'fault') {
     // A newcomer that the others have let in, perhaps under another port.
@@ -397,14 +397,15 @@ const conditionOfFailing = (judged: Judged, context: ClusterContext): Named => {
   // So does the next process of one that was started again.
   const isNew = isOtherProcess({ ...memory, failingSinceMs: timers.failingSinceMs });
   if (isNew && isListed && joinedForMs < policy.silenceToleranceMs) {
-    return named('Starting', `${cause}, and has only just joined the core`);
+    return named('Starting', `${cause}, and has only just joined the cluster`);
   }
   const doubt = disagreementOf(judged, context);
   if (doubt !== null) return named('Unreachable', `${cause}, ${doubt}`);
   if (isStalledAlone) return named('Stuck', `${cause}, and no other member is healthy`);
-  if (core.length === 0) return named('Dead', `${cause}, and no other member works`);
+  if (core.length === 0) return named('Dead', `${cause}, and no other member is healthy`);
   if (!isListed) return named('Dead', `${cause}, and no other member lists it`);
-  return named(evidence === 'stuck' ? 'Stuck' : 'Zombie', `${cause}, yet the core lists it`);
+  if (evidence === 'stuck') return named('Stuck', `${cause}, and it is still a cluster member`);
+  return named('Zombie', `${cause}, but is still a cluster member`);
 };
 
 /**
@@ -425,7 +426,8 @@ const disagreementOf = (judged: Judged, context: ClusterContext): string | null 
   // The JVM's own counters, which its host reads. A peer may still get an answer out of it now and then.
   if (hasNoMemory(judged, context)) return null;
   const peers = peerVerdict(instance.instanceId, rounds, core);
-  if (peers === 'reached') return 'but its peers reach it: only our own network path is cut';
+  if (peers === 'reached')
+    return 'but its peers reach it: only the network path from the probers is cut';
   // A peer that reached it a moment ago may have fallen sick itself: others are asked, if it has.
   const lastMs = Math.max(
     ...cuts.flatMap(({ via, to, sinceMs }) =>
@@ -437,7 +439,7 @@ const disagreementOf = (judged: Judged, context: ClusterContext): string | null 
   // Auto Scaling's mark outlasts the target, which it takes out of the load balancer at once.
   const isTold = instance.target === 'unhealthy' || instance.isMarkedUnhealthy === true;
   if (isTold && (complaints.length >= 2 || troubled.length === 0)) return null;
-  return 'and only our own probes say so';
+  return 'but no second source confirms it';
 };
 
 /** Probers that get good answers, and that have not complained for a whole tolerance before. */
@@ -474,7 +476,7 @@ const conditionOfUnread = (
   // A process that follows one which worked was started again.
   const bornAtMs = Math.max(instance.launchedAtMs, memory.hasWorked ? memory.uuidSinceMs : 0);
   if (nowMs - bornAtMs < policy.startupGraceMs) {
-    return named('Starting', `${cause}, within its start-up grace`);
+    return named('Starting', `${cause}, within its startup grace`);
   }
   return verdict.verdict === 'fails' && isItsOwn(instance, rounds, core)
     ? named('Dead', `${cause}, and it never came up`)

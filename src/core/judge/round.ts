@@ -168,8 +168,8 @@ export const selfRemedy = (
     .flatMap(({ findings }) => Object.entries(findings))
     .find(([id, { self }]) => id !== instanceId && names.includes(self ?? ''));
   return namesake === undefined
-    ? `works, but is not on its own list of members (${list.slice(0, SHOWN).join(', ')}): set hazelcast.network.public-address to ${address}`
-    : `works, but has the same uuid as ${namesake[0]}: was the folder of its persistence copied? Start it again without`;
+    ? `responds, but is not on its own list of members (${list.slice(0, SHOWN).join(', ')}): set hazelcast.network.public-address to ${address}`
+    : `responds, but has the same uuid as ${namesake[0]}: was the folder of its persistence copied? Start it again without`;
 };
 
 const SHOWN = 3;
@@ -177,7 +177,7 @@ const SHOWN = 3;
 /** Of a member that works and whose list cannot be read. */
 export const listRemedy = (instanceId: InstanceId, rounds: readonly Round[]): string | null => {
   const why = whyNoList(instanceId, rounds);
-  return why === null ? null : `works, but its list of members cannot be read: ${why}`;
+  return why === null ? null : `responds, but its list of members cannot be read: ${why}`;
 };
 
 /** What a person should know of a member that is well all the same. */

@@ -11,7 +11,7 @@ export const blocksBlindAction = (situation: Situation): readonly Hold[] => {
   const lateMs = latenessOf(situation);
   return [
     ...(inventory.ok ? [] : [heldBy('I2', `the inventory cannot be read: ${inventory.error}`)]),
-    ...(cluster.condition === 'Blind' ? [heldBy('I2', 'no observer sees the cluster')] : []),
+    ...(cluster.condition === 'Blind' ? [heldBy('I2', 'no prober sees the cluster')] : []),
     ...(lateMs > policy.lateAfterMs
       ? [heldBy('I2', `this tick is ${seconds(lateMs)} late`, null, nowMs)]
       : []),

@@ -43,7 +43,7 @@ export const blocksQuorumLoss = (
   if (isSplitWaitingFor(situation, instanceId)) return [];
   const desired = observation.inventory.ok ? observation.inventory.value.desired : 0;
   if (condition === 'Island' && !isSeated && cluster.core.length < majorityOf(desired)) {
-    const reason = `${cluster.core.length} of ${desired} members work together, which is no majority: those apart may be the cluster`;
+    const reason = `${cluster.core.length} of ${desired} members are together, which is no quorum: the separated members may be the real cluster`;
     return [heldBy('I3', reason, instanceId)];
   }
   const needed = majorityOf(seats.length);
@@ -64,8 +64,8 @@ export const blocksQuorumLoss = (
       left === 1 ? twoMemberBlockReason(situation, instanceId, isOrdered) : tooFew(seats.length);
     return reason === null ? [] : [heldBy('I3', reason, instanceId)];
   }
-  const members = left === 1 ? 'member' : 'members';
-  const reason = `${left} sound ${members} in ${seats.length} seats would be left, ${needed} are needed`;
+
+  const reason = `eviction would break quorum: ${left} of ${seats.length} healthy, ${needed} required`;
   // When enough of them have worked for long enough, if nothing else happens.
   return [heldBy('I3', reason, instanceId, soundAtMs[needed - 1])];
 };
@@ -83,4 +83,4 @@ const isListedByMinority = ({ state, cluster }: Situation, instanceId: InstanceI
 const tooFew = (seats: number): string =>
   seats === 0
     ? 'no member has been stable yet'
-    : `no member of the ${seats} would be left that surely works`;
+    : `no member of the ${seats} would be left that is known to be healthy`;

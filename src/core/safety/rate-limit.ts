@@ -47,17 +47,17 @@ export const blocksOverRateLimit = (
     const reason = `${killed} in the last ${seconds(windowMs)}: ${why}`;
     return [heldBy('I9', reason, instanceId, untilMs)];
   };
-  const ofSeat = `the budget of seat ${seat} is used up`;
+  const ofSeat = `the limit for member slot ${seat} is reached`;
   // Without any budget Quorate is to kill nothing at all.
   const mayOrder = policy.fleetKillsMax > 0;
   const order = `${sinceMs === undefined ? 'replace' : 'evict'} ${instanceId} --reason "..."`;
-  const ofFleet = `the budget of the fleet is used up${mayOrder ? `: npx quorate ${order}` : ''}`;
+  const ofFleet = `the limit for the fleet is reached${mayOrder ? `: npx quorate ${order}` : ''}`;
   return [
     ...used(bySeat, policy.seatKillsMax, policy.seatBudgetWindowMs, ofSeat),
     ...(isOrdered && mayOrder
       ? []
       : used(others, policy.fleetKillsMax, policy.fleetBudgetWindowMs, ofFleet)),
-    ...used(isSure ? [] : incidents, 1, policy.cooldownMs, 'this is the cooldown'),
+    ...used(isSure ? [] : incidents, 1, policy.cooldownMs, 'the cooldown is running'),
   ];
 };
 

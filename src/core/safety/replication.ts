@@ -22,7 +22,7 @@ export const blocksDuringReplication = (
     return [];
   const untilMs = policy.prefer === 'data' ? null : resync.sinceMs + policy.safetyDeadlineMs;
   if (untilMs !== null && observation.nowMs >= untilMs) return [];
-  const reason = 'since the last loss the members have not made all copies again';
+  const reason = 'backups are still re-replicating';
   return [heldBy('I4', reason, instanceId, untilMs)];
 };
 

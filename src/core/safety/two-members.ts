@@ -37,10 +37,11 @@ export const twoMemberBlockReason = (
   const { state, cluster, observation } = situation;
   const other = cluster.core.find((id) => id !== instanceId) ?? '';
   const isAtWork = findingsOf(other, observation.rounds).some(({ work }) => work === 'done');
-  if (!isAtWork) return `one of two: it cannot be told whether ${other} does its own work (canary)`;
+  if (!isAtWork)
+    return `fleet of two: it is unknown whether ${other} is processing operations (canary)`;
   const { streaks = {} } = activeSide(state).nodes[instanceId] ?? {};
-  if (Object.keys(streaks).length < 2) return 'one of two: it does not fail for two observers';
+  if (Object.keys(streaks).length < 2) return 'fleet of two: it does not fail for both probers';
   return isCutOff(situation, instanceId) || isOrdered
     ? null
-    : `one of two: neither ${other} nor its own host says that it fails: npx quorate evict ${instanceId} --reason "..."`;
+    : `fleet of two: neither ${other} nor its own host confirms the failure: npx quorate evict ${instanceId} --reason "..."`;
 };

@@ -132,7 +132,7 @@ describe('a member that works, and whose memory no metrics tell', () => {
 
   it('is replaced in good order before it is full', () => {
     const { plan } = watch((s) => `running classes=${3_000 + Math.round(s / 2)}`, 166);
-    expect(plan?.reason).toMatch(/in good order \(runs out of Metaspace in /);
+    expect(plan?.reason).toMatch(/gracefully \(runs out of Metaspace in /);
   });
 
   it('is never killed by that word alone', () => {

@@ -134,9 +134,7 @@ describe('the fence by peers', () => {
       '21 fence i-3',
     ]);
     const { detail } = inFlightOf(half.state)?.rungs.find(({ rung }) => rung === 'fence') ?? {};
-    expect(detail).toMatch(
-      /^not all of its peers answered in time.*; hosts that refuse it keep doing so/,
-    );
+    expect(detail).toMatch(/^not all of its peers answered in time.*; existing fences stay/);
     const whole = play(vanishing(1, 27), [23, 30], { state: half.state });
     expect(finishingOf(whole.state)[0]?.evictedAtMs).toBe(T0 + 28_000);
   });

@@ -56,7 +56,7 @@ describe('a member whose Metaspace fills', () => {
     expect(plan?.acts).toEqual([
       { kind: 'enterStandby', target: { instanceId: 'i-3', address: w.addressOf(3) } },
     ]);
-    expect(plan?.reason).toMatch(/^replace i-3 in good order \(runs out of Metaspace in /);
+    expect(plan?.reason).toMatch(/^replace i-3 gracefully \(runs out of Metaspace in /);
     // An ordered replacement takes a minute and a half in the lab.
     expect(fullMs - (atMs ?? fullMs)).toBeGreaterThan(2 * MINUTE_MS);
   });
@@ -71,7 +71,7 @@ describe('a member whose Metaspace fills', () => {
       {
         ms: expect.any(Number),
         instanceId: 'i-3',
-        because: expect.stringMatching(/^works, but runs out of Metaspace in \d+ min$/),
+        because: expect.stringMatching(/^responds, but runs out of Metaspace in \d+ min$/),
       },
     ]);
     expect(messages).toEqual(['begun memory', 'begun replacement']);

@@ -112,7 +112,7 @@ describe('the ladder', () => {
     const told = climbed(confirmed(), [13, 24], withVictim(w.hung));
     expect(kindsOf(told)).toEqual(['15 fence', '20 fence', '22 replace', '22 lift']);
     expect(told.at(-1)?.plan).toMatchObject({
-      reason: expect.stringMatching(/no proof .* its peers could not shut it out/),
+      reason: expect.stringMatching(/not confirmed .* its peers could not fence it/),
     });
   });
 
@@ -210,7 +210,7 @@ describe('the ladder', () => {
     const waiting = next(asked, T0 + 15_000, scene([1, 2, 4]));
     expect(inFlightOf(waiting.state)).not.toBeNull();
     expect(describeProgress(waiting)).toContain(
-      'eviction 1 of i-3 waits for its peers to shut it out',
+      'eviction 1 of i-3 is waiting for its peers to fence it',
     );
     const dropped = next(waiting.state, T0 + 16_000, scene([1, 2, 4]));
     expect(inFlightOf(dropped.state)).toBeNull();
@@ -260,7 +260,7 @@ describe('the ladder', () => {
     const stepped = next(start().state, T0 + 30_000, withVictim(w.hung));
     expect(acts(stepped.plan)).toEqual([]);
     expect(describeProgress(stepped)).toContain(
-      'eviction 1 of i-3 stopped half way and is judged anew',
+      'eviction 1 of i-3 was interrupted and is being re-evaluated',
     );
   });
 

@@ -37,7 +37,7 @@ describe('an island', () => {
     expect(act?.nowMs).toBe(T0 + 2_000 + POLICY.faultToleranceMs);
     expect(node3(steps)).toMatchObject({
       condition: 'Island',
-      because: 'works alone, apart from the core',
+      because: 'runs alone, separately from the cluster',
     });
   });
 
@@ -165,7 +165,7 @@ describe('a ghost', () => {
     const inventory = { desired: 3, departed: [], outside: ['i-3'] };
     const last = from([[1, { ...detached, inventory }]], 60).at(-1);
     expect(last?.cluster.because).toBe(
-      '2 of 3 seats work together, and i-3 is a member outside the group: stop its service, or attach it again',
+      '2 of 3 members healthy (quorum: 2), and i-3 is a member outside the group: stop its service, or attach it again',
     );
     expect(w.sideAfter(last)?.seats).toContainEqual({ seat: 3, instanceId: null });
   });
@@ -208,7 +208,7 @@ describe('a link between two healthy members that is cut', () => {
     expect(steps.at(-1)?.cluster.condition).toBe('Degraded');
     expect(steps.at(-1)?.nodes).toMatchObject([
       { condition: 'Healthy' },
-      { condition: 'Severed', because: 'works, but its link to i-3 is cut' },
+      { condition: 'Severed', because: 'responds, but its link to i-3 is cut' },
       { condition: 'Severed' },
     ]);
   });
@@ -230,7 +230,7 @@ describe('a link between two healthy members that is cut', () => {
     expect(act?.nowMs).toBe(T0 + 1_000 + POLICY.silenceToleranceMs);
     expect(act?.nodes[2]).toMatchObject({
       condition: 'Zombie',
-      because: 'works for us, but none of its peers reaches it',
+      because: 'answers probes, but no peer can reach it',
     });
     const look = (answer: Crossing['answer']) =>
       lastLook(activeSide(act!.state), { instanceId: 'i-3', condition: 'Zombie' }, [
@@ -306,7 +306,8 @@ describe('a node that none of our own observers reaches', () => {
     expect(kindsOf(steps)).toEqual([]);
     expect(node3(steps)).toMatchObject({
       condition: 'Unreachable',
-      because: 'cannot be reached, but its peers reach it: only our own network path is cut',
+      because:
+        'cannot be reached, but its peers reach it: only the network path from the probers is cut',
     });
   });
 
@@ -353,7 +354,7 @@ describe('a member that leaves out another one that works', () => {
     expect(cluster.core).toEqual(others.map(w.idOf));
     expect(nodes.find(({ instanceId }) => instanceId === w.idOf(liar))).toMatchObject({
       condition: 'Unknown',
-      because: 'works, but it and the core do not list each other',
+      because: 'responds, but it and the cluster do not list each other',
     });
   });
 });

@@ -33,9 +33,9 @@ describe('a cluster whose REST API is off', () => {
     const last = playOn(THREE).at(-1)!;
     expect(last.cluster.condition).toBe('Quorate');
     expect(last.nodes.map(({ because }) => because)).toEqual([
-      'works and is in the core',
-      'works and is in the core',
-      'works and is in the core',
+      'is a healthy cluster member',
+      'is a healthy cluster member',
+      'is a healthy cluster member',
     ]);
   });
 

@@ -101,7 +101,7 @@ describe('a list on which no member says that it is itself', () => {
     expect(steps.at(-1)?.nodes[2]).toMatchObject({
       condition: 'Unknown',
       because:
-        'works, but is not on its own list of members (54.0.0.1, 54.0.0.2, 54.0.0.3): set hazelcast.network.public-address to 10.0.0.3',
+        'responds, but is not on its own list of members (54.0.0.1, 54.0.0.2, 54.0.0.3): set hazelcast.network.public-address to 10.0.0.3',
     });
   });
 });

@@ -219,7 +219,7 @@ describe.each(['Standby', 'Detached'])(
         .at(-1);
       const third = last?.nodes.find(({ instanceId }) => instanceId === 'i-3');
       expect(third?.because).toMatch(
-        /does not answer, and the core waits for it: npx quorate evict i-3 --reason "\.\.\."$/,
+        /does not answer, and the cluster waits for it: npx quorate evict i-3 --reason "\.\.\."$/,
       );
       expect(last?.plan).toMatchObject({ kind: 'hold', holds: [{ rail: 'I5' }] });
     });

@@ -26,7 +26,7 @@ describe('a member that is stuck', () => {
     expect(act?.plan).toMatchObject({ acts: [{ kind: 'deregister' }, { kind: 'kill' }] });
     expect(act?.nodes[2]).toMatchObject({
       condition: 'Stuck',
-      because: 'responds, but partition 17 is stalled, yet the core lists it',
+      because: 'responds, but partition 17 is stalled, and it is still a cluster member',
     });
   });
 
