@@ -1,4 +1,4 @@
-/** Errors that callers tell apart. Everything else is a value (see loop/ports.ts). */
+/** The errors that callers distinguish. Every other failure is returned as a value (see loop/ports.ts). */
 
 import { printable } from '../text/printable.ts';
 
@@ -6,28 +6,28 @@ export class QuorateError extends Error {
   override readonly name: string = 'QuorateError';
 }
 
-/** The store did not answer, or its answer was lost. The loop holds and says so. */
+/** The store did not respond, or its response was lost. The loop takes no action and reports that. */
 export class StoreUnavailable extends QuorateError {
   override readonly name = 'StoreUnavailable';
 }
 
-/** The row is there but cannot be understood: corrupt, or written by a newer version. Nothing is touched. */
+/** The row exists but is corrupt or was written by a newer version. The loop takes no action and never overwrites it. */
 export class StateUnreadable extends QuorateError {
   override readonly name = 'StateUnreadable';
 }
 
-/** What is wrong in a file, or in the environment. */
+/** One problem in a file or in the environment. */
 export interface ConfigProblem {
   readonly file: string;
-  /** From 1; `null`: it is about the file as a whole. */
+  /** The line number, from 1. `null`: the problem concerns the whole file. */
   readonly line: number | null;
-  /** The field, with dots between its parts; `null` as above. */
+  /** The dotted path of the field. `null`: the problem concerns the whole file. */
   readonly path: string | null;
   /** What was found, and what is allowed. */
   readonly message: string;
 }
 
-/** A fleets file or the environment is wrong. The message is a line for each problem. Nothing starts. */
+/** A fleets file or the environment is invalid, so nothing starts. The message has one line per problem. */
 export class ConfigInvalid extends QuorateError {
   override readonly name = 'ConfigInvalid';
   readonly problems: readonly ConfigProblem[];
@@ -37,11 +37,11 @@ export class ConfigInvalid extends QuorateError {
   }
 }
 
-/** About a file as a whole. */
+/** Creates the error for a problem that concerns a whole file. */
 export const fileInvalid = (file: string, message: string): ConfigInvalid =>
   new ConfigInvalid([{ file, line: null, path: null, message }]);
 
-/** One line for people. */
+/** Formats a problem as `file:line: path: message`. */
 export const problemLine = ({ file, line, path, message }: ConfigProblem): string => {
   const where = line === null ? file : `${file}:${line}`;
   return printable([where, ...(path === null ? [] : [path]), message].join(': '));

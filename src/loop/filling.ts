@@ -1,6 +1,6 @@
 /**
- * How members' memory fills is remembered beside the row, from one invocation to the next. Without it a forecast takes some minutes longer, and
- * nothing else is lost: so whatever fails here is no failure.
+ * Keeps members' memory trends from one invocation to the next, in a note outside the row. Without the note a forecast
+ * takes a few minutes longer and nothing else is lost, so an unavailable store is not an error here.
  */
 import * as v from 'valibot';
 import { LEAST_GROWTH } from '../core/judge/memory.ts';
@@ -13,17 +13,17 @@ import type { StateStore } from './ports.ts';
 
 const DEADLINE_MS = 500;
 
-/** By instance, with the beginning of the process that it is about. */
+/** The trends by instance id. `sinceMs` identifies the process that a trend belongs to. */
 const Note = v.record(InstanceId, v.looseObject({ sinceMs: v.number(), filling: Filling }));
 type Note = DataOf<typeof Note>;
 
-/** Each change is noted: they decide when a host is asked again, and whether its next answer counts. */
-const FACTS = ['isFree', 'askedAtS', 'collections', 'collectedAtS'] as const;
+/** Every change of these fields is saved: they decide when a host is queried again, and whether its next answer counts. */
+const ALWAYS_SAVED_FIELDS = ['isFree', 'askedAtS', 'collections', 'collectedAtS'] as const;
 
 export interface FillingNotes {
-  /** @returns the state, with what was noted of processes that are still there */
+  /** @returns the state with the saved trends of the processes that are still running */
   recall(state: State): Promise<State>;
-  /** After every tick. Most of them have no news. */
+  /** Called after every tick. Writes only after a significant change, which most ticks do not have. */
   note(state: State): Promise<void>;
 }
 
@@ -36,23 +36,23 @@ export const createFillingNotes = ({ notes }: StateStore, fleet: string): Fillin
     },
     note: async (state) => {
       const now = noteOf(state);
-      const isNews = Object.entries(now).some(([id, { sinceMs, filling }]) => {
+      const needsSaving = Object.entries(now).some(([id, { sinceMs, filling }]) => {
         const before = noted[id];
         return (
           before?.sinceMs !== sinceMs ||
-          FACTS.some((fact) => before.filling[fact] !== filling[fact]) ||
-          hasGrown(before.filling, filling)
+          ALWAYS_SAVED_FIELDS.some((fact) => before.filling[fact] !== filling[fact]) ||
+          hasSignificantSample(before.filling, filling)
         );
       });
-      if (!isNews) return;
+      if (!needsSaving) return;
       noted = now;
       const text = JSON.stringify(now);
-      await attempt(async (signal) => await notes?.write(fleet, 'memory', text, signal));
+      await tryStore(async (signal) => await notes?.write(fleet, 'memory', text, signal));
     },
   };
 };
 
-/** For people. `null`: the note cannot be read, which does not mean that nothing is known. */
+/** Adds the saved trends for display. `null`: the note cannot be read, which is not the same as having no trends. */
 export const withFilling = async (
   { notes }: Pick<StateStore, 'notes'>,
   fleet: string,
@@ -63,7 +63,7 @@ export const withFilling = async (
 };
 
 const readNote = async (notes: StateStore['notes'], fleet: string): Promise<Note | null> =>
-  await attempt(async (signal) => {
+  await tryStore(async (signal) => {
     const note = v.safeParse(Note, parseJson((await notes?.read(fleet, 'memory', signal)) ?? ''));
     return note.success ? note.output : {};
   });
@@ -90,7 +90,7 @@ const withNote = (state: State, note: Note): State => {
   return { ...state, sides: { blue: filled(blue), green: filled(green) } };
 };
 
-const attempt = async <T>(work: (signal: AbortSignal) => Promise<T>): Promise<T | null> => {
+const tryStore = async <T>(work: (signal: AbortSignal) => Promise<T>): Promise<T | null> => {
   try {
     return await work(AbortSignal.timeout(DEADLINE_MS));
   } catch (error) {
@@ -99,17 +99,20 @@ const attempt = async <T>(work: (signal: AbortSignal) => Promise<T>): Promise<T 
   }
 };
 
-/** Whether what is new would be missed: a step that matters, or some minutes. @param before of the same process */
-const hasGrown = (before: Filling, now: Filling): boolean =>
+/**
+ * Whether the latest sample is worth saving: it differs significantly from the saved one, or is much newer.
+ * @param before the saved trend of the same process
+ */
+const hasSignificantSample = (before: Filling, now: Filling): boolean =>
   (['classes', 'heap'] as const).some((pool) => {
     const [[last], [next]] = [before[pool], now[pool]];
     return (
       next !== undefined &&
       (last === undefined ||
         Math.abs(next.full - last.full) >= LEAST_GROWTH ||
-        next.atS - last.atS >= NOTED_S)
+        next.atS - last.atS >= STEADY_SAVE_INTERVAL_S)
     );
   });
 
-/** Readings of a member whose memory does not fill may be this far apart. */
-const NOTED_S = 600;
+/** The interval between saved samples while a member's memory use is steady. */
+const STEADY_SAVE_INTERVAL_S = 600;

@@ -1,4 +1,4 @@
-/** The loop's reads of AWS and the nodes, and the inventories that it keeps between ticks. */
+/** The loop's inventory reads and probe rounds, and the inventories that it caches between ticks. */
 
 import { judgedRound } from '../adapters/hazelcast/judge/findings.ts';
 import { knownOf } from '../core/judge/process.ts';
@@ -26,25 +26,25 @@ export interface LookContext {
   readonly pause: Observation['pause'];
   readonly orders: readonly Order[];
   readonly cache: InventoryCache;
-  /** What is read of a move; absent: what the state needs. */
+  /** What to read for a failover. Absent: what the state requires. */
   readonly needs?: MoveNeeds;
 }
 
 const INVENTORY_DEADLINE_MS = 5_000;
-/** A prober answers after one probe deadline; observers have margins of their own, this is the last resort. */
-const LOOK_MARGIN_MS = 4_000;
+/** A prober responds after one probe deadline. The prober adapters have their own margins; this one is the last resort. */
+const PROBE_MARGIN_MS = 4_000;
 
-interface Asked {
+interface ProbeOptions {
   readonly probeDeadlineMs: number;
   readonly questions: Questions;
-  /** The side that the nodes are of, as far as it is remembered. */
+  /** What is already known about the members of the probed group. */
   readonly before: Pick<SideMemory, 'nodes'>;
 }
 
-/** Keeps the last inventory of each side between ticks. */
+/** Caches the last inventory of each group between ticks. */
 export class InventoryCache {
   readonly #inventories = new Map<SideName, Reading<Inventory>>();
-  /** Sides of which nothing was read since the last act. */
+  /** The groups that have not been read since the last action. */
   readonly #changed = new Set<SideName>();
 
   async inventory(
@@ -69,7 +69,7 @@ export class InventoryCache {
     return read;
   }
 
-  /** After an act the inventory is read again: an older reading does not show the result. */
+  /** Invalidates the cache after an action, because an older reading does not show the action's result. */
   acted(): void {
     this.#changed.add('blue').add('green');
   }
@@ -79,7 +79,7 @@ export class InventoryCache {
     return this.#inventories.get(side) ?? { ok: false, error: 'it was not read yet' };
   }
 
-  /** Of the load balancer, which belongs to the side that it leads to. `null`: not known this time. */
+  /** The load balancer's addresses, which only the group that it routes to reports. `null`: currently unknown. */
   balancerAddresses(): readonly Address[] | null {
     const told = [...this.#inventories.values()].map((one) =>
       one.ok ? one.value.balancerAddresses : null,
@@ -92,13 +92,13 @@ export class InventoryCache {
     { fleet, deps }: LookContext,
     side: SideName,
     nodes: readonly Target[],
-    { before, ...asked }: Asked,
+    { before, ...asked }: ProbeOptions,
   ): Promise<readonly Round[]> {
-    // Without them an observer that no node answers does not know whether it can see at all.
+    // A prober that reaches no member uses these addresses to test its own connectivity.
     const balancerAddresses = this.balancerAddresses() ?? [];
     const known = knownOf(before, deps.clock.nowMs());
     const request = { fleet, side, nodes, balancerAddresses, ...asked, known };
-    const signal = AbortSignal.timeout(asked.probeDeadlineMs + LOOK_MARGIN_MS);
+    const signal = AbortSignal.timeout(asked.probeDeadlineMs + PROBE_MARGIN_MS);
     return await Promise.all(
       deps.observers.map(async (observer) =>
         judgedRound(await observer.look(request, signal), known),
@@ -107,7 +107,10 @@ export class InventoryCache {
   }
 }
 
-/** While the inventory cannot be read, the known nodes are still observed: nothing is done, and no evidence is lost. */
+/**
+ * The members to probe. While the inventory cannot be read, the known members are still probed, so that no evidence is
+ * lost. No action is taken in that time.
+ */
 export const targetsOf = (
   inventory: Reading<Inventory>,
   { nodes }: Pick<SideMemory, 'nodes'>,

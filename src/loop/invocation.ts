@@ -1,28 +1,28 @@
-/** What a Lambda invocation means for the loop: how long it may watch, and where it runs. */
+/** What the loop derives from a Lambda invocation: how long it may watch, and in which account and region it runs. */
 
-/** Two minutes: the next invocation takes over after one, a lost one is bridged. */
+/** The next invocation takes over after one minute. The second minute covers an invocation that is lost. */
 const WATCH_MS = 120_000;
-/** Left for the last tick, which may be acting, before Lambda ends the process. */
+/** The time reserved for the last tick, which may be acting, before Lambda ends the process. */
 const LAST_TICK_MS = 20_000;
 
-/** When to stop although no successor came. */
+/** When to stop if no successor has registered. */
 export const watchUntilMs = (nowMs: number, remainingMs: number): number =>
   nowMs + Math.min(WATCH_MS, remainingMs - LAST_TICK_MS);
 
 /**
- * A schedule fires at any second of its minute (EventBridge Scheduler, "Schedule types": 60 s precision), and delivery and a cold start come
- * on top. After two minutes the next ones are there.
+ * A schedule fires at any second of its minute (EventBridge Scheduler, "Schedule types": 60 s precision), and delivery
+ * and a cold start add to that. After two minutes a later invocation has arrived.
  */
 const STALE_MS = 120_000;
 
-/** Whether an invocation comes too late to be worth beginning. */
+/** Whether an invocation arrived too late to be worth starting. */
 export const isStale = (nowMs: number, scheduledAtMs: number): boolean =>
   nowMs - scheduledAtMs > STALE_MS;
 
 export interface Place {
   readonly account: string;
   readonly region: string;
-  /** What the deployment's names begin with: `quorate-prod` of `quorate-prod-alarm`. */
+  /** The prefix of the deployment's resource names: `quorate-prod` for `quorate-prod-alarm`. */
   readonly prefix: string;
 }
 

@@ -1,7 +1,7 @@
-/** Whether an invocation is watching. Only the lease tells: a crashed invocation leaves no other sign. */
+/** Whether an invocation is watching. Only the lease shows that, because a crashed invocation leaves no other sign. */
 import type { Lease } from './ports.ts';
 
-/** Two machines' clocks may differ by this much; a lease is over only after it. */
+/** The clocks of two machines may differ by this much, so a lease expires only after this margin. */
 const CLOCK_SKEW_MS = 1_000;
 
 export const isLive = (lease: Lease | null, nowMs: number): lease is Lease =>

@@ -1,8 +1,8 @@
 /**
- * One look for a person: everything that a tick reads and decides, nothing of it committed or done.
+ * A dry run of one tick for an operator: it reads and decides everything, but commits nothing and takes no action.
  *
- * The memory comes from the row, so running tolerances and confirmed lists are those of the watching invocation. The last seconds may be
- * missing: a tick without news is written every 5 s.
+ * The state comes from the row, so running tolerances and confirmed member lists are those of the watching invocation.
+ * The last seconds may be missing, because an unchanged state is written only every 5 s.
  */
 
 import type { MoveNeeds } from '../core/judge/questions.ts';
@@ -15,14 +15,14 @@ import { InventoryCache } from './inventory-cache.ts';
 import { observe } from './observe.ts';
 import type { Deps, Row } from './ports.ts';
 
-/** A person waits; a store that takes longer than this is out of reach. */
+/** An operator is waiting, so a store that takes longer than this counts as unreachable. */
 const STORE_DEADLINE_MS = 3_000;
 
 export interface Watchable {
   readonly name: string;
   readonly policy: Policy;
   readonly deps: Deps;
-  /** What is carried to the other side; `null`: nothing. */
+  /** The maps that are replicated to the other group in a failover. `null`: none. */
   readonly sessions: { readonly maps: readonly string[] } | null;
 }
 
@@ -41,7 +41,7 @@ export const loadRow = async ({ name, deps }: Watchable): Promise<Row> =>
   await deps.store.load(name, AbortSignal.timeout(STORE_DEADLINE_MS));
 
 /**
- * @param needs what is read of the other side; absent: what the row needs
+ * @param needs what to read about the other group. Absent: what the state requires.
  * @throws StoreUnavailable, StateUnreadable
  */
 export const lookOnce = async (fleet: Watchable, needs?: MoveNeeds): Promise<Look> => {
@@ -60,7 +60,7 @@ export const lookOnce = async (fleet: Watchable, needs?: MoveNeeds): Promise<Loo
   };
 };
 
-/** The reads of one tick. Needs no store: without a row it looks as at a fleet that is new. */
+/** Performs the reads of one tick. It needs no store: without a state, the fleet is observed as if it were new. */
 export const see = async (
   { name, policy, deps }: Watchable,
   { state, pause, orders }: Pick<Row, 'state' | 'pause' | 'orders'>,

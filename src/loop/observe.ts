@@ -1,6 +1,6 @@
 /**
- * All reads of one tick. Every read has a deadline, and what cannot be read is data: a failed round,
- * an inventory error, an unknown command.
+ * All reads of one tick. Every read has a deadline, and a failure is returned as data: a failed probe round, an
+ * inventory error, an unknown command status.
  */
 
 import { impactOf } from '../core/impact.ts';
@@ -21,23 +21,23 @@ import { activeSide, evictionsOf, type FailoverPhase, type State } from '../core
 import { type LookContext, targetsOf } from './inventory-cache.ts';
 import type { MoveReader } from './ports.ts';
 
-/** The inventory is read this often, and freshly before each act. */
+/** The inventory is read this often, and again before each action. */
 const INVENTORY_MAX_AGE_MS = 15_000;
-/** While something is suspect or in flight, AWS serves as a witness, so its data must be fresh. */
+/** While a member is suspect or an operation is in progress, AWS's data serves as evidence and must be fresh. */
 const INVENTORY_SUSPECT_AGE_MS = 3_000;
-/** While users wait for nothing but the new side's targets to be well. */
+/** While a failover waits only for the new group's targets to become healthy. */
 const INVENTORY_VERIFY_AGE_MS = 1_000;
 const COMMAND_DEADLINE_MS = 1_000;
-/** What hosts have not answered is asked for again when it is as old as that. */
+/** Pending SSM command results are read again within the tick if they are at least this old. */
 const COMMAND_AGE_MS = 250;
-/** One row; what it says is of minutes. */
+/** The snapshot report is a single row, and changes only every few minutes. */
 const VAULT_DEADLINE_MS = 1_000;
 
 export const observe = async (context: LookContext, state: State): Promise<Observation> => {
   const { deps, dueAtMs, pause, orders, cache, policy } = context;
   const needs = context.needs ?? moveNeeds(state, orders);
   const reader = needs.move ? deps.move : null;
-  const maxAgeMs = isAlert(state) ? INVENTORY_SUSPECT_AGE_MS : INVENTORY_MAX_AGE_MS;
+  const maxAgeMs = needsFreshInventory(state) ? INVENTORY_SUSPECT_AGE_MS : INVENTORY_MAX_AGE_MS;
   const isVerifying = state.failover !== null && VERIFYING.includes(state.failover.phase);
   const otherMaxAgeMs = isVerifying ? INVENTORY_VERIFY_AGE_MS : maxAgeMs;
   const seen = (side: SideName) => ({ side, nodes: state.sides[side].nodes });
@@ -58,17 +58,17 @@ export const observe = async (context: LookContext, state: State): Promise<Obser
     readCommands(context, state),
     reader === null || other === null
       ? null
-      : readMove(context, state, { reader, needs, inventory: other, startedAtMs }),
+      : readForFailover(context, state, { reader, needs, inventory: other, startedAtMs }),
     policy.vault === null || deps.move === null
       ? null
       : deps.move.vault(AbortSignal.timeout(VAULT_DEADLINE_MS)),
   ]);
-  // A host may have answered while a member that does not was waited for.
+  // A host may have answered while the probe round waited for an unresponsive member.
   const isOld = deps.clock.nowMs() - startedAtMs >= COMMAND_AGE_MS;
   const isAwaited = isOld && told.some(({ status }) => status === 'pending');
   const commands = isAwaited ? await readCommands(context, state) : told;
   return {
-    // A slow answer of AWS makes the tick longer, and nothing that is probed after it older.
+    // A slow inventory read does not count as lateness: the probes run after it, so their results are still fresh.
     dueAtMs: dueAtMs + startedAtMs - begunAtMs,
     startedAtMs,
     nowMs: deps.clock.nowMs(),
@@ -84,22 +84,22 @@ export const observe = async (context: LookContext, state: State): Promise<Obser
 
 const VERIFYING: readonly FailoverPhase[] = ['verify', 'switch'];
 
-const isAlert = (state: State): boolean =>
+const needsFreshInventory = (state: State): boolean =>
   evictionsOf(state).length > 0 ||
   state.retirement !== null ||
   state.failover !== null ||
   activeSide(state).loss !== null ||
-  isSuspecting(activeSide(state)) ||
-  // A page must not rest on one reading of the targets.
+  hasSuspectMember(activeSide(state)) ||
+  // A page must not be based on a single reading of the target health.
   activeSide(state).lastTickMs < (impactOf(state.summary, 'unrouted')?.notifyAtMs ?? 0);
 
-const isSuspecting = ({ nodes, lastTickMs }: SideMemory): boolean =>
+const hasSuspectMember = ({ nodes, lastTickMs }: SideMemory): boolean =>
   Object.values(nodes).some(
     ({ failingSinceMs, missingSinceMs, strayingSinceMs, condition }) =>
       failingSinceMs !== null ||
       strayingSinceMs !== null ||
       condition === 'Ghost' ||
-      // One that stays away was detached.
+      // An instance that stays missing for longer was detached.
       (missingSinceMs !== null && lastTickMs - missingSinceMs < 2 * GONE_AFTER_MS),
   );
 
@@ -115,32 +115,32 @@ const readCommands = async (
 };
 
 /**
- * What a tick reads beyond the side that carries the traffic: the other side's nodes, where users are sent, and the courier's report.
- * Nothing of this is read while all is well.
+ * The rest of this file covers the reads for a failover: the other group's members, the routing, and the session
+ * replication report. None of them is read while the fleet is healthy.
  */
 
-/** As the inventory has. */
+/** The same deadline as for the inventory. */
 const ROUTING_DEADLINE_MS = 5_000;
-/** One row. */
+/** The session replication report is a single row. */
 const COURIER_DEADLINE_MS = 2_000;
-/** Beyond the call itself; an observer's margin of its own is shorter. */
+/** Added to the request's deadline. The prober adapter's own margin is shorter. */
 const PREVIEW_MARGIN_MS = 4_000;
 
-interface MoveQuestions {
+interface FailoverReads {
   readonly reader: MoveReader;
   readonly needs: MoveNeeds;
-  /** Of the other side, as it was read just now. */
+  /** The other group's inventory, as read in this tick. */
   readonly inventory: Reading<Inventory>;
   readonly startedAtMs: number;
 }
 
-const readMove = async (
+const readForFailover = async (
   context: LookContext,
   state: State,
-  { reader, needs, inventory, startedAtMs }: MoveQuestions,
+  { reader, needs, inventory, startedAtMs }: FailoverReads,
 ): Promise<MoveSight> => {
   const [rounds, routing, courier, previews] = await Promise.all([
-    lookAtOther(context, state, inventory, startedAtMs),
+    probeOtherGroup(context, state, inventory, startedAtMs),
     reader.routing(AbortSignal.timeout(ROUTING_DEADLINE_MS)),
     reader.courier(AbortSignal.timeout(COURIER_DEADLINE_MS)),
     needs.preview ? callPreview(context) : [],
@@ -148,8 +148,8 @@ const readMove = async (
   return { other: { inventory, rounds }, routing, previews, courier };
 };
 
-/** Asked as the fleet's own nodes are, by what is remembered of them. */
-const lookAtOther = async (
+/** Probes the other group's members in the same way as the active group's. */
+const probeOtherGroup = async (
   { cache, policy, ...context }: LookContext,
   state: State,
   inventory: Reading<Inventory>,
@@ -158,7 +158,7 @@ const lookAtOther = async (
   const side = otherSide(state.active);
   const there = state.sides[side];
   const targets = targetsOf(inventory, there);
-  // A round without nodes would only repeat the observers' self-test.
+  // A round without members would only repeat the probers' self-test.
   if (targets.length === 0) return [];
   const questions = questionsFor(there, inventory, startedAtMs);
   return await cache.look({ ...context, cache, policy }, side, targets, {

@@ -1,12 +1,14 @@
-/** The list of what people asked for by hand, as stores keep it: short, oldest first, and an id stands in it once. */
+/** The list of operator commands as the stores keep it: bounded, oldest first, with each id at most once. */
 import type { Order } from '../core/observation.ts';
 
-/** What was decided about an order is remembered in the state; the order itself is of no use for longer. */
-const KEPT_MS = 3_600_000;
-const KEPT_MAX = 20;
+/** A command is dropped after this long. The decision about it is kept in the state. */
+const RETENTION_MS = 3_600_000;
+const RETAINED_MAX = 20;
 
-/** @returns the list with the order, or `null` when one with its id is there already. */
+/** @returns the list with the command added, or `null` if its id is already in the list. */
 export const withOrder = (orders: readonly Order[], order: Order): readonly Order[] | null =>
   orders.some(({ id }) => id === order.id)
     ? null
-    : [...orders.filter(({ atMs }) => order.atMs - atMs < KEPT_MS), order].slice(-KEPT_MAX);
+    : [...orders.filter(({ atMs }) => order.atMs - atMs < RETENTION_MS), order].slice(
+        -RETAINED_MAX,
+      );

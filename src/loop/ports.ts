@@ -1,4 +1,4 @@
-/** What one tick needs from the outside. The interfaces are as small as possible, so that real and simulated parts behave alike. */
+/** The interfaces between a tick and the outside. They are minimal, so that real and simulated adapters behave alike. */
 import type { SightedRound } from '../adapters/hazelcast/judge/sight.ts';
 import type { Act, Change, Hold, Outcome, Performed, Plan, Question } from '../core/acts.ts';
 import type { Incident, Summary } from '../core/history.ts';
@@ -39,9 +39,9 @@ export interface Clock {
 
 export interface InventoryReader {
   /**
-   * Never rejects: what AWS refuses or loses is `{ ok: false }`.
+   * Never rejects: a failed or lost AWS call gives `{ ok: false }`.
    *
-   * @param known instances that were seen before: what becomes of one that the group no longer lists is asked of EC2
+   * @param known instances that were seen before. EC2 is asked about any that the group no longer lists.
    */
   read(
     side: SideName,
@@ -50,36 +50,42 @@ export interface InventoryReader {
   ): Promise<Reading<Inventory>>;
 }
 
-/** What a move to the other side needs to see beyond the two groups. `null` in `Deps`: the fleet has no routing to change. */
+/** What a failover reads besides the two groups. `null` in `Deps`: the fleet has no routing to change. */
 export interface MoveReader {
-  /** Where the load balancer sends users. Never rejects. */
+  /** Where the load balancer routes traffic. Never rejects. */
   routing(signal: AbortSignal): Promise<Reading<Routing>>;
-  /** The courier's own row. Never rejects. */
+  /** The status row of session replication. Never rejects. */
   courier(signal: AbortSignal): Promise<Reading<CourierReport | null>>;
-  /** The vault's last report. Never rejects. */
+  /** The latest report on session snapshots. Never rejects. */
   vault(signal: AbortSignal): Promise<Reading<VaultReport | null>>;
 }
 
 export interface LookRequest {
   readonly fleet: string;
-  /** The side that the nodes belong to: each has a cluster name of its own. */
+  /** The group that the members belong to. Each group has its own cluster name. */
   readonly side: SideName;
   readonly nodes: readonly Target[];
-  /** Addresses for the self-test. */
+  /** The load balancer's addresses, which the prober uses for its self-test. */
   readonly balancerAddresses: readonly Address[];
   /** Deadline of each probe, in ms. */
   readonly probeDeadlineMs: number;
   readonly questions: Questions;
-  /** What is remembered of the nodes: for a prober that judges its own round. */
+  /** What is already known about the members, which a prober needs to evaluate its own round. */
   readonly known?: Readonly<Record<InstanceId, Known>>;
 }
 
 /** A prober in one zone. */
 export interface Observer {
   readonly name: string;
-  /** Never rejects: an observer that does not answer gives a `failed` round. One that does not judge gives what it was answered. */
+  /**
+   * Runs one probe round. Never rejects: a prober that does not respond gives a `failed` round. A prober that does not
+   * evaluate its round returns the raw responses.
+   */
   look(request: LookRequest, signal: AbortSignal): Promise<Round | SightedRound>;
-  /** One call of the application through the load balancer with the header that leads to the side in preview. Never rejects. */
+  /**
+   * Sends one request through the load balancer, with the header that routes it to the group being verified. Never
+   * rejects.
+   */
   preview(request: PreviewRequest, signal: AbortSignal): Promise<Preview>;
 }
 
@@ -91,51 +97,54 @@ export interface PreviewRequest {
 
 export interface Actuator {
   /**
-   * Performs one act with one attempt, on the group and targets of `side`: the one that carries the traffic, unless the act
-   * names another. Never rejects: a refusal is `failed`, a lost reply `unknown`.
-   * `signal` aborts before the lease ends.
+   * Makes one attempt at an action, on the group and targets of `side` (the active group) unless the action names
+   * another. Never rejects: a rejected call is `failed`, and a lost response is `unknown`. `signal` aborts before the
+   * lease expires.
    */
   perform(act: Act, side: SideName, signal: AbortSignal): Promise<Performed>;
-  /** Takes the act `ask`, which `perform` never gets: the host's answer is the command's result. Absent: hosts cannot be asked. */
+  /**
+   * Sends a host query (the action `ask`, which `perform` never gets). The host's answer is the result of the SSM
+   * command. Absent: hosts cannot be queried.
+   */
   ask?(question: Question, side: SideName, signal: AbortSignal): Promise<Performed>;
-  /** What became of a command on each host that was asked. Never rejects. */
+  /** The result of an SSM command on each of its hosts. Never rejects. */
   commandResults(command: AskedHosts, signal: AbortSignal): Promise<readonly CommandResult[]>;
 }
 
-/** A command and the hosts that were asked to run it. */
+/** An SSM command and the hosts that it was sent to. */
 export interface AskedHosts {
   readonly commandId: string;
   readonly instanceIds: readonly InstanceId[];
 }
 
-/** Held by the one invocation that may act; time on the holder's clock plus a margin. */
+/** Held by the one invocation that may act. `untilMs` is on the holder's clock; readers add a margin (lease.ts). */
 export interface Lease {
   readonly holder: string;
   readonly untilMs: number;
 }
 
-/** The newest invocation that asked to watch: the current holder hands over to it. */
+/** The newest invocation that has registered to watch. The current lease holder hands over to it. */
 export interface Watcher {
   readonly id: string;
   readonly sinceMs: number;
 }
 
-/** One fleet's row. Every write, by whomever, raises `version`; so a pause beats a plan made before it. */
+/** One fleet's row. Every write increments `version`, so a pause invalidates a plan that was made before it. */
 export interface Row {
   readonly version: number;
   readonly state: State | null;
   readonly lease: Lease | null;
   readonly watcher: Watcher | null;
   readonly pause: Pause | null;
-  /** What people asked for by hand, oldest first. */
+  /** Operator commands, oldest first. */
   readonly orders: readonly Order[];
 }
 
-/** Incidents for people who ask afterwards: beside the row, which says nothing of what is over. */
+/** The incident history. It is stored separately, because the row keeps nothing about past incidents. */
 export interface History {
-  /** Writes one down, once more as it goes on. @throws StoreUnavailable */
+  /** Writes an incident, and is called again to update it. @throws StoreUnavailable */
   note(fleet: string, incident: Incident, signal?: AbortSignal): Promise<void>;
-  /** Those that began between the two times, oldest first. @throws StoreUnavailable */
+  /** The incidents that began between the two times, oldest first. @throws StoreUnavailable */
   recall(
     fleet: string,
     fromMs: number,
@@ -144,20 +153,20 @@ export interface History {
   ): Promise<readonly Incident[]>;
 }
 
-/** What may be lost, beside the row: that is written every 5 s, and DynamoDB charges by its size. */
+/** Data that is safe to lose. It is kept outside the row, which is written every 5 s and billed by size. */
 export interface Notes {
-  /** `null`: there is none. @throws StoreUnavailable */
+  /** `null`: no note exists. @throws StoreUnavailable */
   read(fleet: string, topic: Topic, signal?: AbortSignal): Promise<string | null>;
-  /** In place of the last one. @throws StoreUnavailable */
+  /** Replaces the previous note. @throws StoreUnavailable */
   write(fleet: string, topic: Topic, text: string, signal?: AbortSignal): Promise<void>;
 }
-/** How members' memory fills (loop/filling.ts); which findings of an audit people know (audit/daily.ts). */
+/** `memory`: members' memory trends (loop/filling.ts). `audit`: the findings already notified (audit/daily.ts). */
 export type Topic = 'memory' | 'audit';
 
 export interface StateStore {
-  /** Absent: it keeps none. */
+  /** Absent: the store keeps no notes. */
   readonly history?: History;
-  /** Absent: it keeps none. */
+  /** Absent: the store keeps no notes. */
   readonly notes?: Notes;
   /**
    * The row, strongly consistent; `version` 0 when there is none yet.
@@ -165,8 +174,8 @@ export interface StateStore {
    */
   load(fleet: string, signal?: AbortSignal): Promise<Row>;
   /**
-   * Writes state and lease if the row still has `expectedVersion`.
-   * @returns the new version, or `conflict` when another invocation or a person wrote meanwhile.
+   * Writes the state and the lease if the row still has `expectedVersion`.
+   * @returns the new version, or `conflict` if another invocation or an operator wrote meanwhile.
    * @throws StoreUnavailable when the outcome is not known.
    */
   save(
@@ -177,8 +186,8 @@ export interface StateStore {
   /** Registers `watcher` as successor unless a newer one is registered. @returns whether it is now the newest. */
   register(fleet: string, watcher: Watcher, signal?: AbortSignal): Promise<boolean>;
   /**
-   * Sets or lifts the pause; with `expectedVersion` only if the row still has that, so that no pause overwrites another.
-   * @returns `conflict` when it has not: nothing was written.
+   * Sets or clears the pause. With `expectedVersion` the write is conditional, so that no pause overwrites another.
+   * @returns `conflict` if the row has another version; nothing was written.
    * @throws StoreUnavailable
    */
   setPause(
@@ -187,7 +196,7 @@ export interface StateStore {
     signal?: AbortSignal,
     expectedVersion?: number,
   ): Promise<'conflict' | undefined>;
-  /** Adds an order; one with an id that is there already changes nothing. @throws StoreUnavailable */
+  /** Adds an operator command. A duplicate id changes nothing. @throws StoreUnavailable */
   addOrder(fleet: string, order: Order, signal?: AbortSignal): Promise<void>;
 }
 
@@ -198,7 +207,7 @@ export interface StateWrite {
   readonly lease: Lease | null;
 }
 
-/** One tick, for logs, events and people. */
+/** The result of one tick, for logs, events and notifications. */
 export interface Report {
   readonly fleet: string;
   readonly atMs: number;
@@ -208,42 +217,46 @@ export interface Report {
   readonly seats: number;
   readonly nodes: readonly Diagnosis[];
   readonly changes: readonly Change[];
-  /** Nodes whose application fails users: what the fault does, not where it sits. */
+  /** The members on which application requests fail. This shows the effect of a fault, not its source. */
   readonly symptoms: readonly InstanceId[];
-  /** Before this tick, and after it. */
+  /** The fields named `...Before` hold the value before this tick; their counterparts hold the value after it. */
   readonly inFlightBefore: Eviction | null;
   readonly inFlight: Eviction | null;
   readonly finishingBefore: readonly Eviction[];
   readonly finishing: readonly Eviction[];
   readonly failoverBefore: Failover | null;
   readonly failover: Failover | null;
-  /** The courier's report in this tick; `null`: it was not asked, or said nothing. */
+  /** The session replication report in this tick. `null`: it was not read, or there is none. */
   readonly carried: CourierReport | null;
   readonly vault: VaultMemory | null;
   readonly plan: Plan;
-  /** What held at the last tick, also where that was another invocation's; absent: nothing is known of one. */
+  /** The blocks of the previous tick, even if another invocation ran it. Absent: no previous tick is known. */
   readonly heldBefore?: Summary['holds'];
   readonly outcome: Outcome | null;
-  /** Under way, or ended in this tick. */
+  /** The incident that is open, or that ended in this tick. */
   readonly incident?: Incident;
-  /** The tick in one plain sentence. */
+  /** A one-sentence summary of the tick. */
   readonly sentence: string;
-  /** Users fail and no member is to blame, since then; absent: they do not. */
+  /** Since when requests have been failing with no member identified as the cause. Absent: that is not the case. */
   readonly usersFail?: { readonly sinceMs: number; readonly isNew: boolean };
-  /** The group's desired capacity is 0, so there is no cluster to judge. */
+  /** The group's desired capacity is 0, so there is no cluster to evaluate. */
   readonly isScaledToZero?: true;
-  /** What people are to be told now; absent: nothing. */
+  /** The notification to send now, if any. */
   readonly message?: Message;
 }
 
-/** The words are in report/message.ts. */
+/** A notification. report/message.ts produces its text. */
 export interface Message {
-  /** An incident begins, needs a person, still needs one, or is over. `advice` is a reminder that belongs to no incident. */
+  /**
+   * An incident has begun, needs an operator (`person`), still needs one (`reminder`), or is over. `advice` is a
+   * reminder that belongs to no incident.
+   */
   readonly moment: 'begun' | 'person' | 'reminder' | 'over' | 'advice';
   /**
-   * `lost`: the majority; `held`: a rail keeps Quorate from acting; `short`: a member is missing, and none comes; `memory`: a member will
-   * run out of it; `release`: most members will; `left`: users fail, and their cure is left to Auto Scaling. The topics from `member`
-   * to `slow` are kinds of impact (core/impact.ts); `paused`, `retained` and `suspended` are reminders (report/reminders.ts).
+   * `lost`: quorum is lost; `held`: a safety rule blocks an action; `short`: a member is missing and no replacement
+   * arrives; `memory`: a member will run out of memory; `release`: most members will; `left`: requests fail, and
+   * remediation is left to Auto Scaling. The topics from `member` to `slow` are kinds of impact (core/impact.ts);
+   * `paused`, `retained` and `suspended` are reminders (report/reminders.ts).
    */
   readonly topic:
     | 'lost'
@@ -268,13 +281,13 @@ export interface Message {
     | 'retained'
     | 'suspended'
     | 'over';
-  /** When the incident began; also its name. */
+  /** When the incident began. This also identifies the incident. */
   readonly sinceMs: number;
   readonly victims: readonly InstanceId[];
-  /** Why it waits for a person. */
+  /** The blocks that make an operator necessary. */
   readonly holds: readonly Hold[];
   readonly state: State;
-  /** The same with what mode `act` would have begun; no other one where that is the mode. */
+  /** The state including what `act` mode would have begun. In `act` mode it equals `state`. */
   readonly planned: State;
   readonly pause: Pause | null;
 }
@@ -283,14 +296,14 @@ export interface Reporter {
   /** Sends events, metrics and log lines. Never rejects and never changes a decision. */
   report(report: Report, signal: AbortSignal): Promise<void>;
   /**
-   * Tells people that this is only a test, by the way of all messages. Absent: it tells nobody.
-   * @param by who asked for it
-   * @throws QuorateError when it was not taken
+   * Sends a test notification through the same channel as all others. Absent: this reporter sends no notifications.
+   * @param by who requested the test
+   * @throws QuorateError when the notification was not accepted
    */
   notify?: (by: string) => Promise<void>;
   /**
-   * Tells people by the same way what no incident is about. Absent: it tells nobody.
-   * @throws QuorateError when it was not taken
+   * Sends a notification that belongs to no incident. Absent: this reporter sends no notifications.
+   * @throws QuorateError when the notification was not accepted
    */
   advise?: (advice: Advice) => Promise<void>;
 }
@@ -299,7 +312,7 @@ export interface Advice {
   /** One short line in ASCII. */
   readonly subject: string;
   readonly lines: readonly string[];
-  /** Of `quorate`, which tells more. */
+  /** The `quorate` command that shows the details. */
   readonly command: string;
 }
 

@@ -1,4 +1,4 @@
-/** Reads AWS again just before acts are done, and refuses those that the fresh reading speaks against. */
+/** Reads AWS again just before acting, and refuses the actions that the fresh data no longer supports. */
 
 import type { Act, Hold, MoveAct, NodeAct, Plan, Question } from '../core/acts.ts';
 import { takenFrom } from '../core/evict/fence.ts';
@@ -20,17 +20,17 @@ import type { LookContext } from './inventory-cache.ts';
 
 export type Refusal = Pick<Hold, 'rail' | 'reason'>;
 
-/** What was read again, as far as the acts need it. */
+/** The fresh readings. Only what the actions depend on is read. */
 export interface Fresh {
   readonly sides: Readonly<Record<SideName, Reading<Inventory>>>;
   readonly routing: Reading<Routing>;
 }
 
-/** As long as the routing has in a tick. */
+/** The same deadline as for the routing in observe.ts. */
 const ROUTING_DEADLINE_MS = 5_000;
 const UNREAD = { ok: false, error: 'it was not read again' } as const;
 
-/** Reads anew what the acts rest on, whatever the age of what is known. */
+/** Reads what the actions depend on, bypassing the cache. */
 export const readAgain = async (
   context: LookContext,
   { active, sides }: State,
@@ -51,7 +51,7 @@ export const readAgain = async (
   return { sides: { blue, green }, routing };
 };
 
-/** The first reason against one of the acts in the fresh reading; `null`: there is none. */
+/** The first reason in the fresh readings against any of the actions, or `null` if there is none. */
 export const refusalFor = (
   fresh: Fresh,
   state: State,
@@ -80,52 +80,73 @@ const refusalForNode = (
     act.kind === 'fence'
       ? refusalForFence(known, state, act)
       : refusalForTarget(known, act.target, isFirst);
-  return refusal ?? (isHarm(act, state) ? refusalForKept(inventory, [act.target]) : null);
+  return (
+    refusal ?? (isDisruptive(act, state) ? refusalForProtected(inventory, [act.target]) : null)
+  );
 };
 
-const HARMS: readonly Act['kind'][] = ['kill', 'stop', 'enterStandby', 'replace', 'terminate'];
+const DISRUPTIVE_ACTIONS: readonly Act['kind'][] = [
+  'kill',
+  'stop',
+  'enterStandby',
+  'replace',
+  'terminate',
+];
 
-/** A fence that holds somewhere goes on: half of it would be worse (docs/adr/0006). */
-const isHarm = (act: NodeAct | Question, { fences }: State): boolean =>
+/**
+ * Whether the action disrupts a member. A fence that some host has applied does not count: it must be completed,
+ * because a partial fence is worse (docs/adr/0006).
+ */
+const isDisruptive = (act: NodeAct | Question, { fences }: State): boolean =>
   act.kind === 'fence'
     ? fences.every(
         ({ fence, hosts }) => fence !== act.fence || hosts.every(({ status }) => status !== 'done'),
       )
-    : HARMS.includes(act.kind);
+    : DISRUPTIVE_ACTIONS.includes(act.kind);
 
-/** A person may have asked for it a moment ago. */
-const refusalForKept = (
+/** An operator may have tagged the instance as protected a moment ago. */
+const refusalForProtected = (
   inventory: Reading<Inventory>,
   nodes: readonly Pick<Target, 'instanceId'>[],
 ): Refusal | null =>
   nodes.flatMap(({ instanceId }) => blocksKept(inventory, instanceId)).at(0) ?? null;
 
-/** Acts that restore something, or end something of Quorate's own, harm no member. */
-const RELEASING: readonly Act['kind'][] = ['markHealthy', 'unsuspend', 'endPreview', 'endCarry'];
+/** Actions that restore a setting, or end something that Quorate started. They harm no member. */
+const RESTORING_ACTIONS: readonly Act['kind'][] = [
+  'markHealthy',
+  'unsuspend',
+  'endPreview',
+  'endCarry',
+];
 
-/** These acts are done even if others of the same plan are refused: an unreadable side must not keep the other one's processes suspended. */
-export const isReleasing = ({ kind }: Act): boolean => RELEASING.includes(kind);
+/**
+ * These actions run even if others in the same plan are refused: a group that cannot be read must not keep the other
+ * group's Auto Scaling processes suspended.
+ */
+export const isReleasing = ({ kind }: Act): boolean => RESTORING_ACTIONS.includes(kind);
 
-/** The groups that an act concerns; none for an act that restores. */
+/** The groups that an action affects; none for an action that only restores. */
 const sidesOf = (act: MoveAct): readonly SideName[] => {
   if (isReleasing(act)) return [];
-  // A courier reads from members of the one and writes to members of the other.
+  // Session replication reads from the members of one group and writes to the members of the other.
   return act.kind === 'carry' ? [act.side, otherSide(act.side)] : [act.side];
 };
 
 const refusalForSide = ({ sides, routing }: Fresh, act: MoveAct): Refusal | null => {
-  const problems = sidesOf(act).flatMap((side) => unowned(side, sides[side]) ?? []);
+  const problems = sidesOf(act).flatMap((side) => refusalForGroup(side, sides[side]) ?? []);
   const [problem] = [
     ...problems,
-    ...(act.kind === 'switch' ? misrouted(routing) : []),
+    ...(act.kind === 'switch' ? routingRefusals(routing) : []),
     ...nodesOf(act).flatMap(([side, node]) => refusalForMember(sides[side], node) ?? []),
-    ...sidesOf(act).flatMap((side) => refusalForKept(sides[side], takenBy(act, sides[side])) ?? []),
+    ...sidesOf(act).flatMap(
+      (side) => refusalForProtected(sides[side], terminatedBy(act, sides[side])) ?? [],
+    ),
   ];
   return problem ?? null;
 };
 
-/** The instances that an act ends. */
-const takenBy = (
+/** The instances that an action terminates. */
+const terminatedBy = (
   act: MoveAct,
   inventory: Reading<Inventory>,
 ): readonly Pick<Target, 'instanceId'>[] => {
@@ -134,7 +155,7 @@ const takenBy = (
   return isEmptied ? inventory.value.instances : [];
 };
 
-/** The nodes that an act names, and where each of them must be. */
+/** The members that an action names, each with the group that it must be in. */
 const nodesOf = (act: MoveAct): readonly (readonly [SideName, Target])[] => {
   if (act.kind === 'dismiss') return [[act.side, act.node]];
   if (act.kind === 'restore') return act.to.map((node) => [act.side, node] as const);
@@ -150,15 +171,18 @@ const nodesOf = (act: MoveAct): readonly (readonly [SideName, Target])[] => {
 const refusalForMember = (inventory: Reading<Inventory>, node: Target): Refusal | null =>
   inventory.ok ? refusalForTarget(inventory.value, node, false) : null;
 
-const unowned = (side: SideName, inventory: Reading<Inventory>): Refusal | null => {
+const refusalForGroup = (side: SideName, inventory: Reading<Inventory>): Refusal | null => {
   if (!inventory.ok) return { rail: 'I2', reason: `the ${side} group: ${inventory.error}` };
   if (inventory.value.groupTagged) return null;
   const [reason = 'the group is not tagged'] = notOptedIn(inventory.value);
   return { rail: 'I11', reason: `the ${side} group: ${reason}` };
 };
 
-/** Users must be on one of the sides, or in the middle of our own switch. Otherwise others are changing the routing. */
-const misrouted = (routing: Reading<Routing>): readonly Refusal[] => {
+/**
+ * Traffic must go to one of the two groups, or Quorate's own switch must be in progress. Otherwise somebody else is
+ * changing the routing.
+ */
+const routingRefusals = (routing: Reading<Routing>): readonly Refusal[] => {
   if (!routing.ok) return [{ rail: 'I2', reason: `the routing: ${routing.error}` }];
   return routing.value.side === null && routing.value.isHalf !== true
     ? [{ rail: 'I5', reason: 'the routing of the load balancer was changed from outside' }]
@@ -173,16 +197,16 @@ const refusalForTarget = (
   const [problem] = ownershipProblems(inventory, instanceId);
   const instance = inventory.instances.find((each) => each.instanceId === instanceId);
   if (problem !== undefined || instance === undefined) return problem ?? null;
-  // One that drains still holds up the others.
+  // A draining instance may still be evicted, because its member still stalls the others.
   if (isFirst && isLeaving(instance) && !isDraining(instance))
     return { rail: 'I2', reason: 'it is leaving the group' };
-  // EC2 takes the address back when it terminates an instance; from then on only its id counts.
+  // EC2 releases the address when it terminates an instance. From then on only the instance id is compared.
   return instance.address === '' || instance.address === address
     ? null
     : { rail: 'I12', reason: 'its address is no longer the one that was judged' };
 };
 
-/** Its hosts are the fleet's own; its victim may be gone from the group already. */
+/** The hosts of a fence must belong to the fleet. Its victim may already have left the group. */
 const refusalForFence = (
   inventory: Inventory,
   state: State,

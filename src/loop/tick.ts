@@ -1,9 +1,9 @@
 /**
- * One tick: observe -> diagnose -> guard -> plan -> commit -> act -> report. The middle is pure
- * (core/step.ts); this file is the only place where effects are put in order.
+ * One tick: observe -> diagnose -> guard -> plan -> commit -> act -> report. The decision is pure (core/step.ts); this
+ * file is the only place where side effects are sequenced.
  *
- * Nothing is done that was not committed before (I6), and what was committed is never done blindly:
- * lease, ownership and, for a fresh eviction, the victim itself are looked at once more.
+ * No action runs unless it was committed first (I6). Just before it runs, the lease and the ownership are checked
+ * again, and for a new eviction the victim is probed once more.
  */
 
 import { isDeepStrictEqual } from 'node:util';
@@ -36,12 +36,12 @@ import { observe } from './observe.ts';
 import type { Actuator, Deps, Lease, Message, Report } from './ports.ts';
 import { isReleasing, type Refusal, readAgain, refusalFor } from './second-look.ts';
 
-/** What the loop holds between ticks: the row as it was last read or written. */
+/** What the loop keeps between ticks: the row's version and lease as last read or written, and the current state. */
 export interface Held {
   readonly version: number;
   readonly state: State;
   readonly lease: Lease;
-  /** When the row was last written by us. */
+  /** When this invocation last wrote the row. */
   readonly savedAtMs: number;
 }
 
@@ -50,30 +50,30 @@ export interface TickContext {
   readonly policy: Policy;
   readonly deps: Deps;
   readonly cache: InventoryCache;
-  /** When this tick was meant to begin. */
+  /** When this tick was scheduled to begin. */
   readonly dueAtMs: number;
   readonly pause: Observation['pause'];
   readonly orders: Observation['orders'];
 }
 
 export interface Ticked {
-  /** `null` after a lost race: the row must be loaded again. */
+  /** `null` after a write conflict: the row must be loaded again. */
   readonly held: Held | null;
   readonly report: Report;
 }
 
-/** How long a lease lasts; a holder that died is replaced after this. */
+/** The duration of a lease. A holder that crashed is replaced after this. */
 export const LEASE_MS = 12_000;
 /** The lease is renewed at least this often. */
 const RENEW_MS = 5_000;
-/** A call must be over this long before the lease ends. */
+/** A call must finish this long before the lease expires. */
 const LEASE_MARGIN_MS = 1_000;
-/** Deadline of one call to the store. A row is a few KB and takes 5-10 ms. Without an answer the loop holds still. */
+/** The deadline of one store call. A row is a few KB and takes 5-10 ms. Without a response the loop takes no action. */
 const STORE_DEADLINE_MS = 2_000;
-/** One mutating call. AWS answers in well under a second; a lost reply is `unknown`, not waited for. */
+/** The deadline of one mutating call. AWS responds in well under a second; a lost response is recorded as `unknown`. */
 const ACT_DEADLINE_MS = 3_000;
-/** The next look waits for it. */
-const ASK_DEADLINE_MS = 1_000;
+/** Short, because the next tick waits for this call. */
+const HOST_QUERY_DEADLINE_MS = 1_000;
 
 export const tick = async (context: TickContext, held: Held): Promise<Ticked> => {
   const { deps, policy } = context;
@@ -81,7 +81,8 @@ export const tick = async (context: TickContext, held: Held): Promise<Ticked> =>
   const stepped = step(policy, held.state, observation);
   const { plan } = stepped;
   const telling = { policy, stepped, observation };
-  // What is told of an act is known when it is done. Either way it is stored before it is told: a tick whose write fails tells nothing.
+  // The notification about an action is decided after the action has run. Every notification is stored before it is
+  // sent, so a tick whose write fails sends none.
   const next =
     plan.kind === 'act'
       ? { state: stepped.state, message: null }
@@ -99,7 +100,7 @@ export const tick = async (context: TickContext, held: Held): Promise<Ticked> =>
       report: report(prevented('lease', 'another tick wrote first', true), held.state, null),
     };
   }
-  const asking = ask(context, committed, stepped.questions);
+  const asking = queryHosts(context, committed, stepped.questions);
   if (plan.kind !== 'act') {
     const state = withCommands(committed.state, await asking);
     return { held: { ...committed, state }, report: report(null, state, next.message) };
@@ -115,8 +116,8 @@ export const tick = async (context: TickContext, held: Held): Promise<Ticked> =>
 };
 
 /**
- * The same tick when nothing can be committed: it is reported, and nothing is done (I6).
- * @returns also the state with what was learnt, and without what was only planned
+ * Runs a tick while nothing can be committed: it observes and reports, but takes no action (I6).
+ * @returns the report, and the state with what was observed but without what was only planned
  */
 export const tickWithoutStore = async (
   context: TickContext,
@@ -136,7 +137,7 @@ export const tickWithoutStore = async (
   return { report, state };
 };
 
-/** Writes before acting, on change, and to renew the lease; otherwise memory is enough. */
+/** Saves the state before an action, after a change, and to renew the lease. Otherwise the state stays in memory. */
 const commit = async (
   context: TickContext,
   held: Held,
@@ -144,19 +145,20 @@ const commit = async (
 ): Promise<Held | null> => {
   const nowMs = context.deps.clock.nowMs();
   const due = nowMs - held.savedAtMs >= RENEW_MS;
-  if (plan.kind !== 'act' && !due && !isNews(held.state, state)) return { ...held, state };
+  if (plan.kind !== 'act' && !due && !needsSaving(held.state, state)) return { ...held, state };
   return await save(context, held, state);
 };
 
-/** Whether more changed than what changes with every tick. */
-const isNews = (before: State, after: State): boolean =>
-  !isDeepStrictEqual(withoutPulse(before), withoutPulse(after));
+/** Whether anything changed other than the volatile fields. */
+const needsSaving = (before: State, after: State): boolean =>
+  !isDeepStrictEqual(withoutVolatileFields(before), withoutVolatileFields(after));
 
 /**
- * Times of the last tick and of the courier's last word, and what is only told: after a death they may be as old as the
- * lease's renewal. How memory fills is not in the row.
+ * Blanks the fields that do not justify a write: the time of the last tick, the heartbeat of session replication, and
+ * data that is only reported. After a crash they may be as old as the last lease renewal. Memory trends are not stored
+ * in the row.
  */
-const withoutPulse = ({ sides, failover, incident, ...state }: State): object => {
+const withoutVolatileFields = ({ sides, failover, incident, ...state }: State): object => {
   const courier = failover?.courier;
   return {
     ...state,
@@ -184,9 +186,9 @@ const save = async (
 };
 
 /**
- * The outcome must be stored even when a pause or a successor wrote meanwhile: while the lease is ours no
- * other invocation has decided anything, so our state replaces theirs. If the store fails, the outcome
- * stays in memory, and the next commit writes it.
+ * Saves the outcome even if a pause or a successor's registration changed the row meanwhile. While the lease is ours,
+ * no other invocation has decided anything, so our state is still current. If the store fails, the outcome stays in
+ * memory and the next commit writes it.
  */
 const saveOutcome = async (
   context: TickContext,
@@ -224,7 +226,7 @@ const act = async (
   if (first === undefined) return { kind: 'acted', confirmed: false, outcomes: [] };
   const [fresh, look] = await Promise.all([
     readAgain(context, state, plan.acts),
-    plan.lastLook && 'target' in first ? lookOnceMore(context, state, first.target) : 'fails',
+    plan.lastLook && 'target' in first ? runFinalCheck(context, state, first.target) : 'fails',
   ]);
   if (look === 'works') {
     return { kind: 'stoodDown', reason: 'the final check found it healthy', untouched };
@@ -233,7 +235,7 @@ const act = async (
   if (refusal !== null && !plan.acts.some(isReleasing)) {
     return prevented(refusal.rail, refusal.reason, untouched);
   }
-  if (leftMs(context, lease) <= 0) {
+  if (leaseRemainingMs(context, lease) <= 0) {
     return prevented('lease', 'the lease was about to end', untouched);
   }
   const outcomes = await perform(context, lease, state, { acts: plan.acts, refusal });
@@ -241,14 +243,17 @@ const act = async (
   return { kind: 'acted', confirmed: plan.lastLook, outcomes };
 };
 
-/** Beside everything else: a host's word may come too late, and must not delay an act. @returns SSM's names of the commands */
-const ask = async (
+/**
+ * Sends the host queries. They run concurrently with the actions, because a slow query must not delay an action.
+ * @returns the SSM command id for each instance
+ */
+const queryHosts = async (
   { deps: { actuator } }: TickContext,
   { state }: Held,
   questions: readonly Question[],
 ): Promise<Readonly<Record<InstanceId, string | null>>> => {
   const asked = questions.map(async (question) => {
-    const signal = AbortSignal.timeout(ASK_DEADLINE_MS);
+    const signal = AbortSignal.timeout(HOST_QUERY_DEADLINE_MS);
     const performed = await actuator.ask?.(question, state.active, signal);
     return [question.target.instanceId, performed?.commandId ?? null] as const;
   });
@@ -257,10 +262,10 @@ const ask = async (
 
 const UNCLEAR = { rail: 'I2', reason: 'the final check was inconclusive' } as const;
 
-const leftMs = ({ deps }: TickContext, { untilMs }: Lease): number =>
+const leaseRemainingMs = ({ deps }: TickContext, { untilMs }: Lease): number =>
   untilMs - LEASE_MARGIN_MS - deps.clock.nowMs();
 
-const lookOnceMore = async (
+const runFinalCheck = async (
   context: TickContext,
   state: State,
   target: Target,
@@ -279,29 +284,29 @@ const lookOnceMore = async (
   return lastLook(activeSide(state), victim, rounds);
 };
 
-/** What is to be done, and what AWS says against it. */
-interface Due {
+/** The actions to perform, and the refusal from the fresh AWS readings, if any. */
+interface CheckedActions {
   readonly acts: readonly Act[];
   readonly refusal: Refusal | null;
 }
 
-/** One act after the other, each with one attempt that ends before the lease does. */
+/** Performs the actions in order. Each gets one attempt, which ends before the lease does. */
 const perform = async (
   context: TickContext,
   lease: Lease,
   { active }: State,
-  { acts, refusal }: Due,
+  { acts, refusal }: CheckedActions,
 ): Promise<readonly ActOutcome[]> => {
   const { actuator, clock } = context.deps;
   const outcomes: ActOutcome[] = [];
   for (const each of acts) {
-    const ms = Math.min(leftMs(context, lease), ACT_DEADLINE_MS);
+    const ms = Math.min(leaseRemainingMs(context, lease), ACT_DEADLINE_MS);
     const late = ms > 0 ? null : 'the lease was about to end';
     const why = refusal === null || isReleasing(each) ? late : `${refusal.rail}: ${refusal.reason}`;
     const performed =
       why === null
         ? await performOne(actuator, each, active, AbortSignal.timeout(ms))
-        : skippedFor(each, clock.nowMs(), why);
+        : deferredOutcome(each, clock.nowMs(), why);
     const fence = 'fence' in each ? each.fence : null;
     const instanceId = 'target' in each ? each.target.instanceId : null;
     outcomes.push({ ...performed, instanceId, fence, hosts: 'hosts' in each ? each.hosts : [] });
@@ -317,10 +322,10 @@ const performOne = async (
 ): Promise<Performed> => {
   if (each.kind !== 'ask') return await actuator.perform(each, side, signal);
   const asked = await actuator.ask?.(each, side, signal);
-  return asked ?? { ...skippedFor(each, 0, 'hosts cannot be asked'), outcome: 'skipped' };
+  return asked ?? { ...deferredOutcome(each, 0, 'hosts cannot be asked'), outcome: 'skipped' };
 };
 
-const skippedFor = ({ kind }: Act, nowMs: number, detail: string): Performed => ({
+const deferredOutcome = ({ kind }: Act, nowMs: number, detail: string): Performed => ({
   kind,
   startedAtMs: nowMs,
   finishedAtMs: nowMs,
@@ -329,7 +334,7 @@ const skippedFor = ({ kind }: Act, nowMs: number, detail: string): Performed => 
   commandId: null,
 });
 
-interface Ending {
+interface TickEnding {
   readonly outcome: Outcome | null;
   readonly before: State;
   readonly message: Message | null;
@@ -339,7 +344,7 @@ const reportOf = (
   { fleet, policy, deps }: TickContext,
   observation: Observation,
   { state, nodes, cluster, changes, symptoms, plan }: Stepped,
-  { outcome, before, message }: Ending,
+  { outcome, before, message }: TickEnding,
 ): Report => {
   const nowMs = deps.clock.nowMs();
   const courier = observation.move?.courier;

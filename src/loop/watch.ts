@@ -1,10 +1,10 @@
 /**
- * The loop: one tick after the other until a newer invocation takes over or the time is up.
+ * The control loop: it runs ticks until a newer invocation takes over or the time is up.
  *
- * The scheduler is only precise to a minute, so each invocation watches for two and hands over to
- * the next: the newcomer registers as successor, the holder sees that in the row at its next tick,
- * gives up the lease and returns; the newcomer waits until the lease is free. An invocation that died
- * frees it by expiry. At most one acts, because every write is conditional on the row's version.
+ * The scheduler is only precise to a minute, so each invocation watches for up to two and hands over to the next. The
+ * new invocation registers as successor and waits until the lease is free. The holder sees the registration at its next
+ * tick, releases the lease and returns. The lease of a crashed invocation expires. At most one invocation acts, because
+ * every write is conditional on the row's version.
  */
 
 import type { Policy } from '../core/policy.ts';
@@ -21,9 +21,9 @@ export interface WatchOptions {
   readonly policy: Policy;
   /** Unique for each invocation. */
   readonly id: string;
-  /** When to stop although no successor came. */
+  /** When to stop if no successor has registered. */
   readonly untilMs: number;
-  /** Asks the loop to end after the tick that is under way. */
+  /** Ends the loop after the current tick. */
   readonly signal?: AbortSignal;
 }
 
@@ -32,12 +32,12 @@ export interface Watched {
   readonly ended: 'superseded' | 'time' | 'aborted';
 }
 
-/** How often a successor looks whether the lease is free. */
+/** How often a successor checks whether the lease is free. */
 const LEASE_POLL_MS = 250;
 const STORE_DEADLINE_MS = 2_000;
 const REPORT_DEADLINE_MS = 2_000;
-/** A fleet that ticks this rarely is not watched between invocations. */
-const FRUGAL_TICK_MS = 60_000;
+/** With a tick interval of at least this, each invocation runs one tick and returns. */
+const SINGLE_TICK_INTERVAL_MS = 60_000;
 
 export const watch = async (deps: Deps, options: WatchOptions): Promise<Watched> => {
   try {
@@ -52,7 +52,7 @@ const runTicks = async (deps: Deps, options: WatchOptions): Promise<Watched> => 
   const cache = new InventoryCache();
   const filling = createFillingNotes(deps.store, options.fleet);
   let held: Held | null = null;
-  // What the last tick knew: for telling, while the store cannot say what counts.
+  // The state of the last tick, used for reporting while the store is unavailable.
   let known = INITIAL_STATE;
   let dueAtMs = clock.nowMs();
   let ticks = 0;
@@ -66,37 +66,37 @@ const runTicks = async (deps: Deps, options: WatchOptions): Promise<Watched> => 
       if (!registered) return { ticks, ended: 'superseded' };
       const row = await deps.store.load(options.fleet, AbortSignal.timeout(STORE_DEADLINE_MS));
       if (row.watcher !== null && row.watcher.id !== options.id) {
-        await release(deps, options, row, held);
+        await releaseLease(deps, options, row, held);
         return { ticks, ended: 'superseded' };
       }
-      if (isHeldByOther(row, options.id, clock.nowMs())) {
+      if (isLeasedByOther(row, options.id, clock.nowMs())) {
         await clock.sleep(LEASE_POLL_MS, options.signal);
         dueAtMs = clock.nowMs();
         continue;
       }
       const { pause, orders } = row;
-      const taken = heldFrom(row, held, options.id);
+      const taken = leasedRowFrom(row, held, options.id);
       const state = taken.state === row.state ? await filling.recall(row.state) : taken.state;
       const ticked = await tick({ ...context, pause, orders }, { ...taken, state });
       held = ticked.held;
       known = held?.state ?? known;
-      [dueAtMs] = await Promise.all([tell(deps, ticked.report), filling.note(known)]);
+      [dueAtMs] = await Promise.all([sendReport(deps, ticked.report), filling.note(known)]);
     } catch (error) {
       held = null;
       if (!(error instanceof StoreUnavailable || error instanceof StateUnreadable)) throw error;
       const blank = { ...context, pause: null, orders: [] };
       const told = await tickWithoutStore(blank, known, error.message);
       known = told.state;
-      dueAtMs = await tell(deps, told.report);
+      dueAtMs = await sendReport(deps, told.report);
     }
     ticks += 1;
-    if (options.policy.tickEveryMs >= FRUGAL_TICK_MS) break;
+    if (options.policy.tickEveryMs >= SINGLE_TICK_INTERVAL_MS) break;
     await clock.sleep(
       Math.max(0, Math.min(dueAtMs, options.untilMs) - clock.nowMs()),
       options.signal,
     );
   }
-  await giveUp(deps, options, held);
+  await releaseOnExit(deps, options, held);
   return { ticks, ended: options.signal?.aborted === true ? 'aborted' : 'time' };
 };
 
@@ -107,14 +107,15 @@ const register = async ({ store, clock }: Deps, { fleet, id }: WatchOptions): Pr
     AbortSignal.timeout(STORE_DEADLINE_MS),
   );
 
-const isHeldByOther = ({ lease }: Row, id: string, nowMs: number): boolean =>
+const isLeasedByOther = ({ lease }: Row, id: string, nowMs: number): boolean =>
   isLive(lease, nowMs) && lease.holder !== id;
 
 /**
- * The memory between ticks is valid while no other invocation wrote a state, which the lease shows. A pause or a successor's
- * registration does not invalidate it. It includes ticks that were not worth a write.
+ * Chooses the state for the next tick. The in-memory state, which includes ticks that were not saved, is valid while
+ * the lease is ours, because then no other invocation has written a state. A pause or a successor's registration does
+ * not invalidate it.
  */
-const heldFrom = (row: Row, held: Held | null, id: string): Held => {
+const leasedRowFrom = (row: Row, held: Held | null, id: string): Held => {
   const isOurs = row.lease?.holder === id;
   return {
     version: row.version,
@@ -125,23 +126,23 @@ const heldFrom = (row: Row, held: Held | null, id: string): Held => {
 };
 
 /**
- * A tick that was busy (a slow act, a slow report) makes the next one begin at once, and not late: what
- * is late is a loop that did not get to run.
+ * Sends the report. After a slow action or report the next tick is due at once and does not count as late: lateness
+ * means that the loop did not get to run.
  * @returns when the next tick is due
  */
-const tell = async ({ reporter, clock }: Deps, report: Report): Promise<number> => {
+const sendReport = async ({ reporter, clock }: Deps, report: Report): Promise<number> => {
   await reporter.report(report, AbortSignal.timeout(REPORT_DEADLINE_MS));
   return Math.max(report.plan.nextCheckAtMs, clock.nowMs());
 };
 
-const release = async (
+const releaseLease = async (
   { store }: Deps,
   { fleet, id }: WatchOptions,
   row: Row,
   held: Held | null,
 ): Promise<void> => {
   if (row.lease?.holder !== id || row.state === null) return;
-  // A conflict means that another invocation has the lease already.
+  // A conflict means that another invocation already has the lease.
   await store.save(
     fleet,
     { expectedVersion: row.version, state: held?.state ?? row.state, lease: null },
@@ -149,11 +150,15 @@ const release = async (
   );
 };
 
-/** On the way out the lease is freed if the store allows; else it runs out by itself. */
-const giveUp = async (deps: Deps, options: WatchOptions, held: Held | null): Promise<void> => {
+/** Releases the lease on exit if the store is available. Otherwise the lease expires. */
+const releaseOnExit = async (
+  deps: Deps,
+  options: WatchOptions,
+  held: Held | null,
+): Promise<void> => {
   try {
     const row = await deps.store.load(options.fleet, AbortSignal.timeout(STORE_DEADLINE_MS));
-    await release(deps, options, row, held);
+    await releaseLease(deps, options, row, held);
   } catch (error) {
     if (!(error instanceof StoreUnavailable || error instanceof StateUnreadable)) throw error;
   }

@@ -1,6 +1,7 @@
 /**
- * Members that are outside the cluster and are not evicted yet: their process may be restarting, or the gate spares them. They cost the
- * cluster nothing, so they are only deregistered from the load balancer, and registered again when they have rejoined.
+ * Tracks members that are outside the cluster but not evicted yet: their process may be restarting, or the gate
+ * protects them. They do the cluster no harm, so they are only deregistered from the load balancer, and registered
+ * again when they have rejoined.
  */
 import {
   type Act,
@@ -28,14 +29,15 @@ import {
   type State,
 } from '../state.ts';
 
-/** Adds a record for each further such member. */
+/** Adds a record for each member that is newly outside the cluster, and updates the records from the host reports. */
 export const setAside = (tick: Tick): Tick => {
   const { state, nodes } = tick;
   const added = nodes
     .filter((node) => ![...evictionsOf(state), ...state.aside].some(isSame(node)))
     .filter(({ instanceId }) => state.retirement?.instanceId !== instanceId)
     .filter(
-      (node) => isOutside(tick, node) && blocksDeregistration(tick, node.instanceId).length === 0,
+      (node) =>
+        isOutsideCluster(tick, node) && blocksDeregistration(tick, node.instanceId).length === 0,
     )
     .map((node) => asideOf(tick, node));
   const known = state.aside.map((aside) => {
@@ -66,8 +68,11 @@ const fromHostRecord = (
   };
 };
 
-/** Past its tolerance, and either unlisted or an island that the gate spares. A newcomer that never started is simply replaced. */
-const isOutside = (tick: Tick, node: Diagnosis): boolean => {
+/**
+ * Whether the member is past its tolerance and is either `Dead`, or an `Island` that the gate protects. A new member
+ * that never started is replaced instead, once the gate allows it.
+ */
+const isOutsideCluster = (tick: Tick, node: Diagnosis): boolean => {
   const { instanceId, condition } = node;
   const instance = instanceIn(tick.observation, instanceId);
   if (!isEvictable(node, tick.observation.nowMs) || instance?.ec2State !== 'running') return false;
@@ -78,7 +83,10 @@ const isOutside = (tick: Tick, node: Diagnosis): boolean => {
   return (condition === 'Dead' && hasWorked) || blocksDestruction(tick, instanceId).length > 0;
 };
 
-/** The member is within its startup grace, which is no block that anybody needs to hear of. A stopped one is, once quorum is lost. */
+/**
+ * Whether the member is within its startup grace period, which is not reported as a block. The exception is a stopped
+ * member once quorum is lost.
+ */
 export const isWaitedFor = (tick: Tick, node: Diagnosis): boolean => {
   const [block] = node.isResponsive === true ? [] : blocksDestruction(tick, node.instanceId);
   if (block === undefined || tick.holds.length > 0) return false;
@@ -86,22 +94,22 @@ export const isWaitedFor = (tick: Tick, node: Diagnosis): boolean => {
   return isInGrace && (block.rail === 'I15' || canServeWithoutMember(tick));
 };
 
-/** Killing a member whose process is gone is of use only when another instance can take its place. */
+/** Killing a member whose process is gone helps only if another instance can replace it. */
 export const blocksUselessKill = (tick: Tick, node: Diagnosis): readonly Hold[] =>
   tick.state.aside.some(isSame(node)) &&
   hostOf(tick.state, node.instanceId)?.outage?.mayRestart === true
     ? blocksReplacement(tick, node.instanceId)
     : [];
 
-/** Deregisters these members, and registers them again. */
+/** Deregisters the tracked members, and registers them again when they have recovered. */
 export const keepAsides = (tick: Tick, state: State): Upkeep & Pick<State, 'aside'> => {
-  const isHeld = tick.holds.length > 0;
+  const isBlocked = tick.holds.length > 0;
   const kept = state.aside
-    .filter((aside) => !isOver(tick, state, aside))
+    .filter((aside) => !isRecordObsolete(tick, state, aside))
     .map((aside) =>
-      isHeld || evictionsOf(state).some(isSame(aside))
+      isBlocked || evictionsOf(state).some(isSame(aside))
         ? { aside, acts: [] }
-        : keepAside(tick, aside),
+        : updateRegistration(tick, aside),
     );
   const acts = kept.flatMap((each) => each.acts);
   const isBack = acts.some(({ kind }) => kind === 'register');
@@ -109,43 +117,47 @@ export const keepAsides = (tick: Tick, state: State): Upkeep & Pick<State, 'asid
   return { aside: kept.flatMap(({ aside }) => aside ?? []), acts, reason };
 };
 
-/** It is evicted, or its instance goes: it is not to be put back. One that is only missing from the inventory may come back. */
-const isOver = ({ observation }: Tick, state: State, aside: Aside): boolean => {
+/**
+ * Whether the record can be dropped without registering the member again: it is being evicted, or its instance is
+ * leaving. An instance that is only missing from the inventory may come back.
+ */
+const isRecordObsolete = ({ observation }: Tick, state: State, aside: Aside): boolean => {
   const { inventory, nowMs } = observation;
   const instance = instanceIn(observation, aside.instanceId);
   return (
     (evictionsOf(state).find(isSame(aside))?.confirmedAtMs ?? null) !== null ||
     (instance !== undefined && isLeaving(instance)) ||
-    (inventory.ok && instance === undefined && nowMs - aside.untilMs > FORGOTTEN_MS)
+    (inventory.ok && instance === undefined && nowMs - aside.untilMs > EC2_RETENTION_MS)
   );
 };
 
-/** EC2 lists a terminated instance for about an hour: one that has been missing for longer is gone. */
-const FORGOTTEN_MS = 3_600_000;
+/** EC2 lists a terminated instance for about an hour, so an instance that has been missing for longer is gone. */
+const EC2_RETENTION_MS = 3_600_000;
 
-interface Kept {
+interface RegistrationUpdate {
   readonly aside: Aside | null;
   readonly acts: readonly Act[];
 }
 
-const keepAside = (tick: Tick, aside: Aside): Kept => {
+const updateRegistration = (tick: Tick, aside: Aside): RegistrationUpdate => {
   const { nodes } = tick;
   const { instanceId, isOut } = aside;
   const target = targetOf(aside);
   const node = nodes.find((each) => each.instanceId === instanceId);
   if (node === undefined) return { aside, acts: [] };
-  // One that answers before it has joined knows no sessions yet.
+  // A member that responds but has not joined yet has no sessions, so it must not get requests.
   const isBack = node.suspicion === null && node.condition !== 'Starting';
   const isOurs = aside.wasOut !== true && (isOut || aside.deregistrations !== undefined);
   if (isBack && !isOurs) return { aside: null, acts: [] };
   if (isBack) return { aside, acts: [{ kind: 'register', target }] };
-  // Without their majority the others need the load balancer's verdict on it, which is lost with its target.
-  if (isOut || !isOutside(tick, node) || !canServeWithoutMember(tick)) return { aside, acts: [] };
+  // Without quorum the load balancer's health check is needed as evidence, and deregistering would lose it.
+  if (isOut || !isOutsideCluster(tick, node) || !canServeWithoutMember(tick))
+    return { aside, acts: [] };
   const deregistrations = (aside.deregistrations ?? 0) + 1;
   return { aside: { ...aside, deregistrations }, acts: [{ kind: 'deregister', target }] };
 };
 
-/** With the outcomes of the calls. */
+/** Applies the outcomes of the register and deregister calls to the records. */
 export const asidesAfter = (
   asides: readonly Aside[],
   outcomes: readonly ActOutcome[],
@@ -154,13 +166,13 @@ export const asidesAfter = (
     const own = outcomes.filter(isSame(aside));
     if (own.some(isUndone)) return [];
     const isOut = aside.isOut || own.some((each) => each.kind === 'deregister' && isCertain(each));
-    // A second call may find the work of the first one, whose answer was lost.
+    // Only the first call shows who deregistered it: a retry may see the effect of a call whose response was lost.
     const isFirst = !aside.isOut && aside.deregistrations === 1;
     const wasOut = isFirst && own.some(({ detail }) => detail === NOT_REGISTERED);
     return [{ ...aside, isOut, ...(wasOut && { wasOut }) }];
   });
 
-/** Back in the load balancer, or refused for good. A lost or postponed answer is asked for again. */
+/** Whether a register call succeeded or failed permanently. A call that was lost or throttled is retried. */
 export const isUndone = (outcome: ActOutcome): boolean =>
   outcome.kind === 'register' && isCertain(outcome);
 

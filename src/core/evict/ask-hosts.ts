@@ -1,8 +1,9 @@
 /**
- * When hosts are asked about their member's service and about the JVM's own counters, which need no answer from the JVM:
+ * Decides when to query a host, through SSM, for the state of its member's service and for the JVM's own counters.
+ * Neither needs a response from the JVM.
  *
- *   while the member fails   a JVM without memory is evicted at once, and a service that has failed is not waited for
- *   every few minutes        about healthy members whose memory no metrics report (judge/memory.ts)
+ *   while the member fails   so that a JVM that is out of memory is evicted at once, and a failed service is not awaited
+ *   every few minutes        for healthy members that have no memory metrics (judge/memory.ts)
  *
  * judge/host-reports.ts records the answers.
  */
@@ -30,12 +31,12 @@ import {
   withNode,
 } from '../state.ts';
 
-/** The shortest time between two questions: the JVM's memory may have filled since the last one. */
-const ASK_AGAIN_MS = 4_000;
-/** The longest time between two questions about a member that fails ... */
-const ASK_AT_LEAST_MS = 60_000;
-/** ... or that an operator has stopped, perhaps for the weekend. */
-const ASK_STOPPED_MS = 600_000;
+/** The shortest interval between two queries. A query is repeated because the JVM's memory may have filled since. */
+const QUERY_INTERVAL_MIN_MS = 4_000;
+/** The longest interval between two queries about a failing member. */
+const QUERY_INTERVAL_MAX_MS = 60_000;
+/** The longest interval if an operator has stopped the service, perhaps for the weekend. */
+const QUERY_INTERVAL_STOPPED_MS = 600_000;
 
 export const askHosts = (
   situation: Situation,
@@ -45,29 +46,29 @@ export const askHosts = (
   const { nowMs } = observation;
   const { asked: known = [], ...state } = planned.state;
   const tick = { ...situation, state: planned.state };
-  const isHeld = blocksAnyAction(situation).length > 0;
-  const counted = isHeld ? [] : toCount(situation, state);
-  const due = isHeld ? [] : [...nodes.filter((node) => isDue(tick, node)), ...counted];
+  const isBlocked = blocksAnyAction(situation).length > 0;
+  const counted = isBlocked ? [] : dueForMemorySample(situation, state);
+  const due = isBlocked ? [] : [...nodes.filter((node) => isDue(tick, node)), ...counted];
   const asking = due.map((node): AskedHost => {
     const before = known.find(isSame(node));
     return { ...before, ...targetOf(node), askedAtMs: nowMs, commandId: null, isExhausted: false };
   });
-  const left = known.filter((host) => isWanted(tick, host) && !asking.some(isSame(host)));
+  const left = known.filter((host) => isRecordNeeded(tick, host) && !asking.some(isSame(host)));
   const asked = [...left, ...asking].map((host) => withKill(host, planned));
   return {
-    state: asked.length === 0 ? state : { ...withCounted(state, counted, nowMs), asked },
+    state: asked.length === 0 ? state : { ...withSampleTimes(state, counted, nowMs), asked },
     questions: asking.map((host) => ({ kind: 'ask', target: targetOf(host) })),
   };
 };
 
-/** A record is kept while an answer is awaited, or while its member is known and fails. */
-const isWanted = ({ state, nodes }: Situation, host: AskedHost): boolean =>
+/** A host's record is kept while its member is known and is failing, has an outage, or has a query pending. */
+const isRecordNeeded = ({ state, nodes }: Situation, host: AskedHost): boolean =>
   activeSide(state).nodes[host.instanceId] !== undefined &&
   (host.commandId !== null ||
     host.outage !== undefined ||
     nodes.some((node) => isSame(host)(node) && isFailing(state, node)));
 
-/** The kill is recorded before it is sent, so that its effect is never taken for an operator's. */
+/** The kill is recorded before it is sent, so that the stopped service is never attributed to an operator. */
 const withKill = (host: AskedHost, { plan }: Planned): AskedHost =>
   host.outage !== undefined &&
   plan.kind === 'act' &&
@@ -76,29 +77,31 @@ const withKill = (host: AskedHost, { plan }: Planned): AskedHost =>
     : host;
 
 const isDue = (tick: Situation, node: Diagnosis): boolean => {
-  if (!isOfInterest(tick, node)) return false;
+  if (!needsHostReport(tick, node)) return false;
   const { nowMs } = tick.observation;
   const host = hostOf(tick.state, node.instanceId);
   if (host === undefined) return true;
   const { outage, askedAtMs, commandId, isExhausted, report } = host;
   const ageMs = nowMs - askedAtMs;
-  if (outage === undefined) return commandId === null && !isExhausted && ageMs >= COUNT_AGAIN_MS;
+  if (outage === undefined)
+    return commandId === null && !isExhausted && ageMs >= SAMPLE_INTERVAL_MS;
   if (isExhausted && outage.port === 'open') return false;
   if (commandId !== null && ageMs < HOST_ANSWER_MS) return false;
   const countsFromMs = outage.mayRestart ? reportCountsFromMs(tick, outage) : outage.changedAtMs;
   if (outage.port === 'closed' && nowMs < countsFromMs) return false;
   if (askedAtMs < countsFromMs && nowMs >= countsFromMs) return true;
-  // After the tolerance, each wait is as long as the member had been failing at the last question.
+  // Exponential backoff after the tolerance: the wait is as long as the member had been failing at the last query.
   const isTolerated = nowMs < (node.suspicion?.ripeAtMs ?? 0);
-  const longestMs = report?.service === 'inactive' ? ASK_STOPPED_MS : ASK_AT_LEAST_MS;
+  const longestMs =
+    report?.service === 'inactive' ? QUERY_INTERVAL_STOPPED_MS : QUERY_INTERVAL_MAX_MS;
   const waitMs = isTolerated ? 0 : Math.min(askedAtMs - outage.sinceMs, longestMs);
-  return ageMs >= Math.max(ASK_AGAIN_MS, waitMs);
+  return ageMs >= Math.max(QUERY_INTERVAL_MIN_MS, waitMs);
 };
 
-/** The member fails, and the answer could change what is done. */
-const isOfInterest = (tick: Situation, node: Diagnosis): boolean => {
+/** Whether the member is failing and the host's answer could change the decision. */
+const needsHostReport = (tick: Situation, node: Diagnosis): boolean => {
   const { state, observation } = tick;
-  if (!isFailing(state, node) || !mayBeAsked(observation, node.instanceId)) return false;
+  if (!isFailing(state, node) || !mayQueryHost(observation, node.instanceId)) return false;
   if (blocksDuringRestart(tick, node).length > 0) return true;
   const instance = instanceIn(observation, node.instanceId);
   const isGone =
@@ -112,13 +115,16 @@ const isOfInterest = (tick: Situation, node: Diagnosis): boolean => {
   );
 };
 
-/** A leak of hours is foreseen within half an hour. */
-const COUNT_AGAIN_MS = 300_000;
-/** SSM takes a few commands a second. */
-const COUNTED_AT_ONCE = 5;
+/** The interval between memory samples. A leak that takes hours is forecast within half an hour. */
+const SAMPLE_INTERVAL_MS = 300_000;
+/** SSM accepts only a few commands per second. */
+const SAMPLES_PER_TICK_MAX = 5;
 
-/** Members whose memory nothing tells, while all is calm. */
-const toCount = ({ observation, nodes }: Situation, state: State): readonly Diagnosis[] => {
+/** The members without memory metrics that are due for a sample. None is sampled during an incident. */
+const dueForMemorySample = (
+  { observation, nodes }: Situation,
+  state: State,
+): readonly Diagnosis[] => {
   const { nowMs } = observation;
   const known = activeSide(state).nodes;
   const isCalm =
@@ -129,37 +135,41 @@ const toCount = ({ observation, nodes }: Situation, state: State): readonly Diag
   return nodes
     .filter(({ instanceId, condition }) => {
       const { worksSinceMs = null, filling } = known[instanceId] ?? {};
-      const toldS = Math.max(filling?.askedAtS ?? 0, filling?.classes[0]?.atS ?? 0);
-      const isDue = nowMs - Math.max(worksSinceMs ?? nowMs, 1_000 * toldS) >= COUNT_AGAIN_MS;
+      const lastSampleS = Math.max(filling?.askedAtS ?? 0, filling?.classes[0]?.atS ?? 0);
+      const isDue =
+        nowMs - Math.max(worksSinceMs ?? nowMs, 1_000 * lastSampleS) >= SAMPLE_INTERVAL_MS;
       return (
         isDue &&
         (condition === 'Healthy' || condition === 'Impaired') &&
         toldIn(instanceId, observation.rounds) === null &&
-        mayBeAsked(observation, instanceId)
+        mayQueryHost(observation, instanceId)
       );
     })
-    .slice(0, COUNTED_AT_ONCE);
+    .slice(0, SAMPLES_PER_TICK_MAX);
 };
 
-/** Remembers when they were asked. */
-const withCounted = (state: State, counted: readonly Diagnosis[], nowMs: number): State =>
+/** Records when the members' memory was last queried. */
+const withSampleTimes = (state: State, counted: readonly Diagnosis[], nowMs: number): State =>
   counted.reduce((known, { instanceId }) => {
     const before = activeSide(known).nodes[instanceId]?.filling ?? UNTOLD;
     const filling = { ...before, askedAtS: Math.round(nowMs / 1_000) };
     return withNode(known, instanceId, { filling });
   }, state);
 
-/** One that runs out of memory may fail its users for seconds before it is silent: its host can have answered by then. */
+/**
+ * Failed requests count too. A member that runs out of memory may fail requests for seconds before it stops responding,
+ * and its host can have answered by then.
+ */
 const isFailing = (state: State, { instanceId, suspicion }: Diagnosis): boolean =>
   suspicion !== null || activeSide(state).nodes[instanceId]?.unservedSinceMs != null;
 
-/** Also a question runs a script there. */
-const mayBeAsked = (observation: Observation, instanceId: InstanceId): boolean =>
+/** A query also runs a script on the host, so the ownership rules apply to it. */
+const mayQueryHost = (observation: Observation, instanceId: InstanceId): boolean =>
   observation.inventory.ok &&
   ownershipProblems(observation.inventory.value, instanceId).length === 0 &&
   instanceIn(observation, instanceId)?.ec2State === 'running';
 
-/** With SSM's names of the commands by which hosts were asked; an answer that was lost is asked for again. */
+/** Records the SSM command ids of the host queries. A query whose response was lost has no id, and is repeated. */
 export const withCommands = (
   { asked = [], ...state }: State,
   outcomes: Readonly<Record<InstanceId, string | null>>,

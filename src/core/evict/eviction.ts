@@ -1,4 +1,4 @@
-/** One eviction from its record to its end: begun, resumed by a later invocation, or over. */
+/** The life cycle of one eviction: how it begins, is resumed by a later invocation, and ends. */
 
 import { acting, type Hold, heldBy, holding, type Planned, type Tick, watching } from '../acts.ts';
 import { withEviction, withoutEviction } from '../evictions.ts';
@@ -51,13 +51,16 @@ import {
 
 type Origin = Pick<Eviction, 'begunBy' | 'orderId'>;
 
-/** A new number, a record, and the first rungs. */
+/** Begins an eviction with a new fence number, a record and the first steps. */
 export const beginEviction = (tick: Tick, node: Diagnosis, how: Origin): Planned => {
   const reason = how.begunBy === 'tolerance' ? 'evict' : `evict, by ${how.begunBy}`;
   return evict(tick, recordOf(tick, node, how), reason);
 };
 
-/** The eviction of a member that was stopped in good order: only the proof and its instance are left to deal with. */
+/**
+ * Begins the eviction of a member that was stopped gracefully. What remains is to confirm that it has left the cluster,
+ * and to replace its instance.
+ */
 export const takeOver = (tick: Tick, node: Diagnosis, how: Origin): Planned => {
   const { policy, state, observation } = tick;
   const startedAtMs = observation.nowMs;
@@ -103,17 +106,17 @@ const diagnosisOf = (
 const evict = (tick: Tick, eviction: Eviction, reason: string): Planned => {
   const context = contextOf(tick, eviction);
   return context.isGone
-    ? carryOut(tick, climb(confirmed(eviction, tick), context))
-    : carryOut(tick, { ...firstRungs(eviction, context), reason });
+    ? planOfStep(tick, climb(confirmed(eviction, tick), context))
+    : planOfStep(tick, { ...firstRungs(eviction, context), reason });
 };
 
-/** A victim whose instance is gone needs no last look. */
+/** Marks the eviction as confirmed. A victim whose instance is gone needs no final check. */
 const confirmed = (eviction: Eviction, { observation: { nowMs } }: Tick): Eviction => ({
   ...eviction,
   confirmedAtMs: eviction.confirmedAtMs ?? nowMs,
 });
 
-const carryOut = (tick: Tick, step: Step): Planned => {
+const planOfStep = (tick: Tick, step: Step): Planned => {
   const { state } = tick;
   const { eviction, fence } = step;
   const next = {
@@ -132,15 +135,15 @@ const carryOut = (tick: Tick, step: Step): Planned => {
 const withFence = (fences: readonly Fence[], fence: Fence | null): readonly Fence[] =>
   fence === null ? fences : [...fences.filter((each) => each.fence !== fence.fence), fence];
 
-/** The next step of one eviction, whether it is in flight or finishing. */
+/** Plans the next step of one eviction, whether it is in flight or finishing. */
 export const planEviction = (tick: Tick, eviction: Eviction): Planned => {
   const { state, nodes, observation } = tick;
   const context = contextOf(tick, eviction);
-  if (context.isGone && isOver(eviction, context)) {
+  if (context.isGone && isEvictionComplete(eviction, context)) {
     const detail = 'evicted and its instance terminated';
-    return watching(tick, ended(state, observation, terminated(eviction), detail));
+    return watching(tick, endEviction(state, observation, terminated(eviction), detail));
   }
-  if (isRestarted(eviction, context)) return judgedAnew(tick, eviction);
+  if (isRestarted(eviction, context)) return restartDiagnosis(tick, eviction);
   if (eviction.confirmedAtMs === null && !context.isGone) {
     return tick.holds.length > 0 ? holding(tick, state, tick.holds) : resume(tick, eviction);
   }
@@ -151,66 +154,73 @@ export const planEviction = (tick: Tick, eviction: Eviction): Planned => {
   const gated = isDestructive ? blocksDestruction(tick, eviction.instanceId) : [];
   const holds = node === undefined ? tick.holds : [...blocksNextEvictionStep(tick, node), ...gated];
   if (holds.length > 0) {
-    // It works again, and the others cannot do without it: it is put back, and not left as it is after a kill that failed.
+    // The member has recovered and the next step is blocked, as when quorum depends on it. The eviction becomes
+    // unconfirmed, so that the member is registered again instead of staying deregistered after a failed kill.
     const isBack = node?.suspicion === null && tick.holds.length === 0;
     return isBack && needsLook(eviction, context)
       ? watching(tick, withEviction(state, asUnconfirmed(eviction)))
       : holding(tick, state, holds);
   }
-  if (isTakenOut(step.eviction, context)) {
+  if (isDetachedByOperator(step.eviction, context)) {
     return rungOf(step.eviction, 'kill')?.outcome === 'done'
-      ? watching(tick, ended(state, observation, step.eviction, TAKEN_OUT))
-      : holding(tick, state, [heldBy('I11', TAKEN_OUT, eviction.instanceId)]);
+      ? watching(tick, endEviction(state, observation, step.eviction, DETACHED_REASON))
+      : holding(tick, state, [heldBy('I11', DETACHED_REASON, eviction.instanceId)]);
   }
   const isReplacing = step.acts.some(({ kind }) => kind === 'replace' || kind === 'terminate');
   const others = isReplacing ? blocksReplacement(tick, eviction.instanceId) : [];
-  return others.length > 0 ? holding(tick, state, others) : carryOut(tick, step);
+  return others.length > 0 ? holding(tick, state, others) : planOfStep(tick, step);
 };
 
-const TAKEN_OUT =
+const DETACHED_REASON =
   'out of the cluster; its instance was detached from the group and must be terminated manually';
 
-/** People detached it meanwhile, to look at it perhaps: they keep the instance, unless they ordered its eviction. */
-const isTakenOut = (
+/**
+ * Whether an operator has detached the instance meanwhile, perhaps to inspect it. The instance then keeps running,
+ * unless an operator requested the eviction.
+ */
+const isDetachedByOperator = (
   { begunBy, evictedAtMs }: Eviction,
   { instance }: Pick<EvictionContext, 'instance'>,
 ): boolean =>
   begunBy !== 'order' && evictedAtMs !== null && instance !== null && isDetached(instance);
 
-/** The process that failed has ended by itself or was restarted, before its peers were asked for anything. */
+/** Whether the host refused the kill because a newer process is running, and no later step has begun. */
 const isRestarted = ({ begunBy, rungs }: Eviction, { command }: EvictionContext): boolean =>
   begunBy === 'tolerance' &&
   command?.status === 'failed' &&
   command.exitCode === NEWER_PROCESS &&
   rungs.every(({ rung }) => rung === 'deregister' || rung === 'kill');
 
-/** The process that is there now has its own tolerance; when it works it is put back. */
-const judgedAnew = (tick: Tick, eviction: Eviction): Planned => {
+/** Restarts the diagnosis. The new process gets its own tolerance, and is registered again if it is healthy. */
+const restartDiagnosis = (tick: Tick, eviction: Eviction): Planned => {
   const fresh = { ...STOPPED_TIMERS, uuidSinceMs: tick.observation.nowMs, answered: NO_ANSWERS };
   const state = withNode(tick.state, eviction.instanceId, fresh);
   return watching(tick, withEviction(state, asUnconfirmed(eviction)));
 };
 
 /**
- * A victim that is gone hurts the others for as long as they list it: peers that saw no connection break
- * wait for it until their heart-beat time-out. When they cannot be made to drop it, it stays a ghost, but
- * other evictions no longer wait for it.
+ * Whether the eviction of a terminated member is complete. The member harms the others for as long as they list it:
+ * peers that saw no connection break wait for it until their heartbeat timeout. If they cannot be made to drop it, it
+ * stays a `Ghost`, but other evictions no longer wait for it.
  */
-const isOver = (eviction: Eviction, { policy, listed, fence, nowMs }: EvictionContext): boolean => {
+const isEvictionComplete = (
+  eviction: Eviction,
+  { policy, listed, fence, nowMs }: EvictionContext,
+): boolean => {
   const outcome = rungOf(eviction, 'fence')?.outcome;
   const isAsked = fence !== null && isHalf(fence);
-  const cannotBeShutOut = (outcome === 'failed' || outcome === 'skipped') && !isAsked;
+  const cannotBeFenced = (outcome === 'failed' || outcome === 'skipped') && !isAsked;
   return (
-    listed === false || cannotBeShutOut || nowMs >= eviction.startedAtMs + policy.ghostPatienceMs
+    listed === false || cannotBeFenced || nowMs >= eviction.startedAtMs + policy.ghostPatienceMs
   );
 };
 
 /**
- * The eviction is over, and so is the order that began it. If the victim was being replaced in good order, its spare keeps the place.
- * If EC2 took the victim while it was in standby, Auto Scaling goes on listing it, so it must be taken out of the group, too. An undo
- * that has begun is completed.
+ * Ends the eviction and the operator command that began it. If the victim was being replaced gracefully, its spare
+ * takes its place. If EC2 terminated the victim while it was in Standby, Auto Scaling still lists it, so the
+ * replacement is rolled back to remove it from the group. A rollback that has already begun continues.
  */
-const ended = (
+const endEviction = (
   state: State,
   { inventory, nowMs }: Observation,
   eviction: Eviction,
@@ -227,7 +237,7 @@ const ended = (
   return {
     ...withoutEviction(state, eviction),
     retirement: isReplaced ? left : retirement,
-    // An operator may have evicted a member whose replacement was ordered before.
+    // An operator may have evicted a member whose replacement was requested by an earlier command.
     orders: [orderId, isReplaced ? retirement.orderId : null].reduce(
       (all, id) => withEnd(all, id, { status: 'done', detail, atMs: nowMs }),
       orders,
@@ -236,9 +246,9 @@ const ended = (
 };
 
 /**
- * Committed, but it is not known whether anything was done: the invocation crashed between commit and act,
- * or a later look found the victim working. It is judged from the start. A member that is not to be
- * evicted any more is put back into the load balancer, until AWS confirms that.
+ * Resumes an eviction that is committed but unconfirmed: the invocation crashed between commit and action, or a later
+ * check found the victim healthy. The member is evaluated from the start. If it should no longer be evicted, it is
+ * registered with the load balancer again, with retries until AWS confirms that.
  */
 const resume = (tick: Tick, eviction: Eviction): Planned => {
   const { state, nodes, observation } = tick;
@@ -247,13 +257,16 @@ const resume = (tick: Tick, eviction: Eviction): Planned => {
   const node = nodes.find((each) => each.instanceId === instanceId);
   if (instance === undefined || node === undefined) return watching(tick, state);
   if (isLeaving(instance) && !isEvictable(node, observation.nowMs))
-    return watching(tick, ended(state, observation, eviction, 'it is already leaving the group'));
+    return watching(
+      tick,
+      endEviction(state, observation, eviction, 'it is already leaving the group'),
+    );
   if (isEvictable(node, observation.nowMs) && instance.kept === undefined) {
     const isOrdered = eviction.begunBy === 'order';
     const gated = isOrdered
       ? []
       : [...blocksDestruction(tick, instanceId), ...blocksDroppedMember(tick, node)];
-    // The member is outside the cluster and may come back. It may have been deregistered, so that is remembered.
+    // The member is outside the cluster and may come back. The record notes that it may have been deregistered.
     if (gated.length > 0 && (node.condition === 'Dead' || node.condition === 'Island')) {
       const others = state.aside.filter((each) => !isSame(node)(each));
       return watching(tick, {
@@ -269,14 +282,14 @@ const resume = (tick: Tick, eviction: Eviction): Planned => {
   if (node.suspicion !== null && observation.nowMs < node.suspicion.ripeAtMs) {
     return watching(tick, state);
   }
-  // A member that is being replaced in good order stays out of the load balancer, and its replacement goes on.
+  // A member that is being replaced gracefully stays deregistered, and its replacement continues.
   if (state.retirement?.instanceId === instanceId)
     return watching(tick, withoutEviction(state, eviction));
   const acts = [{ kind: 'register', target: targetOf(eviction) } as const];
   return acting(tick, state, acts, 'the eviction is no longer needed: rolling it back');
 };
 
-/** Beyond the rails: a ghost can be shut out only if its peers can be asked to refuse it. */
+/** Blocks the eviction of a `Ghost` (a terminated member that is still listed) if its peers cannot fence it. */
 export const holdsGhost = (
   tick: Tick,
   { condition, instanceId, address }: Diagnosis,
@@ -294,7 +307,7 @@ const contextOf = (tick: Tick, eviction: Eviction): EvictionContext => {
   const instance = instanceIn(observation, instanceId) ?? null;
   const node = nodes.find((each) => each.instanceId === instanceId);
   const known = activeSide(state).nodes[instanceId];
-  // Detached by a person, or left out for a while: AWS's lists agree with each other after minutes.
+  // The instance was detached, or is temporarily omitted: AWS's lists can take minutes to agree with each other.
   const isMissing =
     inventory.ok &&
     inventory.value.outside?.includes(instanceId) === true &&
@@ -311,7 +324,7 @@ const contextOf = (tick: Tick, eviction: Eviction): EvictionContext => {
       inventory.ok &&
       (instance?.ec2State === 'terminated' ||
         inventory.value.departed.includes(instanceId) ||
-        // Left out by so many readings of the inventory that it is a ghost, or no longer remembered.
+        // The instance has been missing from so many inventories that it is a `Ghost`, or is no longer tracked.
         (instance === null && !isMissing && (known === undefined || known.condition === 'Ghost'))),
     command: commands.find((each) => each.commandId === commandId) ?? null,
     hostSilent: node?.hostSilent ?? false,
@@ -322,17 +335,17 @@ const contextOf = (tick: Tick, eviction: Eviction): EvictionContext => {
   };
 };
 
-/** Whether any member of the core still lists the victim; `null` when there is no majority to ask. */
+/** Whether any cluster member still lists the victim; `null` when there is no majority partition to ask. */
 const isListed = (tick: Tick, { instanceId, address }: Eviction): boolean | null => {
   const { state, cluster, observation } = tick;
   const { inventory } = observation;
   if (inventory.ok && isReused(inventory.value, { instanceId, address })) return false;
-  // Of two members the one that is left is no majority, and still the only one to ask.
+  // In a cluster of two, the remaining member has no quorum, but is the only one to ask.
   const isLastOfTwo =
     (activeSide(state).seats.length === 2 && cluster.core.length === 1) ||
     isOneOfTwo(tick, instanceId);
   const isSplit = cluster.condition === 'Split';
-  // Stalled members still keep their lists up to date.
+  // Stalled members still keep their member lists up to date.
   const stalled = tick.nodes
     .filter((node) => node.instanceId !== instanceId && node.suspicion?.evidence === 'stuck')
     .flatMap((node) => activeSide(state).nodes[node.instanceId] ?? []);
@@ -348,7 +361,7 @@ const isListed = (tick: Tick, { instanceId, address }: Eviction): boolean | null
 const peersIn = (tick: Tick, instanceId: InstanceId) =>
   peerIds(tick, instanceId).flatMap((id) => activeSide(tick.state).nodes[id] ?? []);
 
-/** The core without the victim, and which member the others take for the master. */
+/** The victim's peers, and which member they regard as the master. */
 const peersOf = (tick: Tick, { instanceId, address }: Target): Peers => {
   const { inventory } = tick.observation;
   const known = activeSide(tick.state).nodes;

@@ -1,19 +1,19 @@
 /**
- * Rung 3: the core's hosts refuse the victim's address, so that its connections break and it is dropped although its own
- * host does nothing. For a live victim this is the point of no return: let back in, it would run on as an island,
- * acknowledge writes, and merge later.
+ * Fencing, eviction step 3: the peers' hosts reject the victim's address. Its connections break and the cluster drops
+ * it, even if its own host runs no commands. For a live victim this is the point of no return: if the fence were
+ * lifted, it would run on as a one-member cluster, acknowledge writes, and merge later.
  *
- * Measured (three members of 5.7, heart-beat 300 s):
+ * Measured with three members of Hazelcast 5.7 and a heartbeat timeout of 300 s:
  *
- *   victim      fenced on             what follows
- *   a member    the master            dropped by all after 0.4 s: by the master first, then by the others
- *   a member    another member        nothing
+ *   victim      fenced on             result
+ *   a member    the master            dropped after 0.4 s: by the master first, then by the others
+ *   a member    another member        no effect
  *   the master  all others            dropped after 0.4 s
- *   the master  one of two others     after 120 s the fenced one throws the *healthy* other one out, for good;
- *                                     the same when the fence is undone after 5 s: it has begun to claim the lead
+ *   the master  one of two others     after 120 s that peer permanently removes the other, *healthy* peer. This also
+ *                                     happens if the fence is lifted after 5 s: the peer has begun to claim mastership
  *
- * So a master is fenced by all peers or by none: the fence is not begun unless all can be asked, it is undone as long as no peer has
- * applied it, and completed once one has (docs/adr/0006).
+ * A master is therefore fenced on all peers or on none. The fence starts only if every peer can run commands, is rolled
+ * back only while no peer has applied it, and is completed once one has (docs/adr/0006).
  */
 import type { Act, ActOutcome, Situation, Tick } from '../acts.ts';
 import {
@@ -34,44 +34,44 @@ import {
   rungOf,
 } from '../state.ts';
 
-/** The members that could be asked to fence, and the master among them. */
+/** The members that could fence the victim, and which of them is the master. */
 export interface Peers {
-  /** Members of the core without the victim, oldest first. */
+  /** The members of the cluster other than the victim, oldest first. */
   readonly hosts: readonly InstanceId[];
   /** The victim is the master: all of its peers list it first. */
   readonly isMaster: boolean;
-  /** The member that all of them list first, if it is one of them. `null`: it is not, or they do not agree. */
+  /** The peer that all peers list first. `null`: the master is not one of the peers, or they disagree. */
   readonly master: InstanceId | null;
-  /** Peers whose host runs no commands. */
+  /** Peers whose host cannot run SSM commands, or whose instance is not tagged. */
   readonly unreachable: readonly InstanceId[];
-  /** Other members that they list but that cannot be asked: sick, unseen, or of another group. */
+  /** Members that the peers list but that cannot apply a fence: unhealthy, not probed, or in another group. */
   readonly unknownMembers: readonly Address[];
 }
 
-/** Why it cannot be begun; `null` when it can. */
+/** Why a fence cannot be started, or `null` if it can. */
 export const refusalForFence = (peers: Peers, seats: number): string | null => {
-  if (seats < FENCE_SEATS_MIN) return 'hosts refuse to fence a member of so small a cluster';
+  if (seats < FENCE_MEMBERS_MIN) return 'hosts refuse to fence a member of so small a cluster';
   const { hosts, isMaster, master, unreachable, unknownMembers } = peers;
   if (hosts.length === 0) return 'there is no peer to ask';
   if (!isMaster && master === null) return 'its peers do not agree on their master';
   if (isMaster && unknownMembers.length > 0) {
     return `it is the master, and ${unknownMembers.join(', ')} would go on following it`;
   }
-  const needed = neededOf(peers);
+  const needed = requiredPeers(peers);
   const without = needed.filter((id) => unreachable.includes(id));
   return without.length === 0
     ? null
     : `${without.join(', ')} must fence it, but cannot run SSM commands`;
 };
 
-/** Hosts refuse more than a minority (infra/documents/fence-peer.sh). */
-const FENCE_SEATS_MIN = 3;
+/** A host refuses to fence more than a minority of the members (infra/documents/fence-peer.sh). */
+const FENCE_MEMBERS_MIN = 3;
 
-/** The peers that must refuse the victim so that all members drop it. */
-const neededOf = ({ hosts, isMaster, master }: Peers): readonly InstanceId[] =>
+/** The peers that must apply the fence for all members to drop the victim. */
+const requiredPeers = ({ hosts, isMaster, master }: Peers): readonly InstanceId[] =>
   isMaster || master === null ? hosts : [master];
 
-interface Beginning extends Pick<Situation, 'policy'> {
+interface FenceContext extends Pick<Situation, 'policy'> {
   readonly instance: Pick<Instance, 'otherAddresses'> | null;
   readonly peers: Peers;
   readonly nowMs: number;
@@ -79,20 +79,22 @@ interface Beginning extends Pick<Situation, 'policy'> {
 }
 
 /**
- * The master first; a master's fence on all at once.
- * @param isGone the instance is gone: no live member can be harmed, so all peers are asked at once. Measured: a newcomer that the
- * ghost's peers have let in waits for a connection to the ghost, with its users' calls, until its own host refuses the address
+ * Creates the fence record. An ordinary member is fenced on the master first; a master is fenced on all peers at once.
+ *
+ * @param isGone the instance is gone, so no live member can be harmed and all peers are asked at once. Measured: a
+ * member that joins while the terminated member is still listed waits for a connection to it, and so do its requests,
+ * until its own host rejects the address.
  */
 export const beginFence = (
   { fence, instanceId, address }: Eviction,
-  { policy, peers, instance, nowMs, isGone }: Beginning,
+  { policy, peers, instance, nowMs, isGone }: FenceContext,
 ): Fence => {
-  const needed = neededOf(peers);
+  const needed = requiredPeers(peers);
   const others = peers.hosts.filter(
     (id) => !needed.includes(id) && !peers.unreachable.includes(id),
   );
   const asked = isGone ? [...needed, ...others] : needed;
-  const hosts = asked.map((id) => ask(id, 'fence', nowMs));
+  const hosts = asked.map((id) => pendingHost(id, 'fence', nowMs));
   const { isMaster } = peers;
   const { otherAddresses } = instance ?? {};
   const victim = { instanceId, address, ...(otherAddresses !== undefined && { otherAddresses }) };
@@ -100,28 +102,29 @@ export const beginFence = (
 };
 
 /**
- * The needed peers in one order, the others in further ones: SSM refuses a whole order when it does not know one of its hosts.
+ * Splits the hosts into SSM commands. The required peers get a command of their own, because SSM rejects a whole
+ * command if it does not know one of its hosts.
  */
 export const ordersOf = ({ hosts, isMaster }: Fence): readonly (readonly InstanceId[])[] => {
   const ids = hosts.map(({ instanceId }) => instanceId);
-  return isMaster ? ordersTo(ids) : [ids.slice(0, 1), ...ordersTo(ids.slice(1))];
+  return isMaster ? inBatches(ids) : [ids.slice(0, 1), ...inBatches(ids.slice(1))];
 };
 
-/** SSM's limit of hosts for one order. */
-const ORDER_HOSTS_MAX = 50;
+/** SSM's limit on the number of instances in one command. */
+const COMMAND_HOSTS_MAX = 50;
 
-const ordersTo = (ids: readonly InstanceId[]): readonly (readonly InstanceId[])[] =>
-  Array.from({ length: Math.ceil(ids.length / ORDER_HOSTS_MAX) }, (_, n) =>
-    ids.slice(n * ORDER_HOSTS_MAX, (n + 1) * ORDER_HOSTS_MAX),
+const inBatches = (ids: readonly InstanceId[]): readonly (readonly InstanceId[])[] =>
+  Array.from({ length: Math.ceil(ids.length / COMMAND_HOSTS_MAX) }, (_, n) =>
+    ids.slice(n * COMMAND_HOSTS_MAX, (n + 1) * COMMAND_HOSTS_MAX),
   );
 
-const ask = (
+const pendingHost = (
   instanceId: InstanceId,
   wanted: FencedHost['wanted'],
   askedAtMs: number,
 ): FencedHost => ({ instanceId, wanted, status: 'asked', askedAtMs, commandId: null, detail: '' });
 
-/** Records the hosts' results. */
+/** Records each host's command result. */
 const withResults = (fence: Fence, results: readonly CommandResult[]): Fence => ({
   ...fence,
   hosts: fence.hosts.map((host) => {
@@ -134,7 +137,7 @@ const withResults = (fence: Fence, results: readonly CommandResult[]): Fence => 
   }),
 });
 
-/** Records the outcome of a call to SSM. Hosts are asked again when the outcome is not known. */
+/** Records the outcome of an SSM call. If the outcome is unknown, the command is sent again later. */
 export const withOutcome = (
   fence: Fence,
   { kind, outcome, commandId, detail, fence: number, hosts }: ActOutcome,
@@ -148,7 +151,10 @@ export const withOutcome = (
   }),
 });
 
-/** Whether the fence holds on every needed host, on some of them, on none, or is still open. */
+/**
+ * Whether the required hosts have applied the fence: all (`holds`), some (`half`), none or being lifted (`failed`), or
+ * an answer is still pending (`open`).
+ */
 export const stateOfFence = ({ hosts, isMaster }: Fence): 'open' | 'holds' | 'half' | 'failed' => {
   const needed = isMaster ? hosts : hosts.slice(0, 1);
   if (needed.some(({ wanted }) => wanted === 'lift')) return 'failed';
@@ -157,21 +163,24 @@ export const stateOfFence = ({ hosts, isMaster }: Fence): 'open' | 'holds' | 'ha
   return needed.some(({ status }) => status === 'done') ? 'half' : 'failed';
 };
 
-/** A peer has dropped the master and claims mastership. The others must follow; undoing the fence would not stop the claim. */
+/**
+ * Whether only some peers have fenced the master. Such a peer has dropped the master and claims mastership. Lifting the
+ * fence would not stop that claim, so the other peers must follow.
+ */
 export const isHalf = ({ isMaster, hosts }: Fence): boolean =>
   isMaster &&
   hosts.some(({ wanted, status }) => wanted === 'fence' && status === 'done') &&
   hosts.some(({ wanted, status }) => wanted === 'fence' && status !== 'done');
 
-/** Once the master refuses the victim, the others are asked, too: one of them may become the master. */
-const widened = (fence: Fence, peers: readonly InstanceId[]): Fence => {
+/** Once the master has applied the fence, the other peers are added, because any of them may become the master. */
+const extendedToPeers = (fence: Fence, peers: readonly InstanceId[]): Fence => {
   if (fence.isMaster || stateOfFence(fence) !== 'holds') return fence;
   const known = [fence.instanceId, ...fence.hosts.map(({ instanceId }) => instanceId)];
   const more = peers.filter((id) => !known.includes(id));
-  return { ...fence, hosts: [...fence.hosts, ...more.map((id) => ask(id, 'fence', 0))] };
+  return { ...fence, hosts: [...fence.hosts, ...more.map((id) => pendingHost(id, 'fence', 0))] };
 };
 
-/** Undoes the fence on every host that may have applied it; not where AWS never accepted the order. */
+/** Marks the fence for lifting on every host that may have applied it, but not where AWS never accepted the command. */
 export const undo = (fence: Fence): Fence => ({
   ...fence,
   hosts: fence.hosts
@@ -179,39 +188,40 @@ export const undo = (fence: Fence): Fence => ({
       ({ wanted, status, commandId }) =>
         wanted === 'lift' || status !== 'failed' || commandId !== null,
     )
-    .map((host) => (host.wanted === 'lift' ? host : ask(host.instanceId, 'lift', 0))),
+    .map((host) => (host.wanted === 'lift' ? host : pendingHost(host.instanceId, 'lift', 0))),
 });
 
-/** A host that did not answer is asked again after this long: SSM dispatches and reports in 3 s. */
-const ASK_AGAIN_MS = 5_000;
-/** A call without an answer, or one that was throttled. */
-const ASK_LOST_MS = 1_000;
-/** Renewed when this much of its time is left: several tries fit. */
-const RENEW_SHARE = 0.5;
-/** An order to a host is worth nothing after this: the next one is on its way. */
-const ORDER_MS = 10_000;
-/** Hosts remove the rule by their own clocks, which may be off by this much. */
+/** The retry interval for a host that has not answered. SSM dispatches a command and reports its result in 3 s. */
+const RETRY_UNANSWERED_MS = 5_000;
+/** The retry interval for an SSM call that was throttled or got no response. */
+const RETRY_LOST_CALL_MS = 1_000;
+/** A fence is renewed when this fraction of its lifetime is left, which leaves time for several attempts. */
+const RENEW_FRACTION = 0.5;
+/** An SSM command expires after this long, because a retry has been sent by then. */
+const COMMAND_EXPIRY_MS = 10_000;
+/** Hosts expire the firewall rule by their own clocks, which may be off by this much. */
 const EXPIRY_MARGIN_MS = 10_000;
 
-interface Kept {
+interface FenceUpdate {
   readonly fences: readonly Fence[];
   readonly acts: readonly Act[];
 }
 
 /**
- * The next acts for all fences, whatever the evictions do: ask hosts that have not answered, renew a fence while its victim may live, and
- * lift it as soon as it is no longer needed. Rails can hold back a repeated order to fence, but never its removal, which restores.
+ * Maintains all fences, independently of the evictions: retries hosts that have not answered, renews a fence while its
+ * victim may be alive, and lifts it as soon as it is no longer needed. A safety rule can block a retry or a renewal,
+ * but never the lifting of a fence.
  */
-export const keepFences = (tick: Tick): Kept => {
+export const keepFences = (tick: Tick): FenceUpdate => {
   const { fences } = tick.state;
   const { inventory } = tick.observation;
   if (!inventory.ok || fences.length === 0) return { fences, acts: [] };
-  const kept = fences.map((fence) => keepFence(tick, fence, inventory.value));
+  const kept = fences.map((fence) => maintainFence(tick, fence, inventory.value));
   return { fences: kept.flatMap((each) => each.fences), acts: kept.flatMap((each) => each.acts) };
 };
 
-/** @returns no fence once nothing is left of it */
-const keepFence = (tick: Tick, asked: Fence, inventory: Inventory): Kept => {
+/** Maintains one fence. The result has no fence once it has expired or is lifted everywhere. */
+const maintainFence = (tick: Tick, asked: Fence, inventory: Inventory): FenceUpdate => {
   const { instances, departed, outside = [] } = inventory;
   const { policy, state, observation } = tick;
   const { commands, nowMs } = observation;
@@ -223,13 +233,13 @@ const keepFence = (tick: Tick, asked: Fence, inventory: Inventory): Kept => {
   );
   const before = withResults(asked, commands);
   const isLifting = !isNeeded || before.hosts.some((host) => host.wanted === 'lift');
-  // What is outside the group is left alone (I11): the fence stays as it is.
-  const isStill = tick.holds.length > 0 || outside.includes(asked.instanceId);
-  const wide = isStill
+  // An instance outside the group is not acted on (I11), so its fence is neither renewed nor extended.
+  const isFrozen = tick.holds.length > 0 || outside.includes(asked.instanceId);
+  const wide = isFrozen
     ? before
-    : widened(renewed(policy, before, nowMs), reachablePeers(tick, asked.instanceId));
+    : extendedToPeers(renewed(policy, before, nowMs), reachablePeers(tick, asked.instanceId));
   const due = isLifting ? undo(before) : wide;
-  // A host that is gone has no rule any more. One that a single reading leaves out still has its rule.
+  // A terminated host has no firewall rule any more. A host that is only missing from one inventory still has it.
   const hosts = due.hosts.filter(
     ({ instanceId: id }) =>
       !departed.includes(id) &&
@@ -239,30 +249,30 @@ const keepFence = (tick: Tick, asked: Fence, inventory: Inventory): Kept => {
   if (nowMs >= due.untilMs + EXPIRY_MARGIN_MS || (isLifting && open.length === 0)) {
     return { fences: [], acts: [] };
   }
-  // A host that refused to fence is asked again only where others have done it already.
+  // A host where the command failed is retried only if other hosts have already fenced the master.
   const isWorthwhile = ({ status }: FencedHost): boolean => status === 'asked' || isHalf(due);
   const asking = open.filter(
     (host) =>
       present.includes(host.instanceId) &&
-      (isLifting || (isWorthwhile(host) && !isStill)) &&
-      isDue(host, nowMs),
+      (isLifting || (isWorthwhile(host) && !isFrozen)) &&
+      isRetryDue(host, nowMs),
   );
   const fence = {
-    ...withoutTaken(due, instances),
+    ...withoutReassignedAddresses(due, instances),
     hosts: hosts.map((host) =>
-      asking.includes(host) ? ask(host.instanceId, host.wanted, nowMs) : host,
+      asking.includes(host) ? pendingHost(host.instanceId, host.wanted, nowMs) : host,
     ),
   };
   const ids = asking.map(({ instanceId }) => instanceId);
   const seats = activeSide(state).seats.length;
-  // One by one: SSM refuses an order as a whole when one of its hosts is gone.
+  // Each host gets its own lift command, because SSM rejects a whole command if one of its hosts is gone.
   const acts = isLifting
     ? ids.map((id) => liftAct(fence, id, nowMs, seats))
-    : ordersTo(ids).map((few) => fenceAct(fence, few, nowMs, seats));
+    : inBatches(ids).map((few) => fenceAct(fence, few, nowMs, seats));
   return { fences: [fence], acts };
 };
 
-/** Addresses of the victim that another instance has by now: a public one may move at any time. */
+/** The victim's addresses that now belong to another instance. A public address can be reassigned at any time. */
 export const takenFrom = (
   instanceId: InstanceId,
   otherAddresses: readonly Address[] | undefined,
@@ -274,7 +284,7 @@ export const takenFrom = (
   return (otherAddresses ?? []).filter((each) => taken.includes(each));
 };
 
-const withoutTaken = (fence: Fence, instances: readonly Instance[]): Fence => {
+const withoutReassignedAddresses = (fence: Fence, instances: readonly Instance[]): Fence => {
   const taken = takenFrom(fence.instanceId, fence.otherAddresses, instances);
   return taken.length === 0
     ? fence
@@ -284,7 +294,7 @@ const withoutTaken = (fence: Fence, instances: readonly Instance[]): Fence => {
       };
 };
 
-/** While the eviction goes on and the victim may live, or members still list it. */
+/** A fence is needed while its eviction continues, and the victim may be alive or is still listed by a member. */
 const isNeededFor = (
   eviction: Eviction,
   standing: Fence,
@@ -299,7 +309,10 @@ const isNeededFor = (
   );
 };
 
-/** The core's other members; while the cluster is split, those of every part: the victim is what they have in common. */
+/**
+ * The other members of the cluster. In a split these are the healthy members of every partition, because the victim is
+ * what the partitions have in common.
+ */
 export const peerIds = (
   { state, cluster }: Situation,
   instanceId: InstanceId,
@@ -311,19 +324,19 @@ export const peerIds = (
   return all.filter((id) => id !== instanceId);
 };
 
-/** Those whose hosts can be asked. */
+/** The peers whose hosts can run SSM commands. */
 const reachablePeers = (tick: Tick, victim: InstanceId): readonly InstanceId[] =>
   peerIds(tick, victim).filter((id) =>
     tick.nodes.some(({ instanceId, hostSilent }) => instanceId === id && !hostSilent),
   );
 
-const isDue = ({ status, commandId, askedAtMs }: FencedHost, nowMs: number): boolean => {
+const isRetryDue = ({ status, commandId, askedAtMs }: FencedHost, nowMs: number): boolean => {
   const isLost = status === 'asked' && commandId === null;
-  return nowMs - askedAtMs >= (isLost ? ASK_LOST_MS : ASK_AGAIN_MS);
+  return nowMs - askedAtMs >= (isLost ? RETRY_LOST_CALL_MS : RETRY_UNANSWERED_MS);
 };
 
 const renewed = ({ fenceMs }: Situation['policy'], fence: Fence, nowMs: number): Fence =>
-  fence.untilMs - nowMs > fenceMs * RENEW_SHARE
+  fence.untilMs - nowMs > fenceMs * RENEW_FRACTION
     ? fence
     : {
         ...fence,
@@ -331,7 +344,7 @@ const renewed = ({ fenceMs }: Situation['policy'], fence: Fence, nowMs: number):
         hosts: fence.hosts.map((host) =>
           host.status === 'failed'
             ? host
-            : { ...ask(host.instanceId, 'fence', nowMs), askedAtMs: 0 },
+            : { ...pendingHost(host.instanceId, 'fence', nowMs), askedAtMs: 0 },
         ),
       };
 
@@ -346,7 +359,7 @@ export const fenceAct = (
   ...(fence.otherAddresses !== undefined && { otherAddresses: fence.otherAddresses }),
   hosts,
   fence: fence.fence,
-  notAfterMs: nowMs + ORDER_MS,
+  notAfterMs: nowMs + COMMAND_EXPIRY_MS,
   untilMs: fence.untilMs,
   seats,
 });
@@ -356,6 +369,6 @@ const liftAct = (fence: Fence, host: InstanceId, nowMs: number, seats: number): 
   target: targetOf(fence),
   hosts: [host],
   fence: fence.fence,
-  notAfterMs: nowMs + ORDER_MS,
+  notAfterMs: nowMs + COMMAND_EXPIRY_MS,
   seats,
 });

@@ -1,7 +1,8 @@
 /**
- * Evictions that no longer hold up the next one. Once the victim is off every list it hurts no other member: what is left is its
- * instance, which may drain for minutes (Auto Scaling waits for the deregistration delay, 300 s by default). Of several members that
- * fall sick together each gets its own eviction, one tick after the other, as far as a witness other than our own probers confirms it.
+ * Finishing evictions are those that no longer block the next one. Once no member lists the victim, it harms nobody.
+ * Only its instance is left, which may drain for minutes (Auto Scaling waits for the deregistration delay, 300 s by
+ * default). Members that fail together each get their own eviction, one per tick, provided that a source other than our
+ * probers confirms the failure.
  */
 
 import {
@@ -30,47 +31,53 @@ import { isWaitedFor } from './aside.ts';
 import { planEviction } from './eviction.ts';
 import { stateOfFence } from './fence.ts';
 
-/** The eviction in flight goes on beside others when its victim is out or kept, or when another member of the same incident is due. */
+/**
+ * Marks the eviction in flight as finishing if its victim is out of the cluster or protected, or if another member of
+ * the same incident is due for eviction.
+ */
 export const release = (tick: Tick): Tick => {
   const { state } = tick;
   const { retirement } = state;
   const inFlight = inFlightOf(state);
   if (inFlight === null || inFlight.confirmedAtMs === null) return tick;
-  // What replaces a member in good order is one act, from the spare until no member lists it.
-  if (retirement !== null && !isOut(tick, inFlight)) return tick;
+  // A graceful replacement counts as one operation, from launching the spare until no member lists the victim.
+  if (retirement !== null && !isPermanentlyOut(tick, inFlight)) return tick;
   const { plan } = planEviction(tick, inFlight);
-  // A last look is taken for the eviction in flight alone.
-  if (needsLastLook(plan)) return tick;
-  // A victim that is kept, or that the gate spares, stays where it is. It must not hold up other evictions.
+  // Only the eviction in flight gets a final check.
+  if (requiresFinalCheck(plan)) return tick;
+  // A victim that its tag or the gate protects stays where it is, and must not block other evictions.
   const isKept =
     blocksKept(tick.observation.inventory, inFlight.instanceId).length > 0 ||
-    blocksOf(plan).some(isOfGate);
-  const isNext = isKillAsked(inFlight) && isOtherDue(tick, inFlight);
-  if (!isKept && !isOut(tick, inFlight) && !isNext) return tick;
+    blocksOf(plan).some(isGateBlock);
+  const isNext = isKillSent(inFlight) && isOtherMemberDue(tick, inFlight);
+  if (!isKept && !isPermanentlyOut(tick, inFlight) && !isNext) return tick;
   return { ...tick, state: withEviction(state, asFinishing(inFlight)) };
 };
 
-const needsLastLook = (plan: Plan): boolean => plan.kind === 'act' && plan.lastLook;
+const requiresFinalCheck = (plan: Plan): boolean => plan.kind === 'act' && plan.lastLook;
 
 /**
- * No member lists the victim, and it cannot come back: its host has killed it, or its peers refuse it. Where SSM never reports the kill, a
- * closed port tells as much.
+ * Whether no member lists the victim and it cannot come back: its host has killed it, or its peers have fenced it. If
+ * SSM never reports the kill, a closed port is accepted as evidence.
  */
-const isOut = ({ state, observation }: Tick, eviction: Eviction): boolean => {
+const isPermanentlyOut = ({ state, observation }: Tick, eviction: Eviction): boolean => {
   const fence = state.fences.find((each) => each.fence === eviction.fence);
   const isClosed = findingsOf(eviction.instanceId, observation.rounds).some(isRefusal);
-  const isObeyed = rungOf(eviction, 'kill')?.outcome === 'done' || isClosed;
-  const isShutOut = fence !== undefined && stateOfFence(fence) === 'holds';
-  return eviction.evictedAtMs !== null && (isObeyed || isShutOut);
+  const isKilled = rungOf(eviction, 'kill')?.outcome === 'done' || isClosed;
+  const isFenced = fence !== undefined && stateOfFence(fence) === 'holds';
+  return eviction.evictedAtMs !== null && (isKilled || isFenced);
 };
 
-const isOfGate = ({ rail }: Hold): boolean => rail === 'I13' || rail === 'I14' || rail === 'I15';
+const isGateBlock = ({ rail }: Hold): boolean => rail === 'I13' || rail === 'I14' || rail === 'I15';
 
-const isKillAsked = (eviction: Eviction): boolean =>
+const isKillSent = (eviction: Eviction): boolean =>
   (rungOf(eviction, 'kill')?.commandId ?? null) !== null;
 
-/** Another member that has failed since before this eviction, and that others than our probers find sick, too. */
-const isOtherDue = (tick: Tick, { instanceId, startedAtMs }: Eviction): boolean =>
+/**
+ * Whether another member is due for eviction, was failing before this eviction began, and is confirmed as unhealthy by
+ * a source other than our probers.
+ */
+const isOtherMemberDue = (tick: Tick, { instanceId, startedAtMs }: Eviction): boolean =>
   tick.nodes.some(
     (node) =>
       node.instanceId !== instanceId &&
@@ -86,7 +93,10 @@ export const isFinishing = (
   { instanceId }: Pick<Diagnosis, 'instanceId'>,
 ): boolean => finishingOf(state).some((each) => each.instanceId === instanceId);
 
-/** Each goes on by the same ladder and rails as the one in flight. One that needs another last look takes that place when it is free. */
+/**
+ * Advances the finishing evictions, with the same steps and safety rules as the eviction in flight. An eviction that
+ * needs another final check becomes the one in flight as soon as there is no other.
+ */
 export const finish = (tick: Tick, planned: State): Upkeep & Pick<Planned, 'state'> => {
   const acts: Act[] = [];
   const holds: Hold[] = [];
@@ -94,12 +104,12 @@ export const finish = (tick: Tick, planned: State): Upkeep & Pick<Planned, 'stat
   let state = planned;
   for (const eviction of finishingOf(planned)) {
     const { plan, state: next } = planEviction({ ...tick, state }, eviction);
-    if (needsLastLook(plan)) {
+    if (requiresFinalCheck(plan)) {
       const isFree = inFlightOf(state) === null;
       if (isFree) state = withEviction(withoutEviction(state, eviction), asInFlight(eviction));
       continue;
     }
-    holds.push(...blocksOf(plan).filter(isOfGate));
+    holds.push(...blocksOf(plan).filter(isGateBlock));
     state = next;
     if (plan.kind === 'act') {
       acts.push(...plan.acts);

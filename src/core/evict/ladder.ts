@@ -1,18 +1,20 @@
 /**
- * The eviction ladder as a state machine: which rung comes next, and what proves the last one.
+ * The eviction sequence as a state machine: which step comes next, and what confirms the previous one.
  *
- *   last look -> deregister -> kill -> (gone from every list) -> replace -> (terminated) -> done
- *                               |                                  ^ |
- *                               | host silent: at once beside it   | '--> terminate by force
- *                               | no proof in time, or refused     |
- *                               '-------> fence by peers ----------'
- *                                           undone where it does not hold
+ *   final check -> deregister -> kill -> (no member lists it) -> replace -> (terminated) -> done
+ *                                 |                                ^ |
+ *                                 | host unreachable: in parallel  | '--> terminate by force
+ *                                 | unconfirmed in time, or failed |
+ *                                 '-------> fence on the peers ----'
+ *                                             lifted if it fails
  *
- * Only the last look can stop an eviction. It is valid for as long as the kill may take: after a longer
- * break (a pause, a hand-over, blind observers) there is another look first, unless the peers were asked
- * to fence, because then the eviction must go on. A rung that was refused for good, or has no proof by its
- * deadline, is followed by the next one. One whose reply was lost or deferred is repeated until then, which
- * is safe: hosts accept a repeated fence number, and AWS a repeated termination.
+ * The final check is the last point at which an eviction is cancelled. Its result is valid for as long as the kill may
+ * take. After a longer interruption (a pause, a handover, blind probers) the check is repeated, unless the peers were
+ * asked to fence, because then the eviction must continue.
+ *
+ * A step that fails permanently, or is not confirmed by its deadline, is followed by the next one. A step whose
+ * response was lost or throttled is retried until its deadline. That is safe, because hosts accept a repeated fence
+ * number and AWS accepts a repeated termination.
  */
 
 import type { Act, ActOutcome, Situation } from '../acts.ts';
@@ -29,8 +31,8 @@ import {
   undo,
 } from './fence.ts';
 
-/** Begins a rung, once more if need be. */
-const beginRung = (
+/** Starts an eviction step, and replaces the record of an earlier attempt. */
+const beginStep = (
   eviction: Eviction,
   rung: RungName,
   startedAtMs: number,
@@ -43,7 +45,7 @@ const beginRung = (
   ],
 });
 
-const settleRung = (
+const withStepOutcome = (
   eviction: Eviction,
   name: RungName,
   outcome: Rung['outcome'],
@@ -58,14 +60,19 @@ const withDeadline = (eviction: Eviction, name: RungName, deadlineMs: number): E
   rungs: eviction.rungs.map((rung) => (rung.rung === name ? { ...rung, deadlineMs } : rung)),
 });
 
-/** The instance is gone, whether Quorate terminated it or not. */
+/** Marks the termination as done. The instance is gone, whether or not Quorate terminated it. */
 export const terminated = (eviction: Eviction): Eviction =>
-  settleRung(eviction, rungOf(eviction, 'terminate') ? 'terminate' : 'replace', 'done', 'gone');
+  withStepOutcome(
+    eviction,
+    rungOf(eviction, 'terminate') ? 'terminate' : 'replace',
+    'done',
+    'gone',
+  );
 
-/** No answer was recorded: the call may or may not have happened, and is safe to repeat. */
+/** No response was recorded: the call may or may not have happened, and is safe to repeat. */
 const hasNoAnswer = (rung: Rung | undefined): boolean => rung?.outcome === 'unknown';
 
-/** Records what a call answered. */
+/** Records the outcome of an AWS call in its eviction step. */
 export const record = (
   eviction: Eviction,
   { kind, outcome, detail, commandId }: ActOutcome,
@@ -78,36 +85,36 @@ export const record = (
   ),
 });
 
-/** An accepted kill, fence or termination is not done before the world shows it. */
+/** An accepted kill, fence or termination stays pending until its effect is observed. */
 const outcomeOf = (kind: Act['kind'], outcome: ActOutcome['outcome']): Pick<Rung, 'outcome'> => {
   if (outcome === 'deferred') return { outcome: 'unknown' };
-  // What a failed fence has changed somewhere must be undone first, which the ladder does.
+  // A failed fence may have been applied on some hosts. It stays pending until `followFence` has dealt with them.
   if (kind === 'fence') return { outcome: 'pending' };
   return { outcome: outcome === 'done' && kind !== 'deregister' ? 'pending' : outcome };
 };
 
-/** What the world shows of the victim. */
+/** What is currently observed about the victim. */
 export interface EvictionContext extends Pick<Situation, 'policy'> {
-  /** Whether any core member lists it; `null` when there is no core to ask. */
+  /** Whether any cluster member lists the victim; `null` when there is no majority partition to ask. */
   readonly listed: boolean | null;
-  /** Whether any of them listed it in the last round: one round is no proof yet. */
+  /** Whether any peer listed the victim in the latest probe round. A single round does not confirm that it has left. */
   readonly listedLast: boolean;
-  /** `null` when the inventory left it out, perhaps by mistake. */
+  /** `null` when the instance is missing from the inventory, perhaps only temporarily. */
   readonly instance: Instance | null;
-  /** EC2 has terminated it, or it has been left out for good. */
+  /** EC2 has terminated the instance, or it is permanently missing from the inventory. */
   readonly isGone: boolean;
-  /** What its host says of the order to kill. */
+  /** The status of the SSM kill command. */
   readonly command: CommandStatus | null;
-  /** Nothing can be run on its host. */
+  /** The victim's host cannot run SSM commands. */
   readonly hostSilent: boolean;
   readonly peers: Peers;
-  /** What its peers were asked; `null`: nothing. */
+  /** The fence against the victim; `null` if none was started. */
   readonly fence: Fence | null;
   readonly seats: number;
   readonly nowMs: number;
 }
 
-/** What a step of the ladder comes to; without acts it waits. */
+/** The result of advancing an eviction. Without actions, the eviction waits. */
 export interface Step {
   readonly eviction: Eviction;
   readonly fence: Fence | null;
@@ -124,27 +131,30 @@ const wait = (eviction: Eviction, { fence }: Pick<EvictionContext, 'fence'>): St
   reason: '',
 });
 
-/** No look when AWS is terminating the victim, its peers shut it out, or a person ordered the eviction: it goes on in any case. */
+/**
+ * Whether the final check is missing or outdated. None is needed if AWS is terminating the victim, its peers are
+ * fencing it, or an operator or a graceful replacement began the eviction: it then continues in any case.
+ */
 export const needsLook = (
   { confirmedAtMs, begunBy }: Eviction,
   { policy, instance, fence, nowMs }: EvictionContext,
 ): boolean =>
   begunBy === 'tolerance' &&
   fence === null &&
-  !isGoing(instance) &&
+  !isTerminating(instance) &&
   nowMs - (confirmedAtMs ?? 0) > policy.killDeadlineMs + policy.lateAfterMs;
 
-const isGoing = (instance: Instance | null): boolean =>
+const isTerminating = (instance: Instance | null): boolean =>
   instance?.ec2State === 'shutting-down' || instance?.lifecycle.startsWith('Terminat') === true;
 
-/** The first rungs, taken together once the last look has confirmed the verdict. */
+/** The first steps, deregister and kill. They run together once the final check has confirmed the diagnosis. */
 export const firstRungs = (before: Eviction, context: EvictionContext): Step => {
   const { policy, fence, nowMs } = context;
-  const opened = beginRung(before, 'deregister', nowMs, nowMs);
-  const eviction = beginRung(opened, 'kill', nowMs, nowMs + policy.killDeadlineMs);
+  const opened = beginStep(before, 'deregister', nowMs, nowMs);
+  const eviction = beginStep(opened, 'kill', nowMs, nowMs + policy.killDeadlineMs);
   const lastLook = before.begunBy === 'tolerance';
   const step = { eviction, fence, acts: firstActs(eviction), lastLook, reason: 'evict' };
-  // Two rungs at once, because the first will fail: its host does not answer.
+  // If the host cannot run commands, the kill is expected to fail, so the fence starts at the same time.
   return context.hostSilent ? withFence(step, context) : step;
 };
 
@@ -159,10 +169,10 @@ const firstActs = (eviction: Eviction): readonly Extract<Act, { kind: RungName }
   },
 ];
 
-/** One step of an eviction whose last look is behind it. */
+/** Advances an eviction that has passed its final check. */
 export const climb = (before: Eviction, context: EvictionContext): Step => {
-  const known = withProof(withCommand(before, context), context);
-  if (context.isGone) return shutOutGhost(terminated(known), context);
+  const known = withEvictedAt(withCommand(before, context), context);
+  if (context.isGone) return fenceTerminatedMember(terminated(known), context);
   if (context.instance === null) return wait(known, context);
   const terminate = rungOf(known, 'terminate');
   if (terminate !== undefined) return followTermination(known, terminate, context);
@@ -170,21 +180,28 @@ export const climb = (before: Eviction, context: EvictionContext): Step => {
   if (replace !== undefined) {
     const isOverdue = context.nowMs >= replace.deadlineMs || replace.outcome === 'failed';
     return isOverdue
-      ? start(known, 'terminate', context)
+      ? startTermination(known, 'terminate', context)
       : followTermination(known, replace, context);
   }
   if (known.evictedAtMs !== null)
-    return isHostAwaited(known, context) ? wait(known, context) : start(known, 'replace', context);
-  const { eviction, step } = stepFence(known, context);
+    return isKillResultAwaited(known, context)
+      ? wait(known, context)
+      : startTermination(known, 'replace', context);
+  const { eviction, step } = advanceFence(known, context);
   if (step !== null) return step;
   const kill = rungOf(eviction, 'kill');
   const isKillOver =
     kill === undefined || kill.outcome === 'failed' || context.nowMs >= kill.deadlineMs;
-  return isKillOver ? start(eviction, 'replace', context) : askAgain(eviction, kill, context);
+  return isKillOver
+    ? startTermination(eviction, 'replace', context)
+    : retryFirstSteps(eviction, kill, context);
 };
 
-/** The member may have left the lists because it was restarted. Only the host's answer to the kill tells, and it comes a little later. */
-const isHostAwaited = (eviction: Eviction, { fence, nowMs }: EvictionContext): boolean => {
+/**
+ * Whether to wait for the result of the kill. The member may have left the member lists because it was restarted, and
+ * only the host's answer, which arrives a little later, shows that.
+ */
+const isKillResultAwaited = (eviction: Eviction, { fence, nowMs }: EvictionContext): boolean => {
   const kill = rungOf(eviction, 'kill');
   const isOpen = kill?.outcome === 'pending' || kill?.outcome === 'unknown';
   return isOpen && eviction.begunBy !== 'order' && fence === null && nowMs < kill.deadlineMs;
@@ -194,19 +211,19 @@ const withCommand = (eviction: Eviction, { command }: EvictionContext): Eviction
   if (command === null || command.status === 'pending' || command.status === 'unknown')
     return eviction;
   const outcome = command.status === 'succeeded' ? 'done' : 'failed';
-  return settleRung(eviction, 'kill', outcome, command.detail);
+  return withStepOutcome(eviction, 'kill', outcome, command.detail);
 };
 
-const withProof = (eviction: Eviction, { listed, nowMs }: EvictionContext): Eviction =>
+const withEvictedAt = (eviction: Eviction, { listed, nowMs }: EvictionContext): Eviction =>
   listed === false && eviction.evictedAtMs === null
     ? { ...eviction, evictedAtMs: nowMs }
     : eviction;
 
 /**
- * First rungs without an answer are asked for again, the kill for as long as it was given at first. One
- * that SSM takes only now has its whole time from now on: dispatching alone takes seconds.
+ * Retries the first steps if they got no response; the kill is retried until its original deadline. Each retry of the
+ * kill gets a full deadline of its own, because SSM takes seconds just to dispatch it.
  */
-const askAgain = (before: Eviction, kill: Rung, context: EvictionContext): Step => {
+const retryFirstSteps = (before: Eviction, kill: Rung, context: EvictionContext): Step => {
   const { policy, fence, nowMs } = context;
   const isLost = hasNoAnswer(kill) && nowMs < kill.startedAtMs + policy.killDeadlineMs;
   const eviction = isLost ? withDeadline(before, 'kill', nowMs + policy.killDeadlineMs) : before;
@@ -216,24 +233,24 @@ const askAgain = (before: Eviction, kill: Rung, context: EvictionContext): Step 
   return { eviction, fence, acts, lastLook: false, reason: 'ask again' };
 };
 
-const start = (
+const startTermination = (
   eviction: Eviction,
   rung: 'replace' | 'terminate',
   context: EvictionContext,
 ): Step => ({
-  eviction: beginRung(
+  eviction: beginStep(
     eviction,
     rung,
     context.nowMs,
-    context.nowMs + timeFor(eviction, rung, context),
+    context.nowMs + terminationTimeoutMs(eviction, rung, context),
   ),
   fence: context.fence,
-  acts: [terminating(rung, eviction)],
+  acts: [terminationAction(rung, eviction)],
   lastLook: needsLook(eviction, context),
   reason: rung === 'replace' ? replaceReason(eviction) : 'it is still there',
 });
 
-const timeFor = (
+const terminationTimeoutMs = (
   { evictedAtMs }: Eviction,
   rung: 'replace' | 'terminate',
   { policy }: EvictionContext,
@@ -242,7 +259,7 @@ const timeFor = (
   return evictedAtMs === null ? policy.replaceUnprovenDeadlineMs : policy.replaceDeadlineMs;
 };
 
-const terminating = (kind: 'replace' | 'terminate', eviction: Eviction): Act =>
+const terminationAction = (kind: 'replace' | 'terminate', eviction: Eviction): Act =>
   kind === 'replace'
     ? { kind, target: targetOf(eviction), shrink: false }
     : { kind, target: targetOf(eviction) };
@@ -251,31 +268,31 @@ const replaceReason = (eviction: Eviction): string => {
   if (eviction.evictedAtMs !== null) return 'it is out of the cluster';
   const fence = rungOf(eviction, 'fence');
   const tried = fence === undefined ? '' : `, and its peers could not fence it (${fence.detail})`;
-  return `it is still a cluster member, and ${unproven(eviction)}${tried}`;
+  return `it is still a cluster member, and ${unconfirmedKillReason(eviction)}${tried}`;
 };
 
-const unproven = (eviction: Eviction): string =>
+const unconfirmedKillReason = (eviction: Eviction): string =>
   `the kill was not confirmed (${rungOf(eviction, 'kill')?.detail || 'no answer in time'})`;
 
-/** A termination under way: wait for it, or ask again when the answer was lost or deferred. */
+/** Waits for a termination in progress, or retries it if the response was lost or throttled. */
 const followTermination = (eviction: Eviction, rung: Rung, context: EvictionContext): Step => {
   const kind = rung.rung === 'terminate' ? 'terminate' : 'replace';
   if (kind === 'terminate' && context.nowMs >= rung.deadlineMs) {
-    return start(eviction, 'terminate', context);
+    return startTermination(eviction, 'terminate', context);
   }
-  if (!hasNoAnswer(rung) || isGoing(context.instance)) return wait(eviction, context);
-  // Until the load balancer has drained it, 300 s by default, Auto Scaling refuses each call.
+  if (!hasNoAnswer(rung) || isTerminating(context.instance)) return wait(eviction, context);
+  // Auto Scaling rejects every call until the load balancer has drained the instance (300 s by default).
   const isDraining = context.instance?.lifecycle === 'EnteringStandby';
   if (kind === 'replace' && isDraining) return wait(eviction, context);
-  const acts = [terminating(kind, eviction)];
+  const acts = [terminationAction(kind, eviction)];
   const lastLook = needsLook(eviction, context);
   return { eviction, fence: context.fence, acts, lastLook, reason: `ask again to ${kind}` };
 };
 
-/** Its instance is gone: there is nothing left to do but to shut it out, while the core lists it still. */
-const shutOutGhost = (eviction: Eviction, context: EvictionContext): Step => {
+/** The instance is gone, so the only step left is to fence its address while the cluster still lists it. */
+const fenceTerminatedMember = (eviction: Eviction, context: EvictionContext): Step => {
   const rung = rungOf(eviction, 'fence');
-  if (context.listed !== true || isOver(rung)) return wait(eviction, context);
+  if (context.listed !== true || isFailedOrSkipped(rung)) return wait(eviction, context);
   if (rung !== undefined) return followFence(eviction, rung, context);
   const step = withFence(
     { ...wait(eviction, { fence: null }), reason: 'it is gone, but is still a cluster member' },
@@ -284,26 +301,31 @@ const shutOutGhost = (eviction: Eviction, context: EvictionContext): Step => {
   return step.acts.length > 0 ? step : wait(step.eviction, context);
 };
 
-const isOver = (rung: Rung | undefined): boolean =>
+const isFailedOrSkipped = (rung: Rung | undefined): boolean =>
   rung?.outcome === 'failed' || rung?.outcome === 'skipped';
 
-/** Where the ladder is after rung 3 was considered: the step that it takes, or `null` when it goes on without it. */
-interface Considered {
+/** The result of considering the fence step. `step` is `null` when the eviction continues without a fence. */
+interface FenceDecision {
   readonly eviction: Eviction;
   readonly step: Step | null;
 }
 
-/** Rung 3, once it is due: begun, followed, or undone; passed over where it cannot be taken. */
-const stepFence = (eviction: Eviction, context: EvictionContext): Considered => {
+/** Starts the fence step when it is due, and monitors it afterwards. The step is skipped if a fence is not possible. */
+const advanceFence = (eviction: Eviction, context: EvictionContext): FenceDecision => {
   const rung = rungOf(eviction, 'fence');
-  // Also when a check at the last moment kept it from being begun.
+  // A step without a response or a fence record has not begun: a check just before the action prevented it.
   const isBegun = rung !== undefined && (!hasNoAnswer(rung) || context.fence !== null);
   if (isBegun) {
-    return { eviction, step: isOver(rung) ? null : followFence(eviction, rung, context) };
+    return {
+      eviction,
+      step: isFailedOrSkipped(rung) ? null : followFence(eviction, rung, context),
+    };
   }
   if (!isFenceDue(eviction, context) || !context.listedLast) return { eviction, step: null };
   const lastLook = needsLook(eviction, context);
-  const reason = context.hostSilent ? 'its host cannot run SSM commands' : unproven(eviction);
+  const reason = context.hostSilent
+    ? 'its host cannot run SSM commands'
+    : unconfirmedKillReason(eviction);
   const step = withFence({ ...wait(eviction, { fence: null }), lastLook, reason }, context);
   return { eviction: step.eviction, step: step.acts.length > 0 ? step : null };
 };
@@ -314,41 +336,48 @@ const isFenceDue = (
 ): boolean => {
   const kill = rungOf(eviction, 'kill');
   if (hostSilent || kill === undefined || kill.outcome === 'failed') return true;
-  // An order that SSM has not taken yet is asked for again first: it would not take the next one either. One that it
-  // took late has its time from then on, as its deadline has.
+  // A kill that SSM has not accepted yet is retried first, because SSM would not accept the fence either. For a kill
+  // that was accepted late, `fenceAfterMs` counts from then, as its deadline does.
   const earlierMs = hasNoAnswer(kill) ? 0 : policy.killDeadlineMs - policy.fenceAfterMs;
   return nowMs >= kill.deadlineMs - earlierMs;
 };
 
-/** Adds rung 3 to a step, or notes why it cannot be taken. */
+/** Adds the fence step, or records why it is skipped. */
 const withFence = (step: Step, context: EvictionContext): Step => {
   const { policy, peers, seats, nowMs } = context;
   const why = refusalForFence(peers, seats);
-  const eviction = beginRung(step.eviction, 'fence', nowMs, nowMs + policy.fenceDeadlineMs);
-  if (why !== null) return { ...step, eviction: settleRung(eviction, 'fence', 'skipped', why) };
+  const eviction = beginStep(step.eviction, 'fence', nowMs, nowMs + policy.fenceDeadlineMs);
+  if (why !== null)
+    return { ...step, eviction: withStepOutcome(eviction, 'fence', 'skipped', why) };
   const fence = beginFence(eviction, context);
   const acts = ordersOf(fence).map((hosts) => fenceAct(fence, hosts, nowMs, seats));
   return { ...step, eviction, fence, acts: [...step.acts, ...acts] };
 };
 
-/** Waits for what the hosts say; widens what holds; gives up what fails, or does not help by the deadline. */
+/**
+ * Waits for the hosts' results. A fence that fails, or has no effect by its deadline, is lifted, unless it is a partly
+ * applied fence of the master.
+ */
 const followFence = (eviction: Eviction, rung: Rung, context: EvictionContext): Step => {
   const { fence, nowMs } = context;
   const state = fence === null ? 'failed' : stateOfFence(fence);
   if (fence !== null && state !== 'failed' && nowMs < rung.deadlineMs) {
     const isHolding = state === 'holds';
-    return wait(isHolding ? settleRung(eviction, 'fence', 'done', 'holds') : eviction, context);
+    return wait(
+      isHolding ? withStepOutcome(eviction, 'fence', 'done', 'holds') : eviction,
+      context,
+    );
   }
   const isStaying = fence !== null && isHalf(fence);
-  const detail = `${refusal(fence)}; ${isStaying ? FENCE_STAYS : 'undone'}`;
-  return wait(settleRung(eviction, 'fence', 'failed', detail), {
+  const detail = `${fenceFailureReason(fence)}; ${isStaying ? FENCE_STAYS : 'undone'}`;
+  return wait(withStepOutcome(eviction, 'fence', 'failed', detail), {
     fence: fence === null || isStaying ? fence : undo(fence),
   });
 };
 
 const FENCE_STAYS = 'existing fences stay, and the other hosts are asked again';
 
-const refusal = (fence: Fence | null): string => {
+const fenceFailureReason = (fence: Fence | null): string => {
   const host = fence?.hosts.find(({ status }) => status === 'failed');
   return host === undefined
     ? 'not all of its peers answered in time, or it did not help'

@@ -1,13 +1,14 @@
 /**
- * Rung 0: a member that still works is replaced in good order.
+ * Graceful replacement of a member that is still healthy. The phases:
  *
- *   spare -> (works in the core) -> safe -> (all copies made) -> drain -> (calls answered) -> stop -> (out of every list) -> ladder, rung 4
+ *   spare -> (spare has joined) -> safe -> (backups in sync) -> drain -> (drained) -> stop -> (unlisted) -> eviction step 4
  *     | no spare in time, or the instance is gone
- *     '--> undo: back in service, with the group at the size that it had
+ *     '--> undo: back in service, with the group at its previous size
  *
- * The member is put in standby in its group, so Auto Scaling sends it no calls and launches a spare into its zone, and the desired
- * capacity never changes. A higher desired capacity would get a spare in any zone, and Auto Scaling would later terminate a healthy
- * member elsewhere to fill the empty zone (docs/adr/0007). None of this is urgent: sick members are evicted first.
+ * The instance is put in Standby, so Auto Scaling deregisters it and launches a spare in the same zone, and the desired
+ * capacity does not change. Raising the desired capacity would launch a spare in any zone, and Auto Scaling would later
+ * terminate a healthy member elsewhere to rebalance the zones (docs/adr/0007). None of this is urgent: unhealthy
+ * members are evicted first.
  */
 import {
   type Act,
@@ -46,11 +47,11 @@ import {
 import { beginEviction, takeOver } from './eviction.ts';
 import { isFinishing } from './finishing.ts';
 
-/** Goes on with the replacement under way, or begins the next one while all is well. */
+/** Continues the replacement in progress, or begins the next one if the cluster is healthy. */
 export const planReplacement = (tick: Tick): Planned => {
   const { state, cluster, observation } = tick;
-  if (state.retirement !== null) return planRetirement(tick, state.retirement);
-  const node = nextToRetire(tick);
+  if (state.retirement !== null) return continueReplacement(tick, state.retirement);
+  const node = nextToReplace(tick);
   const isTime =
     observation.nowMs >= state.retireAfterMs &&
     cluster.condition === 'Quorate' &&
@@ -65,40 +66,44 @@ export const planReplacement = (tick: Tick): Planned => {
       });
 };
 
-/** The node that AWS will take first, or whose memory is full first. */
-const nextToRetire = ({ state, nodes, observation }: Tick): Diagnosis | null => {
+/** The member to replace next: the first that AWS will retire or that will run out of memory. */
+const nextToReplace = ({ state, nodes, observation }: Tick): Diagnosis | null => {
   const short = nodes.filter(({ shortage }) => shortage !== undefined);
   const isEach = short.some(({ shortage }) => shortage?.isShared === true);
   const filling = isEach ? nodes.length : short.length;
   const dueAtMs = ({ instanceId, shortage }: Diagnosis): number => {
     const { impairments = [], kept } = instanceIn(observation, instanceId) ?? {};
-    // One that is kept, or not alone on its instance, holds up no other.
+    // A member that is protected, or shares its instance with another member, goes last so that it delays no other.
     if (kept !== undefined || blocksSharedInstance(state, instanceId).length > 0) {
       return Number.MAX_SAFE_INTEGER;
     }
     return Math.min(
-      observation.nowMs + (shortage?.inMs ?? Infinity) - filling * ONE_BY_ONE_MS,
+      observation.nowMs + (shortage?.inMs ?? Infinity) - filling * LEAD_TIME_PER_MEMBER_MS,
       ...impairments.map((each) => each.atMs ?? 0),
     );
   };
-  const isSpared = ({ instanceId, shortage }: Diagnosis): boolean => {
+  const mayBeUnderLoad = ({ instanceId, shortage }: Diagnosis): boolean => {
     const member = activeSide(state).nodes[instanceId];
     const isSharedHeap = shortage?.of === 'heap' && shortage.isShared === true;
     return isSharedHeap && member !== undefined && mayBeLoad(member, observation.nowMs);
   };
   const [first] = nodes
     .filter(({ condition, suspicion }) => condition === 'Impaired' && suspicion === null)
-    // What AWS has announced is certain, whenever it comes; memory may yet level off.
+    // An event that AWS has announced is certain, however far off. Memory use may still level off, so it waits until
+    // due.
     .filter((node) => node.shortage === undefined || dueAtMs(node) <= observation.nowMs)
-    .filter((node) => !isSpared(node))
+    .filter((node) => !mayBeUnderLoad(node))
     .sort((a, b) => dueAtMs(a) - dueAtMs(b));
   return first ?? null;
 };
 
-/** Members that fill alike are replaced one after the other. The budget of a fleet (I9) lets 20 min pass between them. */
-const ONE_BY_ONE_MS = 1_800_000;
+/**
+ * The lead time for each member whose memory is filling, because they are replaced one at a time. The fleet's rate
+ * limit (I9) allows one replacement every 20 minutes.
+ */
+const LEAD_TIME_PER_MEMBER_MS = 1_800_000;
 
-/** Every rail that holds the retirement of a node now. */
+/** The safety rules that currently block the graceful replacement of a member. */
 export const holdsRetirement = (
   tick: Tick,
   instanceId: InstanceId,
@@ -132,36 +137,38 @@ export const beginRetirement = (
     commandId: null,
   };
   const next = { ...state, fence: retirement.fence };
-  return act(tick, next, retirement, { kind: 'enterStandby', target: targetOf(retirement) });
+  return planAction(tick, next, retirement, { kind: 'enterStandby', target: targetOf(retirement) });
 };
 
-const planRetirement = (tick: Tick, retirement: Retirement): Planned => {
+const continueReplacement = (tick: Tick, retirement: Retirement): Planned => {
   const { state, nodes, observation } = tick;
-  // It has left the cluster; its eviction waits for the instance, and ends both.
+  // The member has left the cluster. Its eviction waits for the instance to terminate, and then ends this replacement
+  // too.
   if (isFinishing(tick, retirement) || !observation.inventory.ok) return watching(tick, state);
   const { holds } = tick;
   if (holds.length > 0) return holding(tick, state, holds);
   const instance = instanceIn(observation, retirement.instanceId);
-  // One reading may leave it out by mistake. Only this replacement would ever put it back into service.
+  // One inventory may omit the instance by mistake. The record is kept, because nothing else would put it back in
+  // service.
   const known = activeSide(state).nodes[retirement.instanceId];
   const isMissing = instance === undefined && known !== undefined && known.condition !== 'Ghost';
   if (isMissing) return watching(tick, state);
-  if (retirement.phase === 'undo') return undo(tick, retirement, observation.inventory.value);
-  if (instance?.ec2State !== 'running') return turn(tick, retirement, 'undo');
-  // A person put it back in service, and users' calls with it.
+  if (retirement.phase === 'undo') return rollBack(tick, retirement, observation.inventory.value);
+  if (instance?.ec2State !== 'running') return enterPhase(tick, retirement, 'undo');
+  // An operator has put the instance back in service, so it receives requests again.
   const isTakenBack = ['safe', 'drain'].includes(retirement.phase) && !isStandingBy(instance);
   const isStopping = retirement.phase === 'stop' && retirement.isAsked;
   const isKept = instance.kept !== undefined && !isStopping;
-  if (isTakenBack || isKept) return turn(tick, retirement, 'undo');
+  if (isTakenBack || isKept) return enterPhase(tick, retirement, 'undo');
   const node = nodes.find(isSame(retirement));
-  // A suspected member is waited for: it recovers, or it is evicted.
+  // The replacement waits while the member is suspect: it either recovers or is evicted.
   const isSuspect = node !== undefined && node.suspicion !== null && retirement.phase !== 'stop';
   if (isSuspect) return watching(tick, state);
   switch (retirement.phase) {
     case 'spare':
-      return getSpare(tick, retirement, instance);
+      return waitForSpare(tick, retirement, instance);
     case 'safe':
-      return waitUntilSafe(tick, retirement);
+      return waitForBackups(tick, retirement);
     case 'drain':
       return drain(tick, retirement, instance);
     case 'stop':
@@ -169,19 +176,19 @@ const planRetirement = (tick: Tick, retirement: Retirement): Planned => {
   }
 };
 
-const getSpare = (tick: Tick, retirement: Retirement, instance: Instance): Planned => {
+const waitForSpare = (tick: Tick, retirement: Retirement, instance: Instance): Planned => {
   const { policy, state, observation } = tick;
   const isOut = isStandingBy(instance);
-  if (isOut && isSpareAtWork(tick, retirement)) return makeSafe(tick, retirement);
+  if (isOut && hasSpareJoined(tick, retirement)) return beginBackupSync(tick, retirement);
   if (observation.nowMs >= retirement.phaseSinceMs + policy.spareDeadlineMs)
-    return turn(tick, retirement, 'undo');
+    return enterPhase(tick, retirement, 'undo');
   return isOut || retirement.isAsked
     ? watching(tick, state)
-    : act(tick, state, retirement, { kind: 'enterStandby', target: targetOf(retirement) });
+    : planAction(tick, state, retirement, { kind: 'enterStandby', target: targetOf(retirement) });
 };
 
-/** Without the member that goes the others have their majority. */
-const isSpareAtWork = (tick: Tick, { instanceId: leaving, veterans }: Retirement): boolean =>
+/** Whether a new member has joined, and the cluster has quorum without the member that is being replaced. */
+const hasSpareJoined = (tick: Tick, { instanceId: leaving, veterans }: Retirement): boolean =>
   activeSide(tick.state).seats.some(
     ({ instanceId }) =>
       instanceId !== null &&
@@ -189,18 +196,22 @@ const isSpareAtWork = (tick: Tick, { instanceId: leaving, veterans }: Retirement
       tick.cluster.core.includes(instanceId),
   ) && blocksQuorumLoss(tick, leaving).length === 0;
 
-/** Making the spare's copies is what has to be over before the next one goes. */
-const makeSafe = (tick: Tick, retirement: Retirement): Planned => {
+/** Enters the `safe` phase. The spare's backups must be in sync before the member is stopped. */
+const beginBackupSync = (tick: Tick, retirement: Retirement): Planned => {
   const { state, observation } = tick;
   const resync = { sinceMs: observation.nowMs, safeRounds: 0 };
-  return turn({ ...tick, state: withSide(state, state.active, { resync }) }, retirement, 'safe');
+  return enterPhase(
+    { ...tick, state: withSide(state, state.active, { resync }) },
+    retirement,
+    'safe',
+  );
 };
 
-const waitUntilSafe = (tick: Tick, retirement: Retirement): Planned => {
+const waitForBackups = (tick: Tick, retirement: Retirement): Planned => {
   const { policy, state, observation } = tick;
   const isLate = observation.nowMs >= retirement.phaseSinceMs + policy.safetyDeadlineMs;
   if (activeSide(state).resync === null || (isLate && policy.prefer === 'mitigation')) {
-    return turn(tick, retirement, 'drain');
+    return enterPhase(tick, retirement, 'drain');
   }
   return watching(tick, state);
 };
@@ -208,10 +219,15 @@ const waitUntilSafe = (tick: Tick, retirement: Retirement): Planned => {
 const drain = (tick: Tick, retirement: Retirement, instance: Instance): Planned => {
   const { policy, state, observation } = tick;
   const isLate = observation.nowMs >= retirement.phaseSinceMs + policy.drainMs;
-  return isLate || isDrained(instance) ? turn(tick, retirement, 'stop') : watching(tick, state);
+  return isLate || isDrained(instance)
+    ? enterPhase(tick, retirement, 'stop')
+    : watching(tick, state);
 };
 
-/** A stop that fails or takes too long becomes a kill; one that succeeds leaves the ladder only the instance to replace. */
+/**
+ * Stops the member gracefully. If that fails or times out, the member is killed. If it succeeds, the eviction only has
+ * to replace the instance.
+ */
 const stop = (tick: Tick, retirement: Retirement): Planned => {
   const { policy, state, nodes, observation } = tick;
   const { nowMs, commands } = observation;
@@ -229,29 +245,30 @@ const stop = (tick: Tick, retirement: Retirement): Planned => {
     return holds.length > 0 ? holding(tick, state, holds) : beginEviction(tick, node, how);
   }
   if (retirement.isAsked) return watching(tick, state);
-  return act(tick, state, retirement, {
+  return planAction(tick, state, retirement, {
     kind: 'stop',
     target: targetOf(retirement),
     fence: retirement.fence,
-    notAfterMs: nowMs + STOP_ORDER_MS,
+    notAfterMs: nowMs + STOP_COMMAND_EXPIRY_MS,
     stopMs: policy.stopDeadlineMs,
   });
 };
 
-/** SSM dispatches and reports in 3 s; a busy host takes longer. */
+/** SSM dispatches a command and reports its result in 3 s; a busy host takes longer. */
 const STOP_MARGIN_MS = 10_000;
-const STOP_ORDER_MS = 15_000;
+const STOP_COMMAND_EXPIRY_MS = 15_000;
 
 const GIVEN_UP =
   'given up: no spare took its place in time, or its instance has gone, is kept, or was put back in service';
 
-/** Nothing is undone on the basis of a reading that may be older than the last change. */
-const undo = (tick: Tick, retirement: Retirement, inventory: Inventory): Planned => {
+/** Rolls the replacement back, but only with an inventory that was read after the rollback began. */
+const rollBack = (tick: Tick, retirement: Retirement, inventory: Inventory): Planned => {
   const { policy, state, observation } = tick;
   const { nowMs } = observation;
   if (inventory.readAtMs <= retirement.phaseSinceMs) return watching(tick, state);
   const instance = instanceIn(observation, retirement.instanceId);
-  if (instance !== undefined && isStandingBy(instance)) return putBack(tick, retirement, instance);
+  if (instance !== undefined && isStandingBy(instance))
+    return returnToService(tick, retirement, instance);
   if (retirement.isAsked && inventory.desired > retirement.desired) {
     return restoreSize(tick, retirement, inventory);
   }
@@ -261,18 +278,19 @@ const undo = (tick: Tick, retirement: Retirement, inventory: Inventory): Planned
   return watching(tick, { ...state, orders, retirement: null, retireAfterMs });
 };
 
-const putBack = (tick: Tick, retirement: Retirement, instance: Instance): Planned => {
+const returnToService = (tick: Tick, retirement: Retirement, instance: Instance): Planned => {
   const { state, observation } = tick;
   const target = targetOf(retirement);
-  // Auto Scaling does not check the health of instances in standby, and would keep this one for ever.
+  // Auto Scaling does not check the health of instances in Standby, and would keep this one forever.
   if (instance.ec2State !== 'running') {
-    return act(tick, state, retirement, { kind: 'replace', target, shrink: false });
+    return planAction(tick, state, retirement, { kind: 'replace', target, shrink: false });
   }
-  // It came late, or the way back was refused.
-  if (!retirement.isAsked && isSpareAtWork(tick, retirement)) return makeSafe(tick, retirement);
+  // The spare has joined after all: it came late, or the call to exit Standby was rejected.
+  if (!retirement.isAsked && hasSpareJoined(tick, retirement))
+    return beginBackupSync(tick, retirement);
   if (!isDrained(instance) || !observation.inventory.ok) return watching(tick, state);
   const { desired } = retirement.isAsked ? retirement : observation.inventory.value;
-  return act(
+  return planAction(
     tick,
     state,
     { ...retirement, desired, isAsked: true },
@@ -281,8 +299,8 @@ const putBack = (tick: Tick, retirement: Retirement, instance: Instance): Planne
 };
 
 /**
- * Restores the group's size. The spare is terminated by name: with a lower desired capacity Auto Scaling would choose the instance, and
- * might choose a healthy member.
+ * Restores the group's size. The spare is terminated by instance id: given only a lower desired capacity, Auto Scaling
+ * would choose the instance itself, and might choose a healthy member.
  */
 const restoreSize = (tick: Tick, retirement: Retirement, inventory: Inventory): Planned => {
   const { state, cluster } = tick;
@@ -298,24 +316,32 @@ const restoreSize = (tick: Tick, retirement: Retirement, inventory: Inventory): 
     const isMember = tick.nodes.find(isSame(spare))?.isResponsive === true;
     const holds = isMember ? blocksDestruction(tick, spare.instanceId) : [];
     if (holds.length > 0) return holding(tick, state, holds);
-    return act(tick, state, retirement, { kind: 'replace', target: targetOf(spare), shrink: true });
+    return planAction(tick, state, retirement, {
+      kind: 'replace',
+      target: targetOf(spare),
+      shrink: true,
+    });
   }
-  return act(tick, state, retirement, { kind: 'resize', target: targetOf(retirement), desired });
+  return planAction(tick, state, retirement, {
+    kind: 'resize',
+    target: targetOf(retirement),
+    desired,
+  });
 };
 
-const turn = (tick: Tick, retirement: Retirement, phase: Retirement['phase']): Planned => {
+const enterPhase = (tick: Tick, retirement: Retirement, phase: Retirement['phase']): Planned => {
   const { state } = tick;
   const phaseSinceMs = tick.observation.nowMs;
   const next = { ...retirement, phase, phaseSinceMs, isAsked: false, commandId: null };
   return watching(tick, { ...state, retirement: next });
 };
 
-const act = (tick: Tick, state: State, retirement: Retirement, each: Act): Planned => {
+const planAction = (tick: Tick, state: State, retirement: Retirement, each: Act): Planned => {
   const reason = `replace ${retirement.instanceId} gracefully (${retirement.because})`;
   return acting(tick, { ...state, retirement }, [each], reason);
 };
 
-/** Everything of a retirement may be asked for twice. */
+/** Records the outcome of a call. Every call of a graceful replacement is safe to repeat. */
 export const withRetirementOutcome = (
   retirement: Retirement,
   { kind, outcome, commandId }: ActOutcome,
@@ -325,7 +351,7 @@ export const withRetirementOutcome = (
     return { ...retirement, isAsked, commandId };
   }
   if (kind === 'enterStandby') return { ...retirement, isAsked: outcome === 'done' };
-  // Asked for by the plan's record already, because a reply may be lost: only a certain no takes it back.
+  // The plan has already set `isAsked`, because the response may be lost. Only a definite rejection clears it.
   const isRefused = outcome === 'failed' || outcome === 'deferred';
   return kind === 'exitStandby' && isRefused ? { ...retirement, isAsked: false } : retirement;
 };
