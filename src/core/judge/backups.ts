@@ -10,14 +10,19 @@ import type { Policy } from '../policy.ts';
 import type { Backups, NodeMemory, Resync, SideMemory } from '../side.ts';
 import { findingsOf } from './round.ts';
 
-/** One round may fall between two migrations. */
+/** Two rounds are required, because a single round may fall between two migrations. */
 const SAFE_ROUNDS = 2;
-/** Where members cannot report on backups (2.x, metrics off), this long without a failed probe stands for it. */
+/**
+ * Where members cannot report on backups (2.x, metrics off), backups are assumed in sync after this long without a
+ * failed probe.
+ */
 const ASSUMED_IN_SYNC_MS = 300_000;
 
 type Member = Backups['members'][number];
 
-/** The cluster as this tick sees it. */
+/**
+ * The cluster as this tick sees it. `core` is the majority partition, and `listed` the addresses that its members list.
+ */
 interface Membership {
   readonly nodes: SideMemory['nodes'];
   readonly core: readonly InstanceId[];
@@ -110,12 +115,12 @@ const withAnswers = (
     .flatMap(({ copies }) => copies ?? []);
   if (answers.some(({ areMade, isUntold }) => !areMade && isUntold !== true))
     return { ...backups, askingSinceMs: nowMs, safeRounds: 0 };
-  const calmSinceMs = Math.max(
+  const stableSinceMs = Math.max(
     changedAtMs,
     ...members.map(([, node]) => node.worksSinceMs ?? nowMs),
   );
-  if (nowMs - calmSinceMs >= ASSUMED_IN_SYNC_MS) return { ...backups, safeRounds: SAFE_ROUNDS };
-  const isSafe = areSafe(core, rounds, nowMs - changedAtMs) === true;
+  if (nowMs - stableSinceMs >= ASSUMED_IN_SYNC_MS) return { ...backups, safeRounds: SAFE_ROUNDS };
+  const isSafe = areBackupsInSync(core, rounds, nowMs - changedAtMs) === true;
   return { ...backups, safeRounds: isSafe ? backups.safeRounds + 1 : 0 };
 };
 
@@ -144,7 +149,7 @@ const resyncAfter = (
   if (core.length > 0 && Object.values(nodes).some(hasLeft))
     return { sinceMs: nowMs, safeRounds: 0 };
   if (resync === null) return null;
-  const safe = areSafe(core, rounds, nowMs - resync.sinceMs);
+  const safe = areBackupsInSync(core, rounds, nowMs - resync.sinceMs);
   if (safe === null) return resync;
   const safeRounds = safe ? resync.safeRounds + 1 : 0;
   return safeRounds >= SAFE_ROUNDS ? null : { ...resync, safeRounds };
@@ -154,21 +159,24 @@ const resyncAfter = (
  * Whether every healthy member reports its backups in sync; `null`: no member was asked.
  * @param maxAgeMs an older measurement was taken before the change
  */
-const areSafe = (
+const areBackupsInSync = (
   core: readonly InstanceId[],
   rounds: readonly Round[],
   maxAgeMs: number,
 ): boolean | null => {
   const answers = core.map((id) => {
-    const told = findingsOf(id, rounds).flatMap(({ copies }) => copies ?? []);
-    if (told.length === 0) return null;
-    return told.every(({ areMade, ageMs }) => areMade && ageMs <= maxAgeMs);
+    const reports = findingsOf(id, rounds).flatMap(({ copies }) => copies ?? []);
+    if (reports.length === 0) return null;
+    return reports.every(({ areMade, ageMs }) => areMade && ageMs <= maxAgeMs);
   });
   if (answers.every((answer) => answer === null)) return null;
   return answers.every((answer) => answer === true);
 };
 
-/** The question waits for all members. During a stall each one would occupy another thread on a healthy member, so none is sent. */
+/**
+ * Whether the next probe round asks if backups are in sync. That request waits for all members. During a stall, each
+ * request would occupy another thread on a healthy member, so none is sent.
+ */
 export const isAskingForBackups = ({ nodes, resync, backups }: SideMemory): boolean => {
   const all = Object.values(nodes);
   if (all.some(({ streaks }) => Object.values(streaks).some(({ stall }) => stall !== undefined)))

@@ -1,8 +1,10 @@
 /**
- * The cluster as a whole: which seats it has, whether the core holds a majority of them, and for how long it has not.
+ * Diagnoses the cluster as a whole: its expected members (`seats`, one slot each), whether the majority partition
+ * (`core`) has quorum, and for how long quorum has been lost.
  *
- * When it does not, each seat's holder is classified: certainly sick or gone, possibly coming back, or working apart from the others.
- * Members that are starting may still form a majority, but not for ever: Auto Scaling may keep cutting their boots short.
+ * Without quorum, the member in each slot is classified as certainly unhealthy or gone, as able to recover, or as
+ * running in another partition. Starting members may still form a quorum, but the wait for them is limited, because
+ * Auto Scaling may keep terminating them before they finish booting.
  */
 
 import {
@@ -37,64 +39,71 @@ import {
   toleratedSuspicion,
 } from '../state.ts';
 
-interface Parts {
+interface ClusterInputs {
   readonly observation: Observation;
   readonly nodes: readonly Diagnosis[];
   readonly known: SideMemory['nodes'];
   readonly core: readonly InstanceId[];
   readonly seats: readonly Seat[];
   readonly loss: Loss | null;
-  /** How long members that are starting are waited for. */
+  /** How long to wait for starting members to form a quorum. */
   readonly patienceMs: number;
 }
 
-export const clusterOf = (parts: Parts): ClusterDiagnosis => {
+export const clusterOf = (parts: ClusterInputs): ClusterDiagnosis => {
   const { observation, nodes, core, seats } = parts;
   const { inventory, rounds } = observation;
   if (!inventory.ok) return { condition: 'Unknown', because: inventory.error, core };
   if (!rounds.some(isSighted)) {
-    return { condition: 'Blind', because: blindness(observation), core };
+    return { condition: 'Blind', because: blindReason(observation), core };
   }
   if (seats.length === 0) {
     const isForming = nodes.some(({ condition }) => condition === 'Starting');
     const because = 'no member has been stable yet';
     return { condition: isForming ? 'Forming' : 'Unknown', because, core };
   }
-  const seated = seats.filter(isHeldBy(core));
-  const count = `${seated.length} of ${seats.length} members healthy (quorum: ${majorityOf(seats.length)})`;
-  if (seated.length < majorityOf(seats.length)) return withoutMajority(parts, seated.length, count);
-  const sick = nodes.filter(({ condition }) => !isWell(condition) && condition !== 'Starting');
+  const healthyCount = seats.filter(isHeldBy(core));
+  const count = `${healthyCount.length} of ${seats.length} members healthy (quorum: ${majorityOf(seats.length)})`;
+  if (healthyCount.length < majorityOf(seats.length))
+    return diagnoseWithoutQuorum(parts, healthyCount.length, count);
+  const unhealthy = nodes.filter(
+    ({ condition }) => !isHealthyCondition(condition) && condition !== 'Starting',
+  );
   const complete = seats.every(({ instanceId }) =>
-    isWell(nodes.find((node) => node.instanceId === instanceId)?.condition),
+    isHealthyCondition(nodes.find((node) => node.instanceId === instanceId)?.condition),
   );
   const chosen = chosenState(rounds);
   const because = chosen === null ? count : `${count}, in the cluster state ${chosen}`;
-  return { condition: sick.length === 0 && complete ? 'Quorate' : 'Degraded', because, core };
+  return { condition: unhealthy.length === 0 && complete ? 'Quorate' : 'Degraded', because, core };
 };
 
-const withoutMajority = (parts: Parts, seated: number, count: string): ClusterDiagnosis => {
+const diagnoseWithoutQuorum = (
+  parts: ClusterInputs,
+  healthyCount: number,
+  count: string,
+): ClusterDiagnosis => {
   const { observation, nodes, core, seats, loss, patienceMs } = parts;
   const { nowMs } = observation;
   const needed = majorityOf(seats.length);
-  const holders = seats.map(({ instanceId }) =>
+  const slotMembers = seats.map(({ instanceId }) =>
     nodes.find((node) => node.instanceId === instanceId),
   );
-  const isPatient = loss === null || nowMs - loss.sinceMs < patienceMs;
-  // Members that have joined and are not stable yet count as well: Auto Scaling may have replaced all others at once.
+  const isWithinGrace = loss === null || nowMs - loss.sinceMs < patienceMs;
+  // Members that have joined but are not stable yet also count: Auto Scaling may have replaced all others at once.
   const joined = core.filter((id) => seats.every(({ instanceId }) => instanceId !== id));
   const booting = nodes.filter(({ condition }) => condition === 'Starting');
-  const starting = isPatient ? booting.length + joined.length : 0;
-  const apart = holders.filter((node) => node?.condition === 'Island').length;
+  const starting = isWithinGrace ? booting.length + joined.length : 0;
+  const apart = slotMembers.filter((node) => node?.condition === 'Island').length;
   const doubtful = seats.filter(
     ({ instanceId }, at) =>
-      instanceId !== null && !core.includes(instanceId) && mayComeBack(holders[at], nowMs),
+      instanceId !== null && !core.includes(instanceId) && mayRecover(slotMembers[at], nowMs),
   ).length;
-  const unclear = doubtful + unjudged(observation, nodes, seats).length;
-  if (seated + apart >= needed) {
+  const unclear = doubtful + undiagnosedNewMembers(observation, nodes, seats).length;
+  if (healthyCount + apart >= needed) {
     const because = `${count}; ${apart} more ${apart === 1 ? 'runs' : 'run'} in separate partitions`;
     return { condition: 'Split', because, core };
   }
-  if (seated + apart + unclear >= needed) {
+  if (healthyCount + apart + unclear >= needed) {
     return {
       condition: 'Unknown',
       because: `${count}; the state of the others is not confirmed`,
@@ -103,26 +112,28 @@ const withoutMajority = (parts: Parts, seated: number, count: string): ClusterDi
   }
   // A member that is within its tolerance may answer again, so the cluster is not down yet.
   const isDown =
-    core.length === 0 && holders.every((node) => !node || toleratedSuspicion(node, nowMs) === null);
+    core.length === 0 &&
+    slotMembers.every((node) => !node || toleratedSuspicion(node, nowMs) === null);
   const condition = isDown ? 'Down' : 'QuorumLost';
   const stalled = stalledMembers(parts);
   if (stalled > 0) {
-    const because = `${seated} of ${seats.length} members healthy (quorum: ${needed}); ${stalled} ${stalled === 1 ? 'responds but is' : 'respond but are'} stalled`;
+    const because = `${healthyCount} of ${seats.length} members healthy (quorum: ${needed}); ${stalled} ${stalled === 1 ? 'responds but is' : 'respond but are'} stalled`;
     return { condition, because, core, isStalled: true };
   }
-  if (seated + apart + unclear + starting >= needed) {
+  if (healthyCount + apart + unclear + starting >= needed) {
     return { condition: 'Forming', because: `${count}; ${starting} starting`, core };
   }
-  const isSilent = isDown && holders.every((node) => node?.isResponsive !== true);
+  const isSilent = isDown && slotMembers.every((node) => node?.isResponsive !== true);
   const because = isSilent ? `no member responds (quorum: ${needed})` : count;
   return { condition, because, core };
 };
 
 /**
- * How many members are stalled, if the responsive members that list each other would have quorum; else 0. Such a cluster waits for
- * something, and still has all its data. In a fleet of two, one stalled member is a matter for eviction.
+ * The number of stalled members, if the responsive members that list each other would have quorum; otherwise 0. Such a
+ * cluster is blocked on something, but still has all its data. In a fleet of two, one stalled member is handled by
+ * eviction.
  */
-const stalledMembers = ({ nodes, known, core, seats }: Parts): number => {
+const stalledMembers = ({ nodes, known, core, seats }: ClusterInputs): number => {
   const responsive = nodes.filter((node) => node.isResponsive === true && seats.some(isSame(node)));
   const lists = (one: Diagnosis, other: Diagnosis): boolean =>
     known[one.instanceId]?.view?.includes(other.address) === true;
@@ -135,7 +146,10 @@ const stalledMembers = ({ nodes, known, core, seats }: Parts): number => {
   return isEvictionCase ? 0 : together.filter(({ condition }) => condition === 'Stuck').length;
 };
 
-/** Others decide about a member outside the group, and may have forgotten that the core waits for it. */
+/**
+ * Adds members outside the Auto Scaling group to the reason. Quorate does not manage them, and their operator may not
+ * know that the cluster still depends on them.
+ */
 export const withOutsiders = (
   cluster: ClusterDiagnosis,
   nodes: SideMemory['nodes'],
@@ -151,8 +165,8 @@ export const withOutsiders = (
   return { ...cluster, because: [cluster.because, ...outsiders].join('') };
 };
 
-/** Newcomers without a seat that cannot be judged: they may be the cluster that serves users now. */
-const unjudged = (
+/** New members that have no slot and cannot be diagnosed. They may be the cluster that now serves requests. */
+const undiagnosedNewMembers = (
   { inventory }: Observation,
   nodes: readonly Diagnosis[],
   seats: readonly Seat[],
@@ -165,19 +179,23 @@ const unjudged = (
       inventory.value.instances.some((each) => isSame(node)(each) && !isLeaving(each)),
   );
 
-/** Its tolerance is not over, or witnesses do not agree, or the inventory left it out for the moment. */
-const mayComeBack = (holder: Diagnosis | undefined, nowMs: number): boolean =>
+/**
+ * The member is not evictable (for example, the probers disagree), is within its tolerance, or is briefly missing from
+ * the inventory.
+ */
+const mayRecover = (holder: Diagnosis | undefined, nowMs: number): boolean =>
   holder === undefined ||
   !EVICTABLE.includes(holder.condition) ||
   (holder.suspicion !== null && nowMs < holder.suspicion.ripeAtMs);
 
 /**
- * The quorum base: one seat for each *established* member. A joiner takes a seat once the core has
- * listed it for `stableAfterMs`; so scaling from 3 to 6 raises the base one stable member at a time
- * and is never a loss of quorum. A seat outlives its holder: an evicted or vanished member leaves it
- * vacant, and it keeps counting until a newcomer is stable. An instance that is being taken out has
- * left its seat too, although it may drain for minutes: else its newcomer would come on top of it.
- * Only a deliberate scale-in, a desired capacity below the number of seats, removes vacant ones.
+ * Updates the member slots, from which quorum is calculated.
+ *
+ * A joining member gets a slot once the cluster has listed it for `stableAfterMs`. Scaling from 3 to 6 therefore adds
+ * one stable member at a time and never looks like a loss of quorum. The slot of an evicted or vanished member becomes
+ * vacant, and still counts until a new member fills it. An instance that is leaving the group vacates its slot at once,
+ * although it may drain for minutes; otherwise its replacement would add a slot. Only a deliberate scale-in (a desired
+ * capacity below the number of slots) removes vacant slots.
  */
 export const reseat = (
   seats: readonly Seat[],
@@ -185,7 +203,7 @@ export const reseat = (
   nodes: Readonly<Record<InstanceId, NodeMemory>>,
   stableBeforeMs: number,
 ): readonly Seat[] => {
-  // A member that Quorate replaces in good order keeps its seat until it has stopped: then no member lists it any more.
+  // During a graceful replacement, the member keeps its slot until it has stopped and no member lists it.
   const isStopped = (instance: Instance): boolean =>
     isStandingBy(instance) && (nodes[instance.instanceId]?.listedSinceMs ?? null) === null;
   const staying = inventory.instances
@@ -204,21 +222,23 @@ export const reseat = (
       return listedSinceMs !== null && listedSinceMs <= stableBeforeMs;
     })
     .sort();
-  // Until then it is a member beside those that Auto Scaling's desired capacity counts.
+  // Until it has stopped, an instance in Standby is a member in addition to the desired capacity.
   const standing = inventory.instances.filter(
     (instance) => isStandingBy(instance) && !isStopped(instance),
   ).length;
-  return withoutSurplus(joiners.reduce(takeSeat, kept), inventory.desired + standing);
+  return withoutSurplusSlots(joiners.reduce(assignSlot, kept), inventory.desired + standing);
 };
 
-/** Left out by the inventory, perhaps because the reading is stale. A ghost is known to be gone. */
+/**
+ * The instance is missing from the inventory, perhaps only because the reading is stale. A `Ghost` is known to be gone.
+ */
 const isMissing = (node: NodeMemory | undefined, { readAtMs }: Inventory): boolean =>
   node !== undefined &&
   node.missingSinceMs !== null &&
   readAtMs - node.missingSinceMs < GONE_AFTER_MS &&
   node.condition !== 'Ghost';
 
-const takeSeat = (seats: readonly Seat[], instanceId: InstanceId): readonly Seat[] => {
+const assignSlot = (seats: readonly Seat[], instanceId: InstanceId): readonly Seat[] => {
   const vacant = seats.find((seat) => seat.instanceId === null);
   if (vacant !== undefined) {
     return seats.map((seat) => (seat === vacant ? { ...seat, instanceId } : seat));
@@ -227,41 +247,46 @@ const takeSeat = (seats: readonly Seat[], instanceId: InstanceId): readonly Seat
   return [...seats, { seat: highest + 1, instanceId }];
 };
 
-const withoutSurplus = (seats: readonly Seat[], wanted: number): readonly Seat[] => {
+const withoutSurplusSlots = (seats: readonly Seat[], wanted: number): readonly Seat[] => {
   const surplus = Math.max(0, seats.length - wanted);
   const vacant = seats.filter(({ instanceId }) => instanceId === null).slice(-surplus);
   return surplus === 0 ? seats : seats.filter((seat) => !vacant.includes(seat));
 };
 
-interface SeenCluster {
+interface ObservedCluster {
   readonly cluster: ClusterDiagnosis;
   readonly seats: readonly Seat[];
   readonly nodes: SideMemory['nodes'];
   readonly nowMs: number;
 }
 
-type Lost = Pick<SideMemory, 'loss' | 'lostMs'>;
-type Before = Lost & Pick<SideMemory, 'lastTickMs' | 'cluster'> & Pick<State, 'failover'>;
+type QuorumLossFields = Pick<SideMemory, 'loss' | 'lostMs'>;
+type PreviousState = QuorumLossFields &
+  Pick<SideMemory, 'lastTickMs' | 'cluster'> &
+  Pick<State, 'failover'>;
 
 /**
- * How long there has been no majority. Time in which no observer can see is not counted. Members that answer now and then can form a
- * majority in some rounds (docs/adr/0011). It is not lost then, but the time of its loss is remembered until they have answered for
- * long enough.
+ * Tracks how long quorum has been lost. Time in which no prober can see the cluster does not count. Members that answer
+ * intermittently can form a quorum in some rounds (docs/adr/0011). Quorum is not lost in those rounds, but the
+ * accumulated time (`lostMs`) is kept until the members have answered for long enough.
  */
-export const lossAfter = (before: Before, { cluster, seats, nodes, nowMs }: SeenCluster): Lost => {
+export const lossAfter = (
+  before: PreviousState,
+  { cluster, seats, nodes, nowMs }: ObservedCluster,
+): QuorumLossFields => {
   const { loss, lastTickMs, failover } = before;
   const passedMs = Math.max(0, nowMs - lastTickMs);
-  // After a failover a loss is confirmed from the start.
+  // During a failover the accumulated time is reset, so a later loss of quorum is confirmed from zero.
   const lostMs = failover === null ? before.lostMs : 0;
   const sinceMs = loss?.sinceMs ?? nowMs;
   switch (cluster.condition) {
     case 'Quorate':
     case 'Degraded': {
-      const sound = seats.filter(({ instanceId: id }) => {
+      const stable = seats.filter(({ instanceId: id }) => {
         const node = id !== null && cluster.core.includes(id) ? nodes[id] : undefined;
         return node !== undefined && !hasRecentFailures(node);
       });
-      return { loss: null, lostMs: sound.length >= majorityOf(seats.length) ? 0 : lostMs };
+      return { loss: null, lostMs: stable.length >= majorityOf(seats.length) ? 0 : lostMs };
     }
     case 'Blind':
       return { loss: null, lostMs: 0 };
@@ -274,7 +299,7 @@ export const lossAfter = (before: Before, { cluster, seats, nodes, nowMs }: Seen
     case 'Unknown':
     case 'Forming':
     case 'Split': {
-      // Uncertain time reduces it as well, and uncertainty during a loss ends it.
+      // Time in an uncertain condition reduces `lostMs`. Uncertainty right after a certain loss resets it.
       const isDoubted = (loss?.sureSinceMs ?? null) !== null;
       const leftMs = isDoubted ? 0 : Math.max(0, lostMs - passedMs);
       return { loss: { ...loss, sinceMs, sureSinceMs: null }, lostMs: leftMs };
@@ -282,11 +307,11 @@ export const lossAfter = (before: Before, { cluster, seats, nodes, nowMs }: Seen
   }
 };
 
-/** Works in the core, whatever AWS plans for its instance. */
-const isWell = (condition: NodeCondition | undefined): boolean =>
+/** The member is healthy and in the cluster, even if its instance is due to be replaced. */
+const isHealthyCondition = (condition: NodeCondition | undefined): boolean =>
   condition === 'Healthy' || condition === 'Impaired' || condition === 'Retiring';
 
-const blindness = ({ rounds }: Observation): string => {
+const blindReason = ({ rounds }: Observation): string => {
   if (rounds.length === 0) return 'there is no prober';
   const reasonOf = (round: Round): string => ('failed' in round ? round.failed : 'sees nothing');
   return [...new Set(rounds.map(reasonOf))]
@@ -298,17 +323,18 @@ const blindness = ({ rounds }: Observation): string => {
 };
 
 /**
- * The state in which people have put the cluster: a member that is stopped then is to be brought back, and nothing takes its place. As more
- * than half of the members say that answer: one alone may be wrong, or merging. `null`: none.
+ * The cluster state that an operator has set (such as FROZEN); `null`: none. In such a state, a stopped member is
+ * expected to return and must not be replaced. More than half of the answering members must report the state, because a
+ * single member may be wrong or in the middle of a merge.
  */
 export const chosenState = (rounds: readonly Round[]): string | null => {
-  const told = new Map<string, string | null>();
+  const reported = new Map<string, string | null>();
   for (const { findings } of rounds.filter(isSighted)) {
     for (const [id, { cluster }] of Object.entries(findings)) {
-      if (cluster !== undefined) told.set(id, cluster.chosen);
+      if (cluster !== undefined) reported.set(id, cluster.chosen);
     }
   }
-  const states = [...told.values()];
+  const states = [...reported.values()];
   return (
     states.find((each) => 2 * states.filter((state) => state === each).length > states.length) ??
     null

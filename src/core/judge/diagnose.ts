@@ -1,6 +1,6 @@
 /**
- * From evidence to names. Detection never repairs: this file says what each node and the cluster
- * *are*; whether anything may be done about it is decided in safety/.
+ * Turns an observation into a condition for each member and for the cluster. Diagnosis never remediates: safety/
+ * decides whether any action is allowed.
  */
 
 import type { Situation } from '../acts.ts';
@@ -32,25 +32,25 @@ import { barredSince, findingsOf, unansweredIn, type Verdict, verdictOf } from '
 import { runTimers, STOPPED_TIMERS, type Timers } from './timers.ts';
 import { unservedAfter, unservedAlone, usersAfter } from './users.ts';
 
-/** What was begun: it explains some of what is seen. */
-type Begun = Pick<State, 'retirement' | 'evictions' | 'failover' | 'asked'>;
+/** Operations in progress, which explain some of what is observed. */
+type Operations = Pick<State, 'retirement' | 'evictions' | 'failover' | 'asked'>;
 
-/** Of the side that carries the traffic. */
+/** Diagnoses the active group. */
 export const diagnose = (policy: Policy, state: State, observation: Observation): Situation => {
-  const { nodes, cluster, memory } = judge(policy, activeSide(state), state, observation);
+  const { nodes, cluster, memory } = diagnoseGroup(policy, activeSide(state), state, observation);
   return { policy, observation, nodes, cluster, state: withSide(state, state.active, memory) };
 };
 
-/** By the same rules for either side. */
-const judge = (
+/** The same rules apply to the active and the standby group. */
+const diagnoseGroup = (
   given: Policy,
   state: SideMemory,
-  begun: Begun,
+  operations: Operations,
   observed: Observation,
 ): SideDiagnosis => {
-  // Of this side: another group may boot another image, on other machines.
+  // Each group learns its own grace period, because the groups may use different images and instance types.
   const policy = { ...given, startupGraceMs: graceOf(given, state.boots) };
-  const rounds = translated(observed.rounds, hosts(state, observed));
+  const rounds = translated(observed.rounds, memberIdentities(state, observed));
   const observation = { ...observed, rounds };
   if (!observation.inventory.ok) return withoutInventory(policy, state, observation);
   const inventory = observation.inventory.value;
@@ -66,7 +66,7 @@ const judge = (
     memory: {
       ...withCore(policy, each, members, nowMs),
       ...unservedAfter(each, unserved, { rounds, nowMs }),
-      ...fillingOf(state.nodes[each.instance.instanceId], each, begun, observation),
+      ...memoryUsageOf(state.nodes[each.instance.instanceId], each, operations, observation),
     },
   }));
   // A peer check waits for partition threads, so it also fails on an intact link to a slow or stalled member.
@@ -75,11 +75,11 @@ const judge = (
     ({ via, to }) => !busy.includes(via) && !busy.includes(to),
   );
   const isEachFilling = areMostFilling(judged, nowMs);
-  const context = { ...begun, ...members, policy, observation, cuts, isEachFilling };
-  const { nodes, memory } = nameNodes(judged, context, state, inventory);
+  const context = { ...operations, ...members, policy, observation, cuts, isEachFilling };
+  const { nodes, memory } = diagnoseNodes(judged, context, state, inventory);
   const seats = reseat(state.seats, inventory, memory, nowMs - policy.stableAfterMs);
   const [loss, patienceMs] = [state.loss, policy.startupGraceMs];
-  const inside = nodes.filter(({ instanceId }) => !isAtWorkOutside(judged, instanceId));
+  const inside = nodes.filter(({ instanceId }) => !isHealthyAndDetached(judged, instanceId));
   const found = clusterOf({
     observation,
     nodes: inside,
@@ -102,8 +102,8 @@ const judge = (
       ...backupsAfter(policy, state, { nodes: memory, core, listed }, observation),
       ...usersAfter(state, observation, { nodes, cluster, listed }),
       muteSinceMs: barredSince(state.muteSinceMs, rounds, nowMs),
-      ...lossAfter({ ...begun, ...state }, { cluster, seats, nodes: memory, nowMs }),
-      boots: bootsAfter(given, { ...begun, ...state }, memory, inventory.instances),
+      ...lossAfter({ ...operations, ...state }, { cluster, seats, nodes: memory, nowMs }),
+      boots: bootsAfter(given, { ...operations, ...state }, memory, inventory.instances),
       cluster: cluster.condition,
       clusterSinceMs: cluster.condition === state.cluster ? state.clusterSinceMs : nowMs,
     },
@@ -115,8 +115,8 @@ const isSlowOrStalled = ({ memory, verdict }: Judged): boolean =>
     ? memory.late !== undefined
     : verdict.verdict === 'fails' && verdict.evidence === 'stuck';
 
-/** What each node is, and what is remembered of it from now on. */
-const nameNodes = (
+/** Returns the diagnosis of each member, and the state to store for it. */
+const diagnoseNodes = (
   judged: readonly Judged[],
   context: Omit<ClusterContext, 'troubled'>,
   state: SideMemory,
@@ -124,7 +124,7 @@ const nameNodes = (
 ): Pick<SideDiagnosis, 'nodes'> & { readonly memory: SideMemory['nodes'] } => {
   const { policy, observation, listed } = context;
   const { nowMs } = observation;
-  const troubled = troubledInstances(judged);
+  const troubled = unhealthyInstances(judged);
   const ghosts = ghostsOf(state, inventory, listed).map((ghost) => ({
     node: diagnoseGhost(policy, ghost, nowMs),
     known: ghost.memory,
@@ -134,7 +134,7 @@ const nameNodes = (
     .map((each) => {
       const others = troubled.filter((id) => id !== each.instance.instanceId);
       const node = diagnoseNode(each, { ...context, troubled: others });
-      return { node, known: remember(each, listed, nowMs) };
+      return { node, known: nextNodeMemory(each, listed, nowMs) };
     });
   const memory = Object.fromEntries([
     ...missingNodes(state, inventory, listed),
@@ -145,8 +145,8 @@ const nameNodes = (
   return { nodes: [...present, ...ghosts].map(({ node }) => node), memory };
 };
 
-/** Nodes with the addresses that EC2 gives now, and the names that they had last. */
-const hosts = (
+/** The known members, with their current EC2 addresses and their last known UUIDs. */
+const memberIdentities = (
   { nodes }: SideMemory,
   { inventory }: Observation,
 ): Readonly<Record<InstanceId, Pick<NodeMemory, 'address' | 'uuid'>>> => {
@@ -158,7 +158,7 @@ const hosts = (
   return { ...nodes, ...Object.fromEntries(present) };
 };
 
-/** Without an inventory no node gets a condition. The known ones are still observed. */
+/** Without an inventory no member is diagnosed, but the timers and member lists of known members are still updated. */
 const withoutInventory = (
   policy: Policy,
   state: SideMemory,
@@ -176,7 +176,7 @@ const withoutInventory = (
     patienceMs,
   });
   const nodes = Object.entries(state.nodes).map(([instanceId, node]) => {
-    const seen = see(policy, state, observation, { ...node, instanceId });
+    const seen = evaluateRound(policy, state, observation, { ...node, instanceId });
     const lists = listsAfter({ ...node, instanceId }, seen.verdict, observation.rounds);
     return [instanceId, { ...node, ...lists, ...seen.process, ...seen.timers }] as const;
   });
@@ -195,22 +195,22 @@ const withoutInventory = (
   };
 };
 
-/** What one round says of a node, whether AWS tells of it or not. */
-interface Seen {
+/** The result of one probe round for a member. It does not depend on the inventory. */
+interface RoundResult {
   readonly verdict: Verdict;
   readonly process: Process;
   readonly timers: Timers;
 }
 
-const see = (
+const evaluateRound = (
   policy: Policy,
   { lastTickMs, nodes }: SideMemory,
   observation: Observation,
   before: NodeMemory & Pick<Instance, 'instanceId'>,
-): Seen => {
+): RoundResult => {
   const { rounds, startedAtMs } = observation;
   const { instanceId } = before;
-  // Also when the clock was set back: what is dated in the future cannot be counted from.
+  // A clock that was set back also counts as a gap, because timers cannot run from a time in the future.
   const gapMs = Math.abs(startedAtMs - lastTickMs);
   const isBlindGap = gapMs > policy.blindGapMs;
   const process = processIn(before, observation, { gapMs, isBlindGap });
@@ -238,7 +238,7 @@ const judgeInstance = (
 ): Judged => {
   const known = state.nodes[instance.instanceId];
   const { late: wasLate, ...before } =
-    known?.address === instance.address ? known : newcomer(instance, observation);
+    known?.address === instance.address ? known : newNodeMemory(instance, observation);
   const { instanceId, tagged } = instance;
   const peers = Object.keys(state.nodes).filter((id) => id !== instanceId);
   const late = lateAfter(
@@ -247,7 +247,10 @@ const judgeInstance = (
     peers,
     observation,
   );
-  const { verdict, process, timers } = see(policy, state, observation, { ...before, instanceId });
+  const { verdict, process, timers } = evaluateRound(policy, state, observation, {
+    ...before,
+    instanceId,
+  });
   const [listedAs] = findingsOf(instanceId, observation.rounds).flatMap(
     (finding) => finding.listedAs ?? [],
   );
@@ -269,22 +272,23 @@ const judgeInstance = (
   };
 };
 
-/** How its memory fills, by its metrics or its host. Another process begins anew. */
-const fillingOf = (
+/** Updates the member's memory usage history from its metrics or its host. A new process starts a new history. */
+const memoryUsageOf = (
   before: NodeMemory | undefined,
   { instance: { instanceId }, memory, verdict }: Judged,
-  begun: Begun,
+  operations: Operations,
   { rounds, nowMs, commands }: Observation,
 ): Pick<NodeMemory, 'filling'> => {
   if (verdict.verdict !== 'works') return {};
   const known = before?.uuidSinceMs === memory.uuidSinceMs ? before.filling : undefined;
-  const told = toldIn(instanceId, rounds) ?? toldByHost(answerOf(begun, commands, instanceId));
-  return told === null && memory.filling === undefined
+  const levels =
+    toldIn(instanceId, rounds) ?? toldByHost(answerOf(operations, commands, instanceId));
+  return levels === null && memory.filling === undefined
     ? {}
-    : { filling: fillingAfter(known ?? UNTOLD, told, nowMs) };
+    : { filling: fillingAfter(known ?? UNTOLD, levels, nowMs) };
 };
 
-/** Adds what depends on the core. */
+/** Updates the fields that depend on the majority partition. */
 const withCore = (
   policy: Policy,
   { instance, memory, verdict }: Judged,
@@ -293,7 +297,7 @@ const withCore = (
 ): NodeMemory => {
   const { core } = members;
   const isWorking = verdict.verdict === 'works';
-  // A process that has just started again still counts by the list of the one before.
+  // A process that has just restarted can still be in `core` because of its predecessor's member list.
   const isMember = core.includes(instance.instanceId) && isSettled(memory);
   return {
     ...memory,
@@ -303,7 +307,7 @@ const withCore = (
   };
 };
 
-const newcomer = (instance: Instance, observation: Observation): NodeMemory => ({
+const newNodeMemory = (instance: Instance, observation: Observation): NodeMemory => ({
   address: instance.address,
   firstSeenMs: observation.nowMs,
   hasWorked: false,
@@ -323,21 +327,24 @@ const newcomer = (instance: Instance, observation: Observation): NodeMemory => (
   missingSinceMs: null,
 });
 
-/** One that was taken out of the group and works is no trouble of the cluster's. */
-const isAtWorkOutside = (judged: readonly Judged[], id: InstanceId): boolean =>
+/** A healthy member that was detached from the group does not degrade the cluster. */
+const isHealthyAndDetached = (judged: readonly Judged[], id: InstanceId): boolean =>
   judged.some(
     ({ instance, verdict }) =>
       instance.instanceId === id && isDetached(instance) && verdict.verdict === 'works',
   );
 
-/** Nodes that do not work, newcomers aside, or that the load balancer finds unhealthy: their trouble may affect other nodes. */
-const troubledInstances = (judged: readonly Judged[]): readonly InstanceId[] =>
+/**
+ * Members that were healthy before and are not now, or that fail the load balancer's health check. Their failure may
+ * affect other members.
+ */
+const unhealthyInstances = (judged: readonly Judged[]): readonly InstanceId[] =>
   judged
     .filter(({ memory, verdict }) => memory.hasWorked && verdict.verdict !== 'works')
     .concat(judged.filter(({ instance }) => instance.target === 'unhealthy'))
     .map(({ instance }) => instance.instanceId);
 
-const remember = (
+const nextNodeMemory = (
   { instance, memory, timers }: Judged,
   listed: ReadonlySet<Address>,
   nowMs: number,
@@ -357,7 +364,7 @@ const withCondition = (
   conditionSinceMs: condition === memory.condition ? memory.conditionSinceMs : nowMs,
 });
 
-/** The side that does not carry the traffic. @returns `null` while it cannot be read */
+/** Diagnoses the standby group. @returns `null` while that group cannot be read */
 export const diagnoseOtherSide = (
   policy: Policy,
   state: State,
@@ -366,6 +373,6 @@ export const diagnoseOtherSide = (
   const other = observation.move?.other ?? null;
   if (other === null || !other.inventory.ok) return null;
   const memory = state.sides[otherSide(state.active)];
-  const begun = { ...state, retirement: null };
-  return judge(policy, memory, begun, { ...observation, ...other });
+  const operations = { ...state, retirement: null };
+  return diagnoseGroup(policy, memory, operations, { ...observation, ...other });
 };

@@ -1,4 +1,4 @@
-/** Members whose instance EC2 has terminated, or that the inventory leaves out. */
+/** Tracks members whose instance EC2 has terminated, or that are missing from the inventory. */
 
 import { type Address, type InstanceId, type Inventory, isReused } from '../observation.ts';
 import type { Policy } from '../policy.ts';
@@ -7,11 +7,11 @@ import type { Diagnosis } from '../state.ts';
 import { STOPPED_TIMERS } from './timers.ts';
 
 /**
- * Members whose instance is gone but that the core still lists: no connection broke (the power was cut), so the core waits for its
- * heart-beat time-out, and every call that needs the ghost's data waits with it.
+ * A member whose instance is gone, but that the cluster still lists. No connection was closed (after a power loss, for
+ * example), so the cluster waits for the heartbeat timeout, and so does every request that needs the member's data.
  *
- * A ghost is never taken from a member's list: it must be an instance that EC2 reported before, under the address that EC2 gave it,
- * and that address must not belong to another instance now (I12).
+ * A ghost is never derived from a member list alone. It must be an instance that EC2 reported earlier, at the address
+ * that EC2 gave, and that address must not belong to another instance now (I12).
  */
 interface Ghost {
   readonly instanceId: InstanceId;
@@ -44,7 +44,7 @@ export const diagnoseGhost = (
   { instanceId, memory }: Ghost,
   nowMs: number,
 ): Diagnosis => {
-  // It has hurt the others since it fell silent, before EC2 reported it as gone.
+  // The member has affected the cluster since it stopped answering, which is before EC2 reported it as gone.
   const goneSinceMs = memory.condition === 'Ghost' ? memory.conditionSinceMs : nowMs;
   const sinceMs = memory.failingSinceMs ?? goneSinceMs;
   return {
@@ -63,9 +63,9 @@ export const diagnoseGhost = (
 };
 
 /**
- * Instances that the inventory leaves out. A reading may be stale, so they are remembered, seat and all,
- * until readings this far apart agree; those that it reports as not read, for as long as it does; and a member that runs outside the
- * group, for as long as the core waits for it.
+ * The instances that are missing from the inventory but still remembered, with their member slots. A reading may be
+ * stale, so an instance is kept until readings `GONE_AFTER_MS` apart agree. An instance is also kept while the
+ * inventory reports it as unread, and while it runs outside the group and the cluster still lists it.
  */
 export const missingNodes = (
   { nodes }: SideMemory,

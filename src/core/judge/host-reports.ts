@@ -24,8 +24,8 @@ import { isOtherProcess } from './timers.ts';
 export const HOST_ANSWER_MS = 10_000;
 /** The exit code of a host that refuses a kill because the process is newer than the fault (infra/documents/kill-member.sh). */
 export const NEWER_PROCESS = 14;
-/** A failure is seen up to two calm rounds after it began. */
-const SEEN_LATE_MS = 5_000;
+/** A failure is detected up to two probe rounds (at the normal interval) after it began. */
+const DETECTION_DELAY_MS = 5_000;
 
 /** Brings the records up to date, before anything is planned. */
 export const withHostReports = (situation: Situation): Situation => {
@@ -33,17 +33,19 @@ export const withHostReports = (situation: Situation): Situation => {
   const { asked: known = [] } = state;
   const added = nodes
     .filter((node) => isInOutage(situation, node) && !known.some(isSame(node)))
-    .map((node) => unasked(situation, node));
+    .map((node) => newHostRecord(situation, node));
   if (known.length + added.length === 0) return situation;
   const asked = [...known, ...added].map((before) => {
     const host = withAnswer(before, observation.commands, observation.nowMs);
     const node = nodes.find(isSame(host));
-    return node === undefined ? host : withKillRefusal(situation, tracked(situation, host, node));
+    return node === undefined
+      ? host
+      : withKillRefusal(situation, withOutageTracked(situation, host, node));
   });
   return { ...situation, state: { ...state, asked } };
 };
 
-/** A newcomer that is still booting has no outage. */
+/** A new instance that is still booting has no outage. */
 const isInOutage = (
   { state }: Situation,
   { instanceId, suspicion, condition }: Diagnosis,
@@ -51,8 +53,8 @@ const isInOutage = (
   suspicion !== null &&
   (condition === 'Dead' || activeSide(state).nodes[instanceId]?.hasWorked === true);
 
-/** An earlier version may have learnt that an operator stopped the service. */
-const unasked = ({ state }: Situation, node: Diagnosis): AskedHost => ({
+/** An earlier Quorate version may have recorded in `aside` that an operator stopped the service. */
+const newHostRecord = ({ state }: Situation, node: Diagnosis): AskedHost => ({
   ...targetOf(node),
   askedAtMs: 0,
   commandId: null,
@@ -74,7 +76,7 @@ const withAnswer = (
   const detail = result.status === 'succeeded' ? result.detail : '';
   const answered = { ...host, commandId: null, isExhausted: detail === 'exhausted' };
   const [service = '', ...more] = detail.split(' ');
-  // A host that cannot tell takes nothing back.
+  // An inconclusive answer does not replace the previous report.
   if (host.outage === undefined || !SERVICE_STATES.includes(service)) return answered;
   const age = / age=(\d{1,9})\b/.exec(detail)?.[1];
   const startedAtMs = age === undefined ? null : nowMs - 1_000 * Number(age);
@@ -86,25 +88,31 @@ const withAnswer = (
   );
 };
 
-/** A service that was down and runs again gets its grace from that start. A service that crashes again and again gets it once. */
+/**
+ * A service that was down and runs again gets its grace period from that start. A service in a crash loop gets it only
+ * once.
+ */
 const withReport = (host: AskedHost, report: HostReport, nowMs: number): AskedHost => {
   const { outage } = host;
   if (outage === undefined) return host;
-  const isStarted = isEnded(host.report) && !isEnded(report);
+  const isStarted = isServiceDown(host.report) && !isServiceDown(report);
   const graceFromMs = Math.max(outage.graceFromMs, isStarted ? (report.startedAtMs ?? nowMs) : 0);
-  const mayRestart = outage.mayRestart || isEnded(report) || isNewProcess(outage, report);
+  const mayRestart = outage.mayRestart || isServiceDown(report) || isNewProcess(outage, report);
   const wasKilled = outage.wasKilled && !isStarted;
   return { ...host, report, outage: { ...outage, graceFromMs, mayRestart, wasKilled } };
 };
 
-const isEnded = (report: HostReport | undefined): boolean =>
+const isServiceDown = (report: HostReport | undefined): boolean =>
   report?.service === 'failed' || report?.service === 'inactive';
 
 /** The host reports a process that is starting, or that started after the failure. */
 export const isNewProcess = ({ sinceMs }: Outage, report: HostReport | undefined): boolean =>
-  report?.service === 'starting' || (report?.startedAtMs ?? 0) > sinceMs - SEEN_LATE_MS;
+  report?.service === 'starting' || (report?.startedAtMs ?? 0) > sinceMs - DETECTION_DELAY_MS;
 
-/** A refusal to kill a newer process is a report too: a process runs, and has just started unless the host said so before. */
+/**
+ * A host's refusal to kill a newer process also counts as a report: a process is running. Its grace period starts now,
+ * unless the host had already reported the new process.
+ */
 const withKillRefusal = ({ state, observation }: Situation, host: AskedHost): AskedHost => {
   const { commands, nowMs } = observation;
   const { outage } = host;
@@ -120,18 +128,19 @@ const withKillRefusal = ({ state, observation }: Situation, host: AskedHost): As
   };
 };
 
-const tracked = (situation: Situation, host: AskedHost, node: Diagnosis): AskedHost => {
+const withOutageTracked = (situation: Situation, host: AskedHost, node: Diagnosis): AskedHost => {
   const { worksSinceMs = null } = activeSide(situation.state).nodes[node.instanceId] ?? {};
   // A process that answers before it has joined has not recovered yet.
   if (worksSinceMs !== null && node.condition !== 'Starting') {
     const { outage: _outage, report: _report, ...healthy } = host;
     return healthy;
   }
-  const outage = host.outage ?? (isInOutage(situation, node) ? begun(situation, node) : undefined);
+  const outage =
+    host.outage ?? (isInOutage(situation, node) ? newOutage(situation, node) : undefined);
   return outage === undefined ? host : { ...host, outage: outageAfter(situation, outage, node) };
 };
 
-const begun = (situation: Situation, node: Diagnosis): Outage => {
+const newOutage = (situation: Situation, node: Diagnosis): Outage => {
   const { state, observation } = situation;
   const { nowMs } = observation;
   const memory = activeSide(state).nodes[node.instanceId];
@@ -155,11 +164,12 @@ const begun = (situation: Situation, node: Diagnosis): Outage => {
 const outageAfter = (situation: Situation, outage: Outage, node: Diagnosis): Outage => {
   const { state, observation } = situation;
   const { nowMs, rounds } = observation;
-  const port = portOf(situation, node) ?? outage.port;
-  // An exit outdates no report that could allow a termination. A start and a reboot do.
+  const port = portStateOf(situation, node) ?? outage.port;
+  // A start or a reboot invalidates earlier reports. A process exit does not invalidate any report that could allow a
+  // termination.
   const isChanged = port !== outage.port && !(outage.port === 'open' && port === 'closed');
-  // During a pause, operators may stop and start the service unseen: no host is asked.
-  const isHandsOff = isPaused(observation) || chosenState(rounds) !== null;
+  // No host is queried during a pause, so operators may stop and start the service unobserved.
+  const isUnderOperatorControl = isPaused(observation) || chosenState(rounds) !== null;
   // The timers restart after a gap in observation.
   const seenSinceMs = activeSide(state).nodes[node.instanceId]?.failingSinceMs ?? 0;
   return {
@@ -167,13 +177,14 @@ const outageAfter = (situation: Situation, outage: Outage, node: Diagnosis): Out
     port,
     mayRestart: outage.mayRestart || looksGone(situation, node, port),
     wasUnreachable: outage.wasUnreachable || port === 'unreachable',
-    changedAtMs: isChanged || isHandsOff ? nowMs : Math.max(outage.changedAtMs, seenSinceMs),
-    graceFromMs: isHandsOff ? nowMs : outage.graceFromMs,
+    changedAtMs:
+      isChanged || isUnderOperatorControl ? nowMs : Math.max(outage.changedAtMs, seenSinceMs),
+    graceFromMs: isUnderOperatorControl ? nowMs : outage.graceFromMs,
   };
 };
 
 /** @returns `null` when no prober saw the node */
-const portOf = ({ observation }: Situation, { instanceId }: Diagnosis): string | null => {
+const portStateOf = ({ observation }: Situation, { instanceId }: Diagnosis): string | null => {
   const findings = findingsOf(instanceId, observation.rounds);
   if (findings.length === 0) return null;
   if (findings.some(isRefusal)) return 'closed';
@@ -199,6 +210,9 @@ export const restartGraceOf = ({ policy, state }: Situation, { instanceId }: Dia
     : Math.max(policy.startupGraceMs, learntMs);
 };
 
-/** From when on a question to the host counts. Within the tolerance, a script may be between stopping the service and starting it. */
+/**
+ * The earliest time at which a query to the host counts. Within the tolerance, a script may be between stopping the
+ * service and starting it.
+ */
 export const reportCountsFromMs = ({ policy }: Situation, outage: Outage): number =>
   Math.max(outage.changedAtMs, outage.sinceMs + policy.faultToleranceMs);

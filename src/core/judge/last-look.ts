@@ -1,4 +1,4 @@
-/** What the look at a victim just before an act comes to. */
+/** The final check: evaluates one more probe of a member immediately before an action against it. */
 
 import { failingApplications, type InstanceId, type Round } from '../observation.ts';
 import type { SideMemory } from '../side.ts';
@@ -7,7 +7,10 @@ import { translated } from './membership.ts';
 import { peerVerdict } from './peers.ts';
 import { addressesOf, findingsOf, observersOf, verdictOf, whyNoList } from './round.ts';
 
-/** Only a clear failure lets the eviction go on. One good answer and one missing answer are unclear. */
+/**
+ * Only a clear failure lets the eviction proceed. The result is unclear if one prober gets a good answer and another
+ * does not.
+ */
 export const lastLook = (
   { nodes, core }: Pick<SideMemory, 'nodes' | 'core'>,
   { instanceId, condition }: Pick<Eviction, 'instanceId' | 'condition'>,
@@ -27,8 +30,8 @@ export const lastLook = (
       others.every((id) => nodes[id]?.view?.includes(own) !== true);
     return listsOneOf(instanceId, rounds, addresses) && !isFailingOutside ? 'works' : 'fails';
   }
-  const worksForUs = known?.failingSinceMs === null;
-  if (verdict === 'works' && condition === 'Zombie' && worksForUs) {
+  const passesOurProbes = known?.failingSinceMs === null;
+  if (verdict === 'works' && condition === 'Zombie' && passesOurProbes) {
     const peers = peerVerdict(instanceId, rounds, others);
     return peers === 'unreached' ? 'fails' : peers === 'reached' ? 'works' : 'unclear';
   }
@@ -36,7 +39,7 @@ export const lastLook = (
   return verdict === 'fails' && observersOf(byObserver, 'works').length === 0 ? 'fails' : 'unclear';
 };
 
-/** Whether any observer saw it list one of the others again. */
+/** Whether any prober saw the member list one of these addresses. */
 const listsOneOf = (
   instanceId: InstanceId,
   rounds: readonly Round[],

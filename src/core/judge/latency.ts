@@ -1,6 +1,7 @@
 /**
- * Slow is not dead. Late canary replies lead to a notification, because the cause is usually load or a hot key, and both would follow
- * the data to the next member. The one exception is a member that alone is very slow on everything.
+ * Tracks late canary replies. They normally lead only to a notification, because the cause is usually load or a hot
+ * key, and both would follow the data to the next member. The exception is a single member that is very slow on all
+ * sampled partitions (`crawlingSinceMs`).
  */
 import type { InstanceId, Observation } from '../observation.ts';
 import type { Policy } from '../policy.ts';
@@ -12,11 +13,11 @@ import { findingsOf, LATE_MS } from './round.ts';
 /** Late replies are reported once they have recurred for this long. */
 const SLOW_AFTER_MS = 30_000;
 /** A run of late replies ends after this long without one. */
-const FORGOTTEN_MS = 10_000;
+const LATE_RUN_TIMEOUT_MS = 10_000;
 /** At this latency on all partitions, requests that need the member time out. */
-const CRAWLING_MS = 2_000;
+const SEVERE_LATENCY_MS = 2_000;
 /** A burst of load or a long collection is over sooner. */
-const CRAWLING_TOLERANCE_MS = 60_000;
+const SEVERE_LATENCY_TOLERANCE_MS = 60_000;
 
 /** @param peers the other members that should answer */
 export const lateAfter = (
@@ -26,21 +27,21 @@ export const lateAfter = (
   observation: Observation,
 ): NodeMemory['late'] => {
   const { rounds, nowMs } = observation;
-  const keptMs = Math.max(FORGOTTEN_MS, policy.blindGapMs);
+  const keptMs = Math.max(LATE_RUN_TIMEOUT_MS, policy.blindGapMs);
   const known = before !== undefined && nowMs - before.seenAtMs <= keptMs ? before : undefined;
   const replies = findingsOf(instanceId, rounds).flatMap(({ latency }) => latency ?? []);
   if (replies.length === 0) return known;
   // The better of the probers' results counts: a prober may be slow itself.
   const tookMs = Math.round(Math.min(...replies.map(({ slowestMs }) => slowestMs)));
   if (tookMs < LATE_MS) return known && { ...known, crawlingSinceMs: null };
-  const isCrawling =
-    replies.every(({ fastestMs }) => fastestMs > CRAWLING_MS) &&
-    answerInTime(policy, peers, observation);
-  const crawlingSinceMs = isCrawling ? (known?.crawlingSinceMs ?? nowMs) : null;
+  const isSeverelySlow =
+    replies.every(({ fastestMs }) => fastestMs > SEVERE_LATENCY_MS) &&
+    peersAnswerInTime(policy, peers, observation);
+  const crawlingSinceMs = isSeverelySlow ? (known?.crawlingSinceMs ?? nowMs) : null;
   return { sinceMs: known?.sinceMs ?? nowMs, seenAtMs: nowMs, tookMs, crawlingSinceMs };
 };
 
-const answerInTime = (
+const peersAnswerInTime = (
   { probeDeadlineMs }: Policy,
   peers: readonly InstanceId[],
   { rounds }: Observation,
@@ -61,10 +62,10 @@ export const slownessOf = ({ late }: NodeMemory): Pick<Diagnosis, 'slow'> =>
     ? { slow: { sinceMs: late.sinceMs, tookMs: late.tookMs } }
     : {};
 
-/** @returns `null` until the member has crawled for its whole tolerance */
+/** @returns `null` until the member has been very slow for the whole tolerance */
 export const crawlingSuspicion = ({ late }: NodeMemory): Suspicion | null => {
   if (late?.crawlingSinceMs == null) return null;
-  const ripeAtMs = late.crawlingSinceMs + CRAWLING_TOLERANCE_MS;
+  const ripeAtMs = late.crawlingSinceMs + SEVERE_LATENCY_TOLERANCE_MS;
   const cause = `takes ${seconds(late.tookMs)} for every read while its peers answer in time`;
   return late.seenAtMs < ripeAtMs
     ? null
@@ -72,8 +73,8 @@ export const crawlingSuspicion = ({ late }: NodeMemory): Suspicion | null => {
 };
 
 /**
- * The member's replies have been missing the probe deadline, and the next one can still be expected. Waiting for it is no stall, so a
- * slow member stays in the cluster's healthy set and counts towards quorum.
+ * The member's replies have been missing the probe deadline, and the next one can still be expected. That wait is not a
+ * stall, so a slow member stays in the majority partition and counts towards quorum.
  */
 export const isReplyDue = (
   { probeDeadlineMs, tickEveryMs }: Policy,
@@ -83,4 +84,4 @@ export const isReplyDue = (
   late !== undefined &&
   late.tookMs > probeDeadlineMs &&
   // One tick passes until the next read is sent, and one until its reply is seen.
-  nowMs - late.seenAtMs <= Math.min(late.tookMs + 2 * tickEveryMs, FORGOTTEN_MS);
+  nowMs - late.seenAtMs <= Math.min(late.tookMs + 2 * tickEveryMs, LATE_RUN_TIMEOUT_MS);

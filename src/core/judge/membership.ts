@@ -1,11 +1,11 @@
 /**
- * The core of a cluster, by the lists that its members give.
+ * Finds the majority partition (`core`) from the member lists that the members report.
  *
- * The core is the largest set of nodes that work and list *each other*. In a healthy cluster all
- * views are equal and the answer is trivial; after a split every side lists itself only; while
- * views are being published they differ for a moment. So: build the graph of mutual listing among
- * working nodes, and shrink each connected part to a clique by dropping its least connected node.
- * That is exact for equal and for split views, and errs to the small side otherwise.
+ * The majority partition is the largest set of healthy members that list each other. In a healthy cluster all lists are
+ * equal. After a split, each partition lists only itself. While a membership change is being published, the lists
+ * differ briefly. The algorithm builds the graph of mutual listing among healthy members, and shrinks each connected
+ * component to a clique by dropping its least connected member. The result is exact for equal lists and for clean
+ * splits, and may be too small otherwise.
  */
 import {
   type Address,
@@ -30,7 +30,7 @@ import {
   whyNoList,
 } from './round.ts';
 
-/** The core, and what its members list. */
+/** Returns the majority partition, and what its members list. */
 export const coreAmong = (
   judged: readonly Judged[],
   state: SideMemory,
@@ -44,11 +44,11 @@ export const coreAmong = (
   const shared = sharedAddresses(core, rounds);
   const known = new Set(judged.map(({ instance }) => instance.address));
   const hasStrangers = [...listed].some((address) => !known.has(address));
-  const failingOutside = failingOutsideOf(core, listed, inventory, rounds);
+  const failingOutside = unlistedWithFailingApplication(core, listed, inventory, rounds);
   return { core, addresses, listed, shared, hasStrangers, failingOutside };
 };
 
-/** The core as instance ids, oldest member first. */
+/** The instance ids of the majority partition, oldest member first. */
 const coreMembers = (judged: readonly Judged[], state: SideMemory): readonly InstanceId[] => {
   const listings = judged.flatMap(({ instance, memory, verdict }): Listing[] =>
     verdict.verdict === 'works' && memory.view !== null
@@ -70,15 +70,18 @@ const coreMembers = (judged: readonly Judged[], state: SideMemory): readonly Ins
     .map(({ instance }) => instance.instanceId);
 };
 
-/** All addresses that any member of the core lists: a member that still lists a victim still waits for it. */
+/**
+ * All addresses that any member of the majority partition lists. A member that still lists an evicted member still
+ * waits for it.
+ */
 const listedBy = (members: readonly Judged[]): ReadonlySet<Address> => {
   const lists = members.flatMap(({ memory }) => [memory.view ?? [], memory.lastView ?? []]);
-  // Nearly always they are all equal: then one of them says it all.
+  // The lists are nearly always equal, so duplicates are skipped.
   const others = lists.filter((list, index) => !sameAddresses(list, lists[index - 1] ?? []));
   return new Set(others.flat());
 };
 
-const failingOutsideOf = (
+const unlistedWithFailingApplication = (
   core: readonly InstanceId[],
   listed: ReadonlySet<Address>,
   { instances }: Inventory,
@@ -92,25 +95,27 @@ const failingOutsideOf = (
         .map(({ instanceId }) => instanceId);
 };
 
-/** A working node with the members that it lists, oldest first. */
+/** A healthy member and its member list, oldest first. */
 export interface Listing {
   readonly address: Address;
   readonly lists: readonly Address[];
-  /** Lowest wins the last tie. */
+  /** The lowest UUID is the final tie-breaker between partitions. */
   readonly uuid: string;
 }
 
 /**
- * @param previousOldest the oldest member of the previous core: of two equal sets, the one that holds it wins.
- * @param isOutsider whether an address belongs to a member outside the group. Outsiders count towards the size of a side that lists them.
- * @returns addresses of the core, in the given order; empty when no member works.
+ * @param previousOldest the oldest member of the previous majority partition. Of two equal partitions, the one that
+ * contains it wins.
+ * @param isOutsider whether an address belongs to a member outside the group. Such members count towards the size of a
+ * partition that lists them.
+ * @returns the addresses of the majority partition; empty when no member is healthy
  */
 export const coreOf = (
   listings: readonly Listing[],
   previousOldest: Address | null,
   isOutsider: (address: Address) => boolean = () => false,
 ): readonly Address[] => {
-  if (isWhole(listings)) return listings.map(({ address }) => address);
+  if (allListsAgree(listings)) return listings.map(({ address }) => address);
   const mutual = mutualListing(listings);
   const candidates = components(listings, mutual).map((part) => shrinkToClique(part, mutual));
   const sizeOf = (side: readonly Listing[]): number =>
@@ -119,14 +124,17 @@ export const coreOf = (
     (a, b) =>
       sizeOf(b) - sizeOf(a) ||
       b.length - a.length ||
-      Number(holds(b, previousOldest)) - Number(holds(a, previousOldest)) ||
+      Number(containsAddress(b, previousOldest)) - Number(containsAddress(a, previousOldest)) ||
       compareText(lowestUuid(a), lowestUuid(b)),
   );
   return (best ?? []).map(({ address }) => address);
 };
 
-/** Nearly always: all give the same list, and are on it. To know that takes a hundredth of the time of counting links. */
-const isWhole = (listings: readonly Listing[]): boolean => {
+/**
+ * The fast path: all members report the same list and are on it. This check takes a hundredth of the time of counting
+ * links.
+ */
+const allListsAgree = (listings: readonly Listing[]): boolean => {
   const [first] = listings;
   if (first === undefined || !listings.every(({ lists }) => sameAddresses(lists, first.lists)))
     return false;
@@ -147,7 +155,7 @@ const mutualListing = (listings: readonly Listing[]): Mutual => {
   );
 };
 
-/** A node that does not even list itself is left out. */
+/** The connected components of the graph. A member that does not list itself is left out. */
 const components = (listings: readonly Listing[], mutual: Mutual): Listing[][] => {
   const byAddress = new Map(listings.map((each) => [each.address, each]));
   const seen = new Set<Address>();
@@ -175,7 +183,7 @@ const shrinkToClique = (part: readonly Listing[], mutual: Mutual): readonly List
   const isMutual = (one: Listing, other: Listing): boolean =>
     mutual.get(one.address)?.has(other.address) === true;
   const listed = new Map(part.map((each) => [each, new Set(each.lists)]));
-  // A node that does not list others that list it loses its own place, not theirs.
+  // Among equally connected members, one that omits a peer that lists it is dropped first.
   const isOmitted = (one: Listing, by: Listing): boolean =>
     listed.get(one)?.has(by.address) === true && listed.get(by)?.has(one.address) !== true;
   const left = part.map((each) => ({
@@ -183,7 +191,7 @@ const shrinkToClique = (part: readonly Listing[], mutual: Mutual): readonly List
     links: part.filter((other) => isMutual(each, other)).length,
     omits: part.filter((other) => isOmitted(other, each)).length,
   }));
-  // Counted once and kept up to date: with hundreds of members counting anew costs most of a tick.
+  // The counts are updated incrementally, because recounting takes most of a tick with hundreds of members.
   for (;;) {
     const [weakest] = left.sort(weakestFirst);
     if (weakest === undefined || weakest.links === left.length) break;
@@ -199,9 +207,9 @@ const shrinkToClique = (part: readonly Listing[], mutual: Mutual): readonly List
 
 interface Linked {
   readonly each: Listing;
-  /** Members that it lists and that list it, itself included. */
+  /** The number of members that this member lists and that list it, including itself. */
   links: number;
-  /** Members that list it and that it does not list. */
+  /** The number of members that list this member, but that it does not list. */
   omits: number;
 }
 
@@ -211,7 +219,7 @@ const weakestFirst = (a: Linked, b: Linked): number =>
   compareText(b.each.uuid, a.each.uuid) ||
   compareText(b.each.address, a.each.address);
 
-const holds = (part: readonly Listing[], address: Address | null): boolean =>
+const containsAddress = (part: readonly Listing[], address: Address | null): boolean =>
   part.some((each) => each.address === address);
 
 const lowestUuid = (part: readonly Listing[]): string =>
@@ -220,8 +228,8 @@ const lowestUuid = (part: readonly Listing[]): string =>
 const compareText = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 0);
 
 /**
- * The two view fields of a node's memory after a round. A list counts after two consecutive equal rounds, because a read may fall into
- * the middle of a membership change.
+ * Updates a member's last list (`lastView`) and its confirmed list (`view`). A list is confirmed by two consecutive
+ * equal rounds, because a read may fall in the middle of a membership change.
  */
 export const listsAfter = (
   { instanceId, lastView, view }: NodeMemory & Pick<Instance, 'instanceId'>,
@@ -230,7 +238,7 @@ export const listsAfter = (
 ): Pick<NodeMemory, 'lastView' | 'view'> => {
   const list = roundList(instanceId, rounds);
   if (list === null) {
-    // An older list of a member that works but cannot be read any more says nothing about its present list.
+    // When a member is healthy but its list can no longer be read, its old list is discarded as stale.
     const isUnread = verdict === 'works' && whyNoList(instanceId, rounds) !== null;
     return { lastView: null, view: isUnread ? null : view };
   }
@@ -239,25 +247,25 @@ export const listsAfter = (
   return { lastView: addresses, view: isConfirmed ? addresses : view };
 };
 
-/** Whether the list that counts is the one that it gave last. */
+/** Whether the member's confirmed list equals the last list that it reported. */
 export const isSettled = ({ lastView, view }: Pick<NodeMemory, 'lastView' | 'view'>): boolean =>
   lastView !== null && view !== null && sameAddresses(lastView, view);
 
-type NamesById = Readonly<Record<InstanceId, Pick<NodeMemory, 'address' | 'uuid'>>>;
+type IdentitiesById = Readonly<Record<InstanceId, Pick<NodeMemory, 'address' | 'uuid'>>>;
 
 /**
- * The rounds with lists in the words of EC2, as they nearly always are already. Members are told apart by the addresses that EC2 gives.
- * Their own lists may hold others: a host name or a public address (`public-address`), Docker's, a second interface's. Then each member
- * says by which name it goes in lists, and lists are translated by that. A name that two nodes claim counts for neither, and no claim
- * selects a target (I12).
+ * Translates member lists to EC2 addresses, which identify members in Quorate. Usually no translation is needed, but a
+ * list may hold a host name, a public address (`public-address`), or the address of a Docker or secondary interface.
+ * Each member then reports its own UUID, and the lists are translated by UUID. A UUID that two members claim counts for
+ * neither, and a claim never selects the target of an action (I12).
  */
-export const translated = (rounds: readonly Round[], nodes: NamesById): readonly Round[] => {
+export const translated = (rounds: readonly Round[], nodes: IdentitiesById): readonly Round[] => {
   const findings = rounds.filter(isSighted).flatMap((round) => Object.values(round.findings));
-  const isForeign =
-    findings.some(({ self }) => self !== undefined) || isAnyElsewhere(findings, nodes);
-  if (!isForeign) return rounds;
-  const addresses = addressesByName(rounds, nodes);
-  // A uuid that no instance claims stays in the list as it is: without it the member would seem gone.
+  const needsTranslation =
+    findings.some(({ self }) => self !== undefined) || isAnyListedAtUnknownAddress(findings, nodes);
+  if (!needsTranslation) return rounds;
+  const addresses = addressesByUuid(rounds, nodes);
+  // An entry whose UUID no instance claims stays unchanged. Without it, the member would appear to be gone.
   const translate = (finding: Finding): Finding => ({
     ...finding,
     members:
@@ -279,37 +287,43 @@ export const translated = (rounds: readonly Round[], nodes: NamesById): readonly
 };
 
 /**
- * Whether one that is known is listed at an address that no node has. A member that goes by another address than the others says so
- * itself, until it hangs.
+ * Whether a known UUID is listed at an address that no instance has. A member that is listed under another address
+ * normally reports that itself, but cannot once it hangs.
  */
-const isAnyElsewhere = (findings: readonly Finding[], nodes: NamesById): boolean => {
+const isAnyListedAtUnknownAddress = (
+  findings: readonly Finding[],
+  nodes: IdentitiesById,
+): boolean => {
   const hosts = Object.values(nodes);
   const uuids = new Set(hosts.map(({ uuid }) => uuid).filter((uuid) => uuid !== ''));
   const addresses = new Set(hosts.map(({ address }) => address));
-  // Nearly always they all give the same list, which came once.
+  // The members nearly always share one list object, so it is checked only once.
   const lists = new Set(findings.map(({ members }) => members));
   return [...lists].some((members) =>
     members?.some(({ uuid, address }) => uuids.has(uuid) && !addresses.has(address)),
   );
 };
 
-/** What a node says of itself now counts, else what it said last: one that hangs is still on the others' lists. */
-const addressesByName = (
+/**
+ * Uses the UUID that each member reports now, or else its last known UUID: a hung member is still on the other members'
+ * lists.
+ */
+const addressesByUuid = (
   rounds: readonly Round[],
-  nodes: NamesById,
+  nodes: IdentitiesById,
 ): ReadonlyMap<string, Address> => {
   const claims = Object.entries(nodes).flatMap(([id, { address, uuid }]) => {
-    const told = findingsOf(id, rounds).flatMap((finding) => selfOf(finding, address) ?? []);
-    return [...new Set(told.length > 0 ? told : [uuid])].map((name) => ({ name, address }));
+    const reported = findingsOf(id, rounds).flatMap((finding) => ownUuidOf(finding, address) ?? []);
+    return [...new Set(reported.length > 0 ? reported : [uuid])].map((name) => ({ name, address }));
   });
-  const byName = new Map<string, Address | null>();
-  for (const { name, address } of claims) byName.set(name, byName.has(name) ? null : address);
+  const byUuid = new Map<string, Address | null>();
+  for (const { name, address } of claims) byUuid.set(name, byUuid.has(name) ? null : address);
   return new Map(
-    [...byName].flatMap(([name, address]) =>
+    [...byUuid].flatMap(([name, address]) =>
       name === '' || address === null ? [] : [[name, address] as const],
     ),
   );
 };
 
-const selfOf = ({ self, members }: Finding, own: Address): string | null =>
+const ownUuidOf = ({ self, members }: Finding, own: Address): string | null =>
   self ?? members?.find(({ address }) => address === own)?.uuid ?? null;

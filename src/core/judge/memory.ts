@@ -1,10 +1,11 @@
 /**
- * When a member runs out of memory: of that which holds its classes (Metaspace; PermGen before Java 8), or of its heap. A leak shows hours
- * ahead.
+ * Forecasts when a member will run out of class metadata space (Metaspace, or PermGen before Java 8) or heap. A leak is
+ * visible hours ahead.
  *
- * A few readings of each process are kept, the older the sparser. A forecast rests on two stretches of time that follow each other and are
- * about as long. What levels off grows less in the second one, and where it will end is reckoned; a leak grows as much. It reaches at most
- * half as far ahead as growth was seen, so that a burst of new classes proves nothing.
+ * A few readings are kept for each process, more sparsely as they age. A forecast compares two consecutive intervals of
+ * similar length. A leak grows as much in the second interval as in the first. Usage that is levelling off grows less,
+ * and is extrapolated as a geometric series. A new forecast looks ahead at most half as long as growth was observed, so
+ * that a burst of class loading does not trigger one.
  */
 
 import {
@@ -17,108 +18,120 @@ import {
 import type { Filling, Fullness, NodeMemory } from '../side.ts';
 import type { AskedHost, Shortage } from '../state.ts';
 
-/** Parts of 10,000 of its limit at which a pool is full. */
-const FULL = {
-  /** A JVM has no room for another class when 83 % are used (measured): the rest is fragments. */
+/** The level at which a pool counts as full, in basis points (1/10,000) of its limit. */
+const FULL_LEVEL = {
+  /** A JVM cannot load another class at 83 % usage (measured), because the rest is fragmented. */
   classes: 8_000,
-  /** By then it collects all the time: infra/documents/counters.sh. */
+  /** At this level the JVM collects garbage continuously (infra/documents/counters.sh). */
   heap: 9_000,
 } as const;
-type PoolName = keyof typeof FULL;
-const WORDS = { classes: 'Metaspace', heap: 'heap' } as const;
+type PoolName = keyof typeof FULL_LEVEL;
+const POOL_LABELS = { classes: 'Metaspace', heap: 'heap' } as const;
 
-/** A heap grows with its users, and a morning looks like a leak until it levels off. So how full it is counts, too. */
+/**
+ * Heap usage grows with load, and a morning ramp-up looks like a leak until it levels off. So the absolute level also
+ * counts.
+ */
 const HEAP_FLOOR = {
-  /** Below it no forecast begins. */
+  /** No new forecast is made below this level. */
   told: 7_500,
-  /** Below it no member is replaced while most of them fill: a newcomer gets its share of what the cluster holds. */
+  /**
+   * While most members are filling up, none is replaced below this level: its replacement would receive the same share
+   * of the data.
+   */
   shared: 8_500,
 } as const;
 
-/** Growth that is no noise. */
+/** Growth below this many basis points is noise. */
 export const LEAST_GROWTH = 50;
-/** Distance of the newest readings. */
-const STEP_S = 30;
-/** Growth must have been seen for so long ... */
-const SHORTEST_S = 240;
-/** Fewer readings may be chance. */
-const READINGS = 5;
-/** ... and is remembered for so long: forecasts reach 8 hours ahead. */
-const LONGEST_S = 57_600;
-/** Three times as long as between two questions to a host (evict/ask-hosts.ts). What is older foresees nothing ... */
+/** The minimum time between two readings. */
+const READING_INTERVAL_S = 30;
+/** A forecast needs growth to have been observed for this long. */
+const MIN_GROWTH_SPAN_S = 240;
+/** With fewer readings, a trend may be chance. */
+const MIN_READINGS = 5;
+/** Readings are kept for 16 hours, so forecasts reach 8 hours ahead. */
+const MAX_READING_AGE_S = 57_600;
+/**
+ * No forecast is made once the newest reading is older than this: three times the interval between host queries
+ * (evict/ask-hosts.ts).
+ */
 const STALE_S = 900;
-/** ... unless it is young beside the time in which growth was seen: full collections may be hours apart. */
-const STALE = 0.25;
+/**
+ * The newest reading also stays valid for this fraction of the observed period, because full collections may be hours
+ * apart.
+ */
+const STALE_SPAN_RATIO = 0.25;
 
-/** How full a member is, in parts of 10,000. */
+/** A member's memory usage, in basis points of each pool's limit. */
 interface Levels {
-  /** `free`: there is no limit. `null`: that was not told. */
+  /** `free`: the pool has no limit. `null`: not reported. */
   readonly classes: number | 'free' | null;
   readonly heap: number | null;
-  /** How many full collections there were, when it is not told what each of them has left. */
+  /** The number of full collections so far. Present when the source does not report heap usage after each collection. */
   readonly collections?: number;
-  /** How long ago the last one of them ended. */
+  /** Seconds since the last full collection ended. */
   readonly sinceS?: number;
 }
 
-const NOTHING: Levels = { classes: null, heap: null };
+const NO_LEVELS: Levels = { classes: null, heap: null };
 
-/** What its metrics say. `null`: there is nothing that tells of it. */
+/** The memory usage that the member's metrics report; `null`: none. */
 export const toldIn = (instanceId: InstanceId, rounds: readonly Round[]): Levels | null => {
   const all = rounds.filter(isSighted).flatMap(({ findings }): readonly Levels[] => {
     const memory = findings[instanceId]?.memory;
     if (memory?.answer !== 'ok') return [];
     const { metaspace, heapAfterGc } = memory.value;
     const isFree = metaspace !== null && metaspace.maxBytes === null;
-    const classes = isFree ? 'free' : keptShareOf(metaspace);
-    const heap = keptShareOf(heapAfterGc);
-    // Then its host is asked, which tells what collections have left.
+    const classes = isFree ? 'free' : retainedLevelOf(metaspace);
+    const heap = retainedLevelOf(heapAfterGc);
+    // Without usable metrics, the host is queried for the usage after collections instead.
     return classes === null && heap === null ? [] : [{ classes, heap }];
   });
   return all.find(({ classes }) => classes !== null) ?? all[0] ?? null;
 };
 
-const keptShareOf = (pool: Pool | null): number | null => {
+const retainedLevelOf = (pool: Pool | null): number | null => {
   const { usedBytes, maxBytes, hasGarbage } = pool ?? { usedBytes: 0, maxBytes: null };
-  // More than there is room for is no reading of such a pool.
+  // A reading above the limit is invalid.
   return hasGarbage !== true && maxBytes !== null && maxBytes > 0 && usedBytes <= maxBytes
     ? Math.round((10_000 * usedBytes) / maxBytes)
     : null;
 };
 
-/** What a host says behind its first word: infra/documents/counters.sh, `memory_of`. `null`: nothing of memory. */
+/** Parses the memory fields of a host report (`memory_of` in infra/documents/counters.sh); `null`: the report has none. */
 export const toldByHost = (words: string): Levels | null => {
-  const told = new Map(
+  const reported = new Map(
     [...words.matchAll(/ (classes|heap|collections|since)=(free|\d{1,5})\b/g)].map(
       ([, name, value]) => [name, value === 'free' ? value : Number(value)] as const,
     ),
   );
   const [classes, heap, collections, sinceS] = [
-    told.get('classes'),
-    told.get('heap'),
-    told.get('collections'),
-    told.get('since'),
+    reported.get('classes'),
+    reported.get('heap'),
+    reported.get('collections'),
+    reported.get('since'),
   ];
-  if (told.size === 0) return null;
+  if (reported.size === 0) return null;
   return {
-    // 0 until the JVM first writes its counters.
+    // The value is 0 until the JVM first writes its counters.
     classes: classes || null,
-    // Without a count there is no telling garbage from what is kept.
+    // Without a collection count, garbage cannot be distinguished from live data.
     heap: typeof heap === 'number' && collections !== undefined ? heap : null,
     ...(typeof collections === 'number' && { collections }),
     ...(typeof sinceS === 'number' && { sinceS }),
   };
 };
 
-/** @param before of the same process */
+/** Adds a reading to the memory usage history of one process. */
 export const fillingAfter = (
   { isFree: wasFree, ...before }: Filling,
-  told: Levels | null,
+  reported: Levels | null,
   nowMs: number,
 ): Filling => {
-  const { classes, heap, collections, sinceS } = told ?? NOTHING;
+  const { classes, heap, collections, sinceS } = reported ?? NO_LEVELS;
   const isFree = classes === null ? wasFree === true : classes === 'free';
-  // Between two collections the heap only fills with garbage: what counts is how full each one has left it.
+  // Between collections the heap fills with garbage, so only the level after a collection counts.
   const isCollected =
     collections === undefined
       ? heap !== before.heap[0]?.full
@@ -133,22 +146,28 @@ export const fillingAfter = (
   };
 };
 
-/** Of the time between two full collections: so little garbage comes in this part of it that growth is told from it. */
-const JUST = 0.1;
+/**
+ * Within this fraction of the time between two full collections, too little garbage accumulates to be mistaken for
+ * growth.
+ */
+const JUST_COLLECTED_RATIO = 0.1;
 
-/** Hosts may be asked nearly as often as there are full collections: a bit later after each of them, which would pass for growth. */
+/**
+ * Whether the reading was taken just after a full collection. Host queries may be nearly as frequent as collections,
+ * and so fall a little later after each one. The additional garbage would look like growth.
+ */
 const isJustCollected = (
   { collections: before = Infinity, collectedAtS = Infinity }: Filling,
   { collections, sinceS = Infinity }: { collections: number; sinceS: number | undefined },
   nowS: number,
 ): boolean =>
   collections > before &&
-  // It is told in whole seconds.
-  sinceS + 1 <= (JUST * (nowS - sinceS - collectedAtS)) / (collections - before);
+  // The host reports whole seconds, so one second is added for rounding.
+  sinceS + 1 <= (JUST_COLLECTED_RATIO * (nowS - sinceS - collectedAtS)) / (collections - before);
 
 export const UNTOLD: Filling = { classes: [], heap: [] };
 
-/** Readings with this one, the newest first. @param before of the same process */
+/** Adds a reading to the earlier readings of the same process, newest first, and thins out the older ones. */
 export const withReading = (
   before: readonly Fullness[],
   full: number | null,
@@ -156,50 +175,52 @@ export const withReading = (
 ): readonly Fullness[] => {
   const atS = Math.round(nowMs / 1000);
   const [last] = before;
-  if (full === null || (last !== undefined && atS - last.atS < STEP_S)) return before;
-  // Classes were unloaded, or the clock was set: what was seen before tells nothing of what comes.
+  if (full === null || (last !== undefined && atS - last.atS < READING_INTERVAL_S)) return before;
+  // After a drop in usage (such as class unloading) or a clock change, earlier readings predict nothing.
   const isOther = last !== undefined && (full < 0.9 * last.full || atS < last.atS);
   const kept: Fullness[] = [{ atS, full }];
   for (const [at, each] of (isOther ? [] : before).entries()) {
     const next = before[at + 1];
     const ageS = atS - (kept.at(-1)?.atS ?? atS);
-    // The one behind it is near enough to the one before it.
-    const isNeeded = next === undefined || atS - next.atS > Math.max(2 * ageS, 2 * STEP_S);
-    if (isNeeded && atS - each.atS <= LONGEST_S) kept.push(each);
+    // A reading is dropped when the next older one is close enough to the last one kept.
+    const isNeeded =
+      next === undefined || atS - next.atS > Math.max(2 * ageS, 2 * READING_INTERVAL_S);
+    if (isNeeded && atS - each.atS <= MAX_READING_AGE_S) kept.push(each);
   }
   return kept;
 };
 
 /**
- * In how many ms from its newest reading on a pool will be full; `null`: that cannot be foreseen.
+ * The time in ms from the newest reading until the pool is full; `null`: no forecast is possible.
  *
- * @param isTold it was foreseen before: then it takes more to take it back, so that people hear of it once
+ * @param wasForecast a shortage was already forecast. Less evidence then sustains it, so that operators are notified
+ * only once.
  */
 export const fullIn = (
   readings: readonly Fullness[],
-  isTold: boolean,
+  wasForecast: boolean,
   pool: PoolName = 'classes',
 ): number | null => {
   const [now] = readings;
-  if (now === undefined || readings.length < READINGS) return null;
-  if (pool === 'heap' && !isTold && now.full < HEAP_FLOOR.told) return null;
+  if (now === undefined || readings.length < MIN_READINGS) return null;
+  if (pool === 'heap' && !wasForecast && now.full < HEAP_FLOOR.told) return null;
   const forecasts = readings.slice(1).map((middle) => {
     const spanS = now.atS - middle.atS;
-    const first = readings.find(({ atS }) => middle.atS - atS >= SHARE * spanS);
+    const first = readings.find(({ atS }) => middle.atS - atS >= MIN_EARLIER_SPAN_RATIO * spanS);
     if (first === undefined || !isSteady(readings, { now, middle, first })) return null;
-    return forecast({ now, middle, first }, isTold ? 1 : AHEAD, FULL[pool]);
+    return forecast({ now, middle, first }, wasForecast ? 1 : HORIZON_RATIO, FULL_LEVEL[pool]);
   });
-  // Growth over a long time counts for more than that of the last minutes.
+  // A long-term trend takes precedence over that of the last few minutes.
   return forecasts.findLast((ms) => ms !== null) ?? null;
 };
 
-/** How far ahead growth is foreseen, as a part of the time in which it was seen. */
-const AHEAD = 0.5;
-/** The earlier stretch is at least as long as this part of the later one. */
-const SHARE = 0.6;
+/** The forecast horizon, as a fraction of the time over which growth was observed. */
+const HORIZON_RATIO = 0.5;
+/** The earlier interval must be at least this fraction of the later one. */
+const MIN_EARLIER_SPAN_RATIO = 0.6;
 
-/** It grew all the time: not at one go, as classes of a new page do, and not up and down. */
-const isSteady = (readings: readonly Fullness[], { now, middle, first }: Stretches): boolean => {
+/** Usage grew steadily: not in one burst (as when a new page loads its classes), and without large drops. */
+const isSteady = (readings: readonly Fullness[], { now, middle, first }: Intervals): boolean => {
   const spanS = now.atS - middle.atS;
   const between = readings.find(({ atS }) => now.atS - atS >= spanS / 4);
   const least = (now.full - middle.full) / 8;
@@ -213,29 +234,30 @@ const isSteady = (readings: readonly Fullness[], { now, middle, first }: Stretch
   return !isBurst && Math.max(...falls) <= (now.full - first.full) / 4;
 };
 
-/** Two that follow each other: from `first` to `middle`, and from there until now. */
-type Stretches = Readonly<Record<'now' | 'middle' | 'first', Fullness>>;
+/** Two consecutive intervals: from `first` to `middle`, and from `middle` to `now`. */
+type Intervals = Readonly<Record<'now' | 'middle' | 'first', Fullness>>;
 
 const forecast = (
-  { now, middle, first }: Stretches,
+  { now, middle, first }: Intervals,
   ahead: number,
   full: number,
 ): number | null => {
   const spanS = now.atS - middle.atS;
-  // Readings may be hours apart: growth of the last minutes is no growth of hours.
+  // Readings may be hours apart, so a few minutes of growth must not count as hours of growth.
   const seenS = Math.min(now.atS - first.atS, 3 * spanS);
   const grown = now.full - middle.full;
   const grownBefore = middle.full - first.full;
-  if (seenS < SHORTEST_S || grown < LEAST_GROWTH || grownBefore < LEAST_GROWTH) return null;
-  const pace = grown / spanS;
-  // Each stretch grows by this part of the one before it. A leak that becomes quicker is not waited for.
-  const ratio = Math.min(1, pace / (grownBefore / (middle.atS - first.atS)));
+  if (seenS < MIN_GROWTH_SPAN_S || grown < LEAST_GROWTH || grownBefore < LEAST_GROWTH) return null;
+  const rate = grown / spanS;
+  // Each interval is assumed to grow by this fraction of the previous one. Accelerating growth is extrapolated
+  // linearly.
+  const ratio = Math.min(1, rate / (grownBefore / (middle.atS - first.atS)));
   const left = Math.max(0, full - now.full);
-  const leftS = ratio === 1 ? left / pace : spansUntil(left / grown, ratio) * spanS;
+  const leftS = ratio === 1 ? left / rate : spansUntil(left / grown, ratio) * spanS;
   return leftS <= ahead * seenS ? 1000 * leftS : null;
 };
 
-/** After how many stretches a growth of 1, then `ratio`, then its square and so on comes to `sum`; Infinity: it never does. */
+/** The number of intervals after which `ratio` + `ratio`² + ... reaches `sum`; Infinity: it never does. */
 const spansUntil = (sum: number, ratio: number): number => {
   const rest = 1 - (sum * (1 - ratio)) / ratio;
   return rest <= 0 ? Number.POSITIVE_INFINITY : Math.log(rest) / Math.log(ratio);
@@ -244,14 +266,15 @@ const spansUntil = (sum: number, ratio: number): number => {
 type Member = Pick<NodeMemory, 'filling' | 'condition'>;
 
 /**
- * Of one member, from one look to the next; `null`: none is foreseen.
+ * The member's earliest forecast memory shortage; `null`: there is none.
  *
- * @param isTold it was foreseen before, or others fill as well: then less evidence will do
+ * @param wasForecast a shortage was already forecast, or other members are filling up too. Less evidence is then
+ * required.
  */
 export const shortageOf = (
   { filling, condition }: Member,
   nowMs: number,
-  isTold = condition === 'Impaired' || condition === 'Retiring',
+  wasForecast = condition === 'Impaired' || condition === 'Retiring',
 ): Shortage | null => {
   if (filling === undefined) return null;
   const [first] = (['classes', 'heap'] as const)
@@ -259,20 +282,23 @@ export const shortageOf = (
       const readings = filling[pool];
       const newestS = readings[0]?.atS ?? 0;
       const agedMs = nowMs - 1000 * newestS;
-      const freshS = Math.max(STALE_S, STALE * (newestS - (readings.at(-1)?.atS ?? 0)));
-      const leftMs = agedMs > 1000 * freshS ? null : fullIn(readings, isTold, pool);
-      return leftMs === null ? [] : [{ of: WORDS[pool], inMs: Math.max(0, leftMs - agedMs) }];
+      const freshS = Math.max(STALE_S, STALE_SPAN_RATIO * (newestS - (readings.at(-1)?.atS ?? 0)));
+      const leftMs = agedMs > 1000 * freshS ? null : fullIn(readings, wasForecast, pool);
+      return leftMs === null ? [] : [{ of: POOL_LABELS[pool], inMs: Math.max(0, leftMs - agedMs) }];
     })
     .toSorted((a, b) => a.inMs - b.inMs);
   return first ?? null;
 };
 
-/** Of a member that fills as most do: only its heap does, and that has room yet. */
+/**
+ * Whether load may explain the growth when most members are filling up: only this member's heap is affected, and it
+ * still has room.
+ */
 export const mayBeLoad = ({ filling = UNTOLD, condition }: Member, nowMs: number): boolean =>
   (filling.heap[0]?.full ?? 0) < HEAP_FLOOR.shared &&
   shortageOf({ filling: { ...filling, heap: [] }, condition }, nowMs) === null;
 
-/** While at least one will be full. */
+/** Whether more than half of the members, and at least two, are forecast to run out of memory. */
 export const areMostFilling = (
   judged: readonly { readonly memory: Member }[],
   nowMs: number,
@@ -285,7 +311,7 @@ interface Asked {
   readonly asked?: readonly AskedHost[];
 }
 
-/** What the host says in this look that was asked about a member; empty: nothing. */
+/** The output of the host query for this member, if it succeeded in this tick; otherwise empty. */
 export const answerOf = (
   { asked = [] }: Asked,
   results: readonly CommandResult[],
@@ -296,7 +322,7 @@ export const answerOf = (
   return result?.status === 'succeeded' ? result.detail : '';
 };
 
-/** With the answers that have come. */
+/** Applies the results of completed SSM commands to the host records. */
 const withAnswers = (
   { asked = [] }: Asked,
   results: readonly CommandResult[],
@@ -309,8 +335,9 @@ const withAnswers = (
   });
 
 /**
- * Whether the JVM of a process has no memory left: that is no pause, which passes. @param sinceMs what was asked before was about another
- * process
+ * Whether the host reports that the JVM is out of memory. Unlike a GC pause, that does not pass.
+ *
+ * @param sinceMs when the process was first seen. Earlier queries were about another process.
  */
 export const isExhausted = (
   state: Asked,

@@ -1,25 +1,26 @@
 /**
- * Instances on which more than one member runs. A node is one address, and one member is looked at there. When that one fails, its kill
- * does not take the address off the lists, and to shut the address out or to replace the instance would hit the other one, which may be
- * well. So nothing is done to it, and people are told.
+ * Handles instances that run more than one member. Quorate probes one member per address. If that member fails, killing
+ * it does not remove the address from the member lists, and fencing the address or replacing the instance would also
+ * hit the other member, which may be healthy. So Quorate takes no action and notifies operators.
  *
- * A member that starts again on another port is listed beside its last process until that is dropped, for some seconds: then it is judged
- * as ever. Neighbours stay: of those that were listed together for longer, the one that is left on the lists need not be the one that fails.
+ * A member that restarts on another port is listed beside its previous process for a few seconds, and is diagnosed as
+ * usual afterwards. If two members were listed together for longer, the instance stays protected, because the member
+ * that remains listed may not be the one that fails.
  */
 import type { Address, Instance, InstanceId, Round } from '../observation.ts';
 import type { NodeMemory } from '../side.ts';
 import { type Diagnosis, EVICTABLE } from '../state.ts';
 import { findingsOf } from './round.ts';
 
-/** Hazelcast drops a member as soon as its connection breaks. */
+/** A restart overlaps for less than this, because Hazelcast drops a member as soon as its connection closes. */
 const RESTART_MS = 30_000;
 
-/** Where a member of the core lists more than one. */
+/** The addresses at which the majority partition lists more than one member. */
 export const sharedAddresses = (
   core: readonly InstanceId[],
   rounds: readonly Round[],
 ): ReadonlySet<Address> => {
-  // Nearly always they all have the same list, which came once.
+  // The members nearly always share one list object, so it is checked only once.
   const lists = new Set(core.flatMap((id) => findingsOf(id, rounds).map(({ members }) => members)));
   return new Set(
     [...lists].flatMap((members) =>
@@ -49,20 +50,23 @@ export const neighbourAfter = (
     return { neighbour: { sinceMs: before?.sinceMs ?? nowMs, untilMs: nowMs } };
   }
   if (before == null) return {};
-  const isLeft =
+  const mayRemainListed =
     before.untilMs - before.sinceMs >= RESTART_MS &&
-    // Where members go by names, the one that is left has none that is known.
+    // Where lists are translated by UUID, the remaining member's UUID is unknown, so it appears at an unknown address.
     (listed.has(address) || hasStrangers) &&
     !core.includes(instanceId);
-  return { neighbour: isLeft ? before : null };
+  return { neighbour: mayRemainListed ? before : null };
 };
 
 export const ONE_EACH = 'run one member an instance';
 
-type Named = Pick<Diagnosis, 'condition' | 'because' | 'shortage' | 'isLeftToPeople'>;
+type NodeAssessment = Pick<Diagnosis, 'condition' | 'because' | 'shortage' | 'isLeftToPeople'>;
 
-/** What fails on such an instance is for people to deal with. */
-export const sparingNeighbour = (found: Named, { neighbour }: Neighbour): Named =>
+/** A failure on an instance with several members is left to operators. */
+export const sparingNeighbour = (
+  found: NodeAssessment,
+  { neighbour }: Neighbour,
+): NodeAssessment =>
   neighbour == null || !EVICTABLE.includes(found.condition)
     ? found
     : {

@@ -1,10 +1,10 @@
 /**
- * The condition of a node.
+ * Determines the condition of one member.
  *
- * A node keeps its condition while it is within its tolerance; the suspicion is reported beside it.
- * After the tolerance it becomes a `Zombie` when the core still lists it (it hurts the others), `Stuck`
- * when it answers and does no work, `Dead` when no member lists it, and `Unreachable` when the witnesses do
- * not agree. A node that works may still be an `Island`, `Severed` or `Impaired`.
+ * A failing member keeps its previous condition while it is within its tolerance, and the suspicion is reported
+ * alongside. After the tolerance it becomes `Zombie` if the cluster still lists it (and so waits for it), `Stuck` if it
+ * answers but its partition threads are stalled, `Dead` if no member lists it, and `Unreachable` if the sources
+ * disagree. A member that passes its probes can still be `Island`, `Severed` or `Impaired`.
  */
 
 import {
@@ -38,7 +38,7 @@ import {
 } from './round.ts';
 import { isOtherProcess, lastedWholeTolerance, suspicionOf, type Timers } from './timers.ts';
 
-/** One instance with what this round says of it, before it has a name. */
+/** One instance with the results of this probe round, before it is given a condition. */
 export interface Judged {
   readonly instance: Instance;
   readonly memory: NodeMemory;
@@ -49,23 +49,26 @@ export interface Judged {
 export interface Core {
   readonly core: readonly InstanceId[];
   readonly addresses: readonly Address[];
-  /** All that any of them lists. */
+  /** Every address that a member of the majority partition (`core`) lists. */
   readonly listed: ReadonlySet<Address>;
-  /** Where any of them lists more than one member. */
+  /** The addresses at which more than one member is listed. */
   readonly shared: ReadonlySet<Address>;
-  /** They list members at addresses that are not of the group. */
+  /** The majority partition lists addresses that belong to no instance of the group. */
   readonly hasStrangers: boolean;
-  /** Nodes that no member of the core lists, and whose application fails while the core's serves users. */
+  /**
+   * Members that the majority partition does not list, and whose application fails while the partition still serves
+   * requests.
+   */
   readonly failingOutside: readonly InstanceId[];
 }
 
 export interface ClusterContext extends Core, Pick<State, 'retirement' | 'asked'> {
   readonly policy: Policy;
   readonly observation: Observation;
-  /** Instances, this one aside, that are not seen to work or that the load balancer finds unhealthy. */
+  /** The other instances that are not known to be healthy, or that fail the load balancer's health check. */
   readonly troubled: readonly InstanceId[];
   readonly cuts: readonly Cut[];
-  /** Most members run out of memory. */
+  /** Most members are forecast to run out of memory. */
   readonly isEachFilling: boolean;
 }
 
@@ -73,33 +76,35 @@ export const diagnoseNode = (judged: Judged, context: ClusterContext): Diagnosis
   const { policy, observation } = context;
   const { instance, memory, verdict, timers } = judged;
   const cause = verdict.verdict === 'fails' ? verdict.cause : '';
-  const failing = withoutNeedlessWait(suspicionOf(policy, timers, cause), judged, context);
+  const failing = withShortenedTolerance(suspicionOf(policy, timers, cause), judged, context);
   const isOverdue = failing !== null && observation.nowMs >= failing.ripeAtMs;
-  const crawling = isOverdue ? null : crawlingWhileListed(judged, context);
-  const suspicion = crawling ?? failing ?? suspicionOfWorking(judged, context);
+  const crawling = isOverdue ? null : severeLatencySuspicion(judged, context);
+  const suspicion = crawling ?? failing ?? suspicionOfHealthyMember(judged, context);
   const found = sparingNeighbour(
-    crawling === null ? conditionOf(judged, context) : named('Stuck', crawling.cause),
+    crawling === null ? conditionOf(judged, context) : assessed('Stuck', crawling.cause),
     memory,
   );
   const isUnresponsive =
-    isOverdue && failing.evidence !== 'stuck' && contentObservers(judged, policy).length === 0;
-  const ripe = suspicion === null || observation.nowMs >= suspicion.ripeAtMs;
-  const patient = !ripe && memory.condition !== 'Unknown';
+    isOverdue &&
+    failing.evidence !== 'stuck' &&
+    probersWithGoodAnswers(judged, policy).length === 0;
+  const isToleranceOver = suspicion === null || observation.nowMs >= suspicion.ripeAtMs;
+  const keepsCondition = !isToleranceOver && memory.condition !== 'Unknown';
   return {
     instanceId: instance.instanceId,
     address: instance.address,
-    condition: patient ? memory.condition : found.condition,
+    condition: keepsCondition ? memory.condition : found.condition,
     suspicion,
     because: found.because,
     hostSilent: isHostSilent(judged, context),
     ...(found.shortage !== undefined && { shortage: found.shortage }),
-    ...(found.isLeftToPeople === true && !patient && { isLeftToPeople: true }),
+    ...(found.isLeftToPeople === true && !keepsCondition && { isLeftToPeople: true }),
     ...(!isUnresponsive && mayHoldData(judged, context) && { isResponsive: true }),
     ...slownessOf(memory),
   };
 };
 
-const crawlingWhileListed = (
+const severeLatencySuspicion = (
   { instance, memory, verdict }: Judged,
   { listed }: ClusterContext,
 ): Suspicion | null =>
@@ -114,26 +119,27 @@ const isAnswering = (verdict: Verdict): boolean =>
 const isRefused = ({ byObserver }: Verdict): boolean =>
   byObserver.some((each) => each.says === 'fails' && each.isRefused === true);
 
-/** A process has answered, is still there as far as is known, and has memory left. */
+/** The process has answered at some time, is not known to have exited, and is not out of memory. */
 const mayHoldData = (judged: Judged, context: ClusterContext): boolean => {
   const { instance, memory, verdict } = judged;
-  if (hasNoMemory(judged, context) || isDown(instance)) return false;
+  if (isOutOfMemory(judged, context) || isDown(instance)) return false;
   const isGone = isRefused(verdict) && observersOf(verdict.byObserver, 'works').length === 0;
   return isAnswering(verdict) || (memory.hasWorked && !isGone);
 };
 
 /**
- * A tolerance waits for a pause to pass, which is of no use in two cases. A JVM without memory does not recover. A silent member that
- * its peers have dropped would wake as an island, and merge stale data later. Where no process listens, a new one may be starting.
+ * The tolerance exists to wait out a pause, which is pointless in two cases. A JVM that is out of memory does not
+ * recover. A silent member that its peers have dropped would resume as an island and later merge stale data. A refused
+ * connection never shortens the tolerance, because a new process may be starting.
  */
-const withoutNeedlessWait = (
+const withShortenedTolerance = (
   suspicion: Suspicion | null,
   judged: Judged,
   context: ClusterContext,
 ): Suspicion | null => {
   if (suspicion === null || isRefused(judged.verdict)) return suspicion;
   const { ripeAtMs, sinceMs, cause } = suspicion;
-  if (hasNoMemory(judged, context)) {
+  if (isOutOfMemory(judged, context)) {
     const exhausted = `${cause}, and its JVM has no memory left`;
     const atMs = Math.min(context.observation.nowMs, ripeAtMs);
     return { ...suspicion, ripeAtMs: atMs, cause: exhausted };
@@ -151,11 +157,13 @@ const isHanging = ({ memory, verdict, timers }: Judged): boolean =>
   !isOtherProcess({ ...memory, failingSinceMs: timers.failingSinceMs }) &&
   verdict.byObserver.every((each) => each.says === 'fails' && each.evidence === 'silence');
 
-const hasNoMemory = ({ instance, memory }: Judged, context: ClusterContext): boolean =>
+const isOutOfMemory = ({ instance, memory }: Judged, context: ClusterContext): boolean =>
   isExhausted(context, context.observation.commands, instance.instanceId, memory.uuidSinceMs);
 
-/** Evidence against a member that answers well: it works apart from the core, or no peer reaches it. */
-const suspicionOfWorking = (
+/**
+ * The suspicion against a member that passes its probes: it runs outside the majority partition, or no peer reaches it.
+ */
+const suspicionOfHealthyMember = (
   { instance, memory }: Judged,
   context: ClusterContext,
 ): Suspicion | null => {
@@ -176,42 +184,45 @@ const suspicionOfWorking = (
       };
 };
 
-/** Where members have no uuid (Hazelcast 2.x), they need some seconds to rejoin after a restart. */
+/**
+ * Members without a UUID (Hazelcast 2.x) get longer: a restart cannot be recognised, and rejoining takes several
+ * seconds.
+ */
 const islandToleranceMs = (policy: Policy, { uuid }: NodeMemory): number =>
   uuid === '' ? policy.silenceToleranceMs + policy.stableAfterMs : policy.faultToleranceMs;
 
-type Named = Pick<Diagnosis, 'condition' | 'because' | 'shortage' | 'isLeftToPeople'>;
+type NodeAssessment = Pick<Diagnosis, 'condition' | 'because' | 'shortage' | 'isLeftToPeople'>;
 
-const named = (condition: Diagnosis['condition'], because: string): Named => ({
+const assessed = (condition: Diagnosis['condition'], because: string): NodeAssessment => ({
   condition,
   because,
 });
 
-const conditionOf = (judged: Judged, context: ClusterContext): Named => {
+const conditionOf = (judged: Judged, context: ClusterContext): NodeAssessment => {
   const { policy, observation } = context;
   const { instance, verdict, timers } = judged;
-  if (isLeaving(instance) && !hurtsWhileDraining(judged, context)) {
+  if (isLeaving(instance) && !endangersClusterWhileDraining(judged, context)) {
     const leaving = isDetached(instance)
       ? 'is outside the group'
       : `is leaving the group (${instance.lifecycle}, ${instance.ec2State})`;
-    // Others decide about it. In standby that may take for ever, and its peers wait for it.
+    // Quorate does not manage this instance. In Standby it may stay indefinitely while its peers wait for it.
     const isLeftToPeople =
       (isSetAside(instance) || isDetached(instance)) &&
       verdict.verdict === 'fails' &&
       context.listed.has(instance.address);
-    if (!isLeftToPeople) return named('Unknown', leaving);
+    if (!isLeftToPeople) return assessed('Unknown', leaving);
     const order = `npx quorate evict ${instance.instanceId} --reason "..."`;
     const because = `${leaving}, but ${verdict.cause}, and the cluster waits for it: ${order}`;
-    return { ...named('Unknown', because), isLeftToPeople };
+    return { ...assessed('Unknown', because), isLeftToPeople };
   }
   switch (verdict.verdict) {
     case 'unseen':
-      return { condition: 'Unknown', because: unseenBecause(observation) };
+      return { condition: 'Unknown', because: unseenReason(observation) };
     case 'works': {
       const lost = observersOf(verdict.byObserver, 'unreached');
       const sinceMs = Object.values(timers.streaks).map((streak) => streak.sinceMs);
       if (observation.nowMs - Math.min(...sinceMs) >= policy.faultToleranceMs) {
-        return named('Unreachable', `responds, but ${lost.join(' and ')} cannot reach it`);
+        return assessed('Unreachable', `responds, but ${lost.join(' and ')} cannot reach it`);
       }
       return conditionOfWorking(judged, context);
     }
@@ -224,10 +235,10 @@ const conditionOf = (judged: Judged, context: ClusterContext): Named => {
 };
 
 /**
- * Auto Scaling lets a member drain for minutes. One that leaves gracefully answers until the end. One that hangs or stalls meanwhile
- * holds up the others, and one that they have dropped can still merge stale data.
+ * Auto Scaling lets a member drain for minutes. A member that leaves gracefully answers until the end. A member that
+ * hangs or stalls meanwhile blocks its peers, and a member that they have dropped can still merge stale data.
  */
-const hurtsWhileDraining = (judged: Judged, { listed }: ClusterContext): boolean => {
+const endangersClusterWhileDraining = (judged: Judged, { listed }: ClusterContext): boolean => {
   const { instance, memory, verdict } = judged;
   if (!isDraining(instance) || !memory.hasWorked) return false;
   if (!listed.has(instance.address)) return isHanging(judged) || memory.strayingSinceMs !== null;
@@ -237,12 +248,12 @@ const hurtsWhileDraining = (judged: Judged, { listed }: ClusterContext): boolean
   );
 };
 
-const unseenBecause = ({ rounds }: Observation): string => {
+const unseenReason = ({ rounds }: Observation): string => {
   const missed = rounds.flatMap((round) => ('missed' in round ? [round.missed] : []));
   return ['no prober has seen it', ...missed.slice(0, 1)].join(': ');
 };
 
-const conditionOfWorking = (judged: Judged, context: ClusterContext): Named => {
+const conditionOfWorking = (judged: Judged, context: ClusterContext): NodeAssessment => {
   const { instance, memory } = judged;
   const { policy, observation, core, listed } = context;
   const { nowMs, rounds } = observation;
@@ -256,67 +267,75 @@ const conditionOfWorking = (judged: Judged, context: ClusterContext): Named => {
       const others = context.isEachFilling ? `, as most members do: look at ${cause}` : '';
       const because = `responds, but runs out of ${of} in ${seconds(inMs)}${others}`;
       const isShared = context.isEachFilling;
-      return { ...named('Impaired', because), shortage: { ...shortage, isShared } };
+      return { ...assessed('Impaired', because), shortage: { ...shortage, isShared } };
     }
     const remarks = [remarkOf(instance.instanceId, rounds), neighbourRemark(memory)];
     const because = `${found.because}${remarks.join('')}`;
     return found.condition === 'Healthy' ? { ...found, because } : found;
   }
   const unread = listRemedy(instance.instanceId, rounds);
-  if (unread !== null) return named('Unknown', unread);
+  if (unread !== null) return assessed('Unknown', unread);
   const nameless = selfRemedy(instance, memory.view ?? [], rounds);
-  if (nameless !== null) return named('Unknown', nameless);
+  if (nameless !== null) return assessed('Unknown', nameless);
   if (isJoining(policy, judged, nowMs) && (memory.view === null || !listed.has(instance.address))) {
-    return named('Starting', 'responds, but has not joined the cluster yet');
+    return assessed('Starting', 'responds, but has not joined the cluster yet');
   }
   if (core.length === 0 || memory.view === null) {
-    return named('Unknown', 'responds, but no member list is confirmed yet');
+    return assessed('Unknown', 'responds, but no member list is confirmed yet');
   }
   if (memory.strayingSinceMs === null) {
-    return named('Unknown', 'responds, but it and the cluster do not list each other');
+    return assessed('Unknown', 'responds, but it and the cluster do not list each other');
   }
   if (context.failingOutside.includes(instance.instanceId)) {
     const because = 'lists the cluster, which has dropped it, and its application fails';
-    return named('Island', because);
+    return assessed('Island', because);
   }
   const others = memory.view.length - 1;
   const place = others === 0 ? 'alone' : `in a cluster of ${memory.view.length}`;
-  return named('Island', `runs ${place}, separately from the cluster`);
+  return assessed('Island', `runs ${place}, separately from the cluster`);
 };
 
-/** A working member of the core. */
-const conditionOfMember = (judged: Judged, context: ClusterContext): Named => {
+/** The condition of a member that passes its probes and is in the majority partition. */
+const conditionOfMember = (judged: Judged, context: ClusterContext): NodeAssessment => {
   const { policy, observation } = context;
   const { nowMs } = observation;
   const { instanceId, impairments } = judged.instance;
   if (instanceId === context.retirement?.instanceId) {
-    return named('Retiring', 'is healthy, and is being replaced gracefully');
+    return assessed('Retiring', 'is healthy, and is being replaced gracefully');
   }
   if (unreachedSince(instanceId, context, nowMs) !== null) {
-    return named('Zombie', 'answers probes, but no peer can reach it');
+    return assessed('Zombie', 'answers probes, but no peer can reach it');
   }
   const cut = cutOff(instanceId, context.cuts, nowMs - policy.faultToleranceMs).filter((id) =>
     context.core.includes(id),
   );
-  if (cut.length > 0) return named('Severed', `responds, but its link to ${cut.join(', ')} is cut`);
+  if (cut.length > 0)
+    return assessed('Severed', `responds, but its link to ${cut.join(', ')} is cut`);
   const [impairment] = impairments;
-  if (impairment === undefined && isUnserved(judged, nowMs)) {
-    return named('Impaired', `responds, but ${UNSERVED}`);
+  if (impairment === undefined && hasApplicationFailedTooLong(judged, nowMs)) {
+    return assessed('Impaired', `responds, but ${APPLICATION_FAILURE_REASON}`);
   }
   return impairment === undefined
-    ? named('Healthy', 'is a healthy cluster member')
-    : named('Impaired', `responds, but AWS says ${describeImpairment(impairment, nowMs)}`);
+    ? assessed('Healthy', 'is a healthy cluster member')
+    : assessed('Impaired', `responds, but AWS says ${describeImpairment(impairment, nowMs)}`);
 };
 
-/** How long the application of one member alone may fail. It may warm up, or be deployed in place: a new instance takes as long. */
-const UNSERVED_MS = 300_000;
+/**
+ * How long the application may fail on a single member. It may be warming up or being deployed in place, and a new
+ * instance would take as long.
+ */
+const APPLICATION_FAILURE_TOLERANCE_MS = 300_000;
 
-const UNSERVED = 'its application has failed for 5 min, while the others serve';
+const APPLICATION_FAILURE_REASON = 'its application has failed for 5 min, while the others serve';
 
-/** Counted from when the member was first seen to work without a break: what was not looked at counts for nothing. */
-const isUnserved = ({ memory: { unservedSinceMs }, timers }: Judged, nowMs: number): boolean =>
+/** Only time in which the member was continuously observed to be healthy counts. */
+const hasApplicationFailedTooLong = (
+  { memory: { unservedSinceMs }, timers }: Judged,
+  nowMs: number,
+): boolean =>
   unservedSinceMs != null &&
-  nowMs - Math.max(unservedSinceMs, timers.worksSinceMs ?? nowMs) >= UNSERVED_MS;
+  nowMs - Math.max(unservedSinceMs, timers.worksSinceMs ?? nowMs) >=
+    APPLICATION_FAILURE_TOLERANCE_MS;
 
 export const describeImpairment = ({ kind, code, atMs }: Impairment, nowMs: number): string => {
   const words = {
@@ -328,37 +347,37 @@ export const describeImpairment = ({ kind, code, atMs }: Impairment, nowMs: numb
   return atMs === null ? words[kind] : `${words[kind]}, in ${seconds(Math.max(0, atMs - nowMs))}`;
 };
 
-interface Apart {
+interface IslandCandidate {
   readonly instance: Instance;
   readonly memory: NodeMemory;
   readonly isWorking: boolean;
 }
 
 /**
- * Works but has not joined yet: launched or restarted within the start-up grace. One that lost the core and runs on alone looks healthy to
- * every probe, and acknowledges writes that no other member sees. One that restarts looks the same until it has joined. The uuid tells them
- * apart: a new process has a new one.
+ * The process was launched or restarted within the startup grace period and has not joined yet. A member that has lost
+ * the cluster and runs alone passes every probe, and acknowledges writes that no other member sees. A restarted member
+ * looks the same until it joins. The UUID tells them apart, because a new process has a new UUID.
  */
 const isJoining = (
   policy: Policy,
-  { instance, memory }: Pick<Apart, 'instance' | 'memory'>,
+  { instance, memory }: Pick<IslandCandidate, 'instance' | 'memory'>,
   nowMs: number,
 ): boolean => {
   const isSameProcess = memory.coreUuid !== null && memory.coreUuid === memory.uuid;
-  const bornAtMs = Math.max(instance.launchedAtMs, memory.uuidSinceMs);
-  return !isSameProcess && nowMs - bornAtMs < policy.startupGraceMs;
+  const startedAtMs = Math.max(instance.launchedAtMs, memory.uuidSinceMs);
+  return !isSameProcess && nowMs - startedAtMs < policy.startupGraceMs;
 };
 
-/** Since when it has lived apart from the core; `null` when it does not. */
+/** The time since which the member has run outside the majority partition; `null`: it does not. */
 export const islandSince = (
   policy: Policy,
-  member: Apart,
+  member: IslandCandidate,
   { core, addresses, failingOutside }: Core,
   nowMs: number,
 ): number | null => {
   const { instance, memory, isWorking } = member;
   const list = memory.view ?? [];
-  // With another address on its own list it may be known by that one.
+  // A member that lists itself under another address may be known to its peers by that address.
   const isItself = list.length === 0 || list.includes(instance.address);
   const isApart =
     isWorking &&
@@ -366,18 +385,18 @@ export const islandSince = (
     isItself &&
     core.length > 0 &&
     !core.includes(instance.instanceId) &&
-    // A member that lists some of them is with them, even if its list is torn or wrong: unless they know nothing of it, and
-    // its users feel that.
+    // A member that lists part of the majority partition belongs to it, even if its list is inconsistent, unless the
+    // partition does not list the member and the member's application fails.
     (!list.some((address) => addresses.includes(address)) ||
       failingOutside.includes(instance.instanceId)) &&
     !isJoining(policy, member, nowMs);
   return isApart ? (memory.strayingSinceMs ?? nowMs) : null;
 };
 
-const conditionOfFailing = (judged: Judged, context: ClusterContext): Named => {
+const conditionOfFailing = (judged: Judged, context: ClusterContext): NodeAssessment => {
   const { instance, memory, verdict, timers } = judged;
   const { policy, observation, core, listed } = context;
-  if (verdict.verdict !== 'fails') return named('Unknown', 'is not failing');
+  if (verdict.verdict !== 'fails') return assessed('Unknown', 'is not failing');
   const stall = verdict.byObserver.find(
     (each) => each.says === 'fails' && each.evidence === 'stuck',
   );
@@ -386,70 +405,72 @@ const conditionOfFailing = (judged: Judged, context: ClusterContext): Named => {
   const isYoung = observation.nowMs - instance.launchedAtMs < policy.startupGraceMs;
   const isStalledAlone = evidence === 'stuck' && core.length === 0;
   if (!memory.hasWorked && !isListed && isYoung && !isStalledAlone) {
-    return named('Starting', `${cause}, within its startup grace`);
+    return assessed('Starting', `${cause}, within its startup grace`);
   }
   if (!memory.hasWorked && isListed && evidence === 'fault') {
-    // A newcomer that the others have let in, perhaps under another port.
-    return named('Unknown', `${cause} and never worked before`);
+    // The cluster has admitted this new member, which may listen on another port.
+    return assessed('Unknown', `${cause} and never worked before`);
   }
-  // Its silence counts from its launch, but it costs the others something only since they have let it in.
+  // A new member's silence is timed from its launch, but affects the cluster only from when it joined.
   const joinedForMs = observation.nowMs - (memory.listedSinceMs ?? observation.nowMs);
-  // So does the next process of one that was started again.
+  // The same applies to a restarted process.
   const isNew = isOtherProcess({ ...memory, failingSinceMs: timers.failingSinceMs });
   if (isNew && isListed && joinedForMs < policy.silenceToleranceMs) {
-    return named('Starting', `${cause}, and has only just joined the cluster`);
+    return assessed('Starting', `${cause}, and has only just joined the cluster`);
   }
   const doubt = disagreementOf(judged, context);
-  if (doubt !== null) return named('Unreachable', `${cause}, ${doubt}`);
-  if (isStalledAlone) return named('Stuck', `${cause}, and no other member is healthy`);
-  if (core.length === 0) return named('Dead', `${cause}, and no other member is healthy`);
-  if (!isListed) return named('Dead', `${cause}, and no other member lists it`);
-  if (evidence === 'stuck') return named('Stuck', `${cause}, and it is still a cluster member`);
-  return named('Zombie', `${cause}, but is still a cluster member`);
+  if (doubt !== null) return assessed('Unreachable', `${cause}, ${doubt}`);
+  if (isStalledAlone) return assessed('Stuck', `${cause}, and no other member is healthy`);
+  if (core.length === 0) return assessed('Dead', `${cause}, and no other member is healthy`);
+  if (!isListed) return assessed('Dead', `${cause}, and no other member lists it`);
+  if (evidence === 'stuck') return assessed('Stuck', `${cause}, and it is still a cluster member`);
+  return assessed('Zombie', `${cause}, but is still a cluster member`);
 };
 
 /**
- * Why the witnesses do not agree; `null`: they agree. They do when all observers complain, and two of them reached the node, or AWS
- * or its peers confirm the failure.
+ * Why the failure is not confirmed; `null`: it is. A failure is confirmed when all probers report it, and either two of
+ * them reached the instance, or AWS, the host or the member's peers also report it.
  */
 const disagreementOf = (judged: Judged, context: ClusterContext): string | null => {
   const { instance, timers } = judged;
   const { policy, core, troubled, cuts } = context;
   const { rounds, nowMs } = context.observation;
-  const complaints = Object.entries(timers.streaks).filter(([, each]) =>
+  const fullStreaks = Object.entries(timers.streaks).filter(([, each]) =>
     lastedWholeTolerance(policy, each),
   );
-  const content = contentObservers(judged, policy);
-  if (content.length > 0) return `but ${content.join(' and ')} gets good answers`;
-  if (complaints.filter(([, { reached }]) => reached).length >= 2) return null;
+  const satisfied = probersWithGoodAnswers(judged, policy);
+  if (satisfied.length > 0) return `but ${satisfied.join(' and ')} gets good answers`;
+  if (fullStreaks.filter(([, { reached }]) => reached).length >= 2) return null;
   if (isDown(instance)) return null;
-  // The JVM's own counters, which its host reads. A peer may still get an answer out of it now and then.
-  if (hasNoMemory(judged, context)) return null;
+  // The host has read this from the JVM's own counters. It counts even if a peer still gets an occasional answer.
+  if (isOutOfMemory(judged, context)) return null;
   const peers = peerVerdict(instance.instanceId, rounds, core);
   if (peers === 'reached')
     return 'but its peers reach it: only the network path from the probers is cut';
-  // A peer that reached it a moment ago may have fallen sick itself: others are asked, if it has.
+  // A peer that reached the member a moment ago may have become unhealthy itself. Waiting lets other peers be asked.
   const lastMs = Math.max(
     ...cuts.flatMap(({ via, to, sinceMs }) =>
       to === instance.instanceId && core.includes(via) ? [sinceMs] : [],
     ),
   );
   if (peers === 'unreached' && nowMs - lastMs >= policy.silenceToleranceMs / 2) return null;
-  // One sick member can make the load balancer's checks of all nodes fail, so beside another sick one they prove nothing.
-  // Auto Scaling's mark outlasts the target, which it takes out of the load balancer at once.
-  const isTold = instance.target === 'unhealthy' || instance.isMarkedUnhealthy === true;
-  if (isTold && (complaints.length >= 2 || troubled.length === 0)) return null;
+  // One unhealthy member can fail the load balancer's check on all members. With another unhealthy member present, that
+  // check counts only if two probers also report the failure.
+  // Auto Scaling deregisters an unhealthy target at once, so its own Unhealthy mark counts as well.
+  const isReportedUnhealthy =
+    instance.target === 'unhealthy' || instance.isMarkedUnhealthy === true;
+  if (isReportedUnhealthy && (fullStreaks.length >= 2 || troubled.length === 0)) return null;
   return 'but no second source confirms it';
 };
 
-/** Probers that get good answers, and that have not complained for a whole tolerance before. */
-const contentObservers = ({ verdict, timers }: Judged, policy: Policy): readonly string[] =>
+/** The probers that get good answers, except those that have just reported failures for a whole tolerance. */
+const probersWithGoodAnswers = ({ verdict, timers }: Judged, policy: Policy): readonly string[] =>
   observersOf(verdict.byObserver, 'works').filter((observer) => {
     const streak = timers.streaks[observer];
     return streak === undefined || !lastedWholeTolerance(policy, streak);
   });
 
-/** No observer reaches the host, and other witnesses agree; or no command can be run on it. */
+/** SSM commands cannot run on the host, or no prober reaches the host and another source confirms the failure. */
 const isHostSilent = (judged: Judged, context: ClusterContext): boolean => {
   const { instance, verdict, timers } = judged;
   if (instance.agentOnline === false || isDown(instance)) return true;
@@ -462,37 +483,38 @@ const isDown = ({ ec2State }: Instance): boolean =>
   ec2State !== 'running' && ec2State !== 'pending';
 
 /**
- * A node that answers and cannot be read. That is our trouble and no fault of its own, so it is `Dead` only once its start-up grace is
- * over, and when its application fails by its own doing, too.
+ * The condition of a member whose answers cannot be read. The cause may be on Quorate's side, so the member is `Dead`
+ * only after its startup grace period, and only if its application also fails for a local reason.
  */
 const conditionOfUnread = (
   { instance, memory }: Judged,
   verdict: Extract<Verdict, { verdict: 'fails' | 'unreadable' }>,
   { policy, observation: { nowMs, rounds }, core, listed }: ClusterContext,
-): Named => {
+): NodeAssessment => {
   const { cause, remedy = '' } = verdict;
-  const unknown = named('Unknown', `${cause}${remedy}`);
+  const unknown = assessed('Unknown', `${cause}${remedy}`);
   if (listed.has(instance.address)) return unknown;
-  // A process that follows one which worked was started again.
-  const bornAtMs = Math.max(instance.launchedAtMs, memory.hasWorked ? memory.uuidSinceMs : 0);
-  if (nowMs - bornAtMs < policy.startupGraceMs) {
-    return named('Starting', `${cause}, within its startup grace`);
+  // If the member was healthy before, this process is a restart and its grace period runs from its own start.
+  const startedAtMs = Math.max(instance.launchedAtMs, memory.hasWorked ? memory.uuidSinceMs : 0);
+  if (nowMs - startedAtMs < policy.startupGraceMs) {
+    return assessed('Starting', `${cause}, within its startup grace`);
   }
-  return verdict.verdict === 'fails' && isItsOwn(instance, rounds, core)
-    ? named('Dead', `${cause}, and it never came up`)
+  return verdict.verdict === 'fails' && isApplicationFailureLocal(instance, rounds, core)
+    ? assessed('Dead', `${cause}, and it never came up`)
     : unknown;
 };
 
 /**
- * One sick member, or a database that is down, fails the application on every node: that accuses no node. It is the node's own
- * fault when members of the core serve meanwhile, or when its application does not even speak to the load balancer.
+ * One unhealthy member or a database outage can fail the application on every member, which implicates none of them.
+ * The failure is local if a member of the majority partition still serves requests, or if the application refuses or
+ * closes every connection.
  */
-const isItsOwn = (
+const isApplicationFailureLocal = (
   { instanceId, target }: Instance,
   rounds: readonly Round[],
   core: readonly InstanceId[],
 ): boolean => {
-  // The path that we call may be wrong.
+  // The load balancer's check passes, so the path that Quorate probes may be wrong.
   if (target === 'healthy') return false;
   const failing = failingApplications(rounds);
   if (core.some((id) => !failing.includes(id))) return true;

@@ -1,66 +1,69 @@
 /**
- * Whether members reach each other. This is the third witness for a node that no observer reaches, and the only one for a cut link
- * between two members that are otherwise reachable.
+ * Evaluates peer checks: whether members can reach each other. Peers are the independent source for a member that no
+ * prober reaches, and the only source for a broken link between two members that are otherwise reachable.
  */
 
 import { type InstanceId, isSighted, type Round } from '../observation.ts';
 import type { Cut, SideMemory } from '../side.ts';
 
-/** One direction between two members, as all observers together found it this round. */
+/** One direction of the link between two members, combined over all probers in this round. */
 interface Link {
   readonly via: InstanceId;
   readonly to: InstanceId;
   readonly open: boolean;
 }
 
-/** One answer proves that the link works; silence counts only when no observer got an answer. */
-const linksOf = (rounds: readonly Round[]): readonly Link[] => {
-  const told = rounds.filter(isSighted).flatMap(({ crossings }) => crossings);
-  const ways = new Map<string, Link>();
-  for (const { via, to, answer } of told) {
+/** One answer proves that the link works. Silence counts only when no prober got an answer. */
+const peerLinksOf = (rounds: readonly Round[]): readonly Link[] => {
+  const wasChecked = rounds.filter(isSighted).flatMap(({ crossings }) => crossings);
+  const links = new Map<string, Link>();
+  for (const { via, to, answer } of wasChecked) {
     if (answer === 'none') continue;
     const key = `${via} ${to}`;
-    const open = answer === 'ok' || ways.get(key)?.open === true;
-    ways.set(key, { via, to, open });
+    const open = answer === 'ok' || links.get(key)?.open === true;
+    links.set(key, { via, to, open });
   }
-  return [...ways.values()];
+  return [...links.values()];
 };
 
-/** Whether the peers in `trusted` reach a node; `nothing`: none of them was asked or could tell. */
+/** Whether the peers in `trusted` reach a member; `nothing`: too few of them were asked or could tell. */
 export const peerVerdict = (
   to: InstanceId,
   rounds: readonly Round[],
   trusted: readonly InstanceId[],
 ): 'reached' | 'unreached' | 'nothing' => {
-  const ways = linksOf(rounds).filter((way) => way.to === to && trusted.includes(way.via));
-  if (ways.some(({ open }) => open)) return 'reached';
+  const links = peerLinksOf(rounds).filter((link) => link.to === to && trusted.includes(link.via));
+  if (links.some(({ open }) => open)) return 'reached';
   const others = trusted.filter((id) => id !== to).length;
-  return ways.length > 0 && ways.length >= Math.min(PEERS_MIN, others) ? 'unreached' : 'nothing';
+  return links.length > 0 && links.length >= Math.min(PEERS_MIN, others) ? 'unreached' : 'nothing';
 };
 
-/** The link to one peer may be cut, or that peer may be sick itself: where there are others, two must agree. */
+/** A single peer may have a broken link or be unhealthy itself, so two peers must agree where two exist. */
 const PEERS_MIN = 2;
 
-/** Links are checked in turn, a few at a time. A result older than this is forgotten. */
-const FORGOTTEN_MS = 30_000;
+/** Links are checked in rotation, a few at a time. Older results are discarded. */
+const LINK_RESULT_TTL_MS = 30_000;
 
 export const cutsAfter = (
   before: readonly Cut[],
   rounds: readonly Round[],
   nowMs: number,
 ): readonly Cut[] => {
-  const ways = linksOf(rounds);
-  const told = (cut: Cut): boolean => ways.some(({ via, to }) => via === cut.via && to === cut.to);
-  const kept = before.filter((cut) => !told(cut) && nowMs - cut.seenAtMs < FORGOTTEN_MS);
-  const seen = ways
+  const links = peerLinksOf(rounds);
+  const wasChecked = (cut: Cut): boolean =>
+    links.some(({ via, to }) => via === cut.via && to === cut.to);
+  const kept = before.filter(
+    (cut) => !wasChecked(cut) && nowMs - cut.seenAtMs < LINK_RESULT_TTL_MS,
+  );
+  const seen = links
     .filter(({ open }) => !open)
     .map(({ via, to }): Cut => {
       const known = before.find((cut) => cut.via === via && cut.to === to);
       const sinceMs = known?.sinceMs ?? nowMs;
-      // One connection carries both ways, and only the end that an observer reaches tells of it.
+      // One connection carries both directions, and only the end that a prober reaches can report on it.
       const back = before.find((cut) => cut.via === to && cut.to === via);
-      // TCP waits twice as long before each try, so it stands still for as long again at most.
-      const stalledUntilMs = isBeyond(to, rounds)
+      // TCP doubles its retransmission delay, so a connection can stay stalled for as long again as the outage lasted.
+      const stalledUntilMs = isUnreachableByProber(to, rounds)
         ? nowMs + (nowMs - sinceMs)
         : (known?.stalledUntilMs ?? back?.stalledUntilMs);
       const stalled = stalledUntilMs === undefined ? {} : { stalledUntilMs };
@@ -69,11 +72,11 @@ export const cutsAfter = (
   return [...kept, ...seen];
 };
 
-/** An observer does not reach it either: the network is cut, and not one link. */
-const isBeyond = (id: InstanceId, rounds: readonly Round[]): boolean =>
+/** A prober cannot reach the member either, which indicates a network partition rather than one broken link. */
+const isUnreachableByProber = (id: InstanceId, rounds: readonly Round[]): boolean =>
   rounds.filter(isSighted).some(({ findings }) => findings[id]?.judgement.says === 'unreached');
 
-/** Peers that do not reach a member, or that it does not reach, for at least as long. */
+/** The peers whose link to or from the member has been broken since `sinceBeforeMs` or earlier. */
 export const cutOff = (
   instanceId: InstanceId,
   cuts: readonly Cut[],
@@ -87,7 +90,8 @@ export const cutOff = (
 };
 
 /**
- * Since when no other member of the core has reached it, although the network lets them; `null`: one does, or there are too few to say.
+ * The time since which no peer in the majority partition has reached the member, not counting TCP's recovery after a
+ * network partition; `null`: a peer reaches it, or there are too few peers to tell.
  */
 export const unreachedSince = (
   instanceId: InstanceId,

@@ -1,10 +1,11 @@
 /**
- * Which process answers on a node, and which probes it has answered well so far. A member that is started again in place may
- * answer differently, and what the one before it answered says nothing of it. It is told by:
+ * Tracks which process runs on an instance, and which probes it has answered correctly so far. A member that is
+ * restarted in place may answer differently, so its predecessor's answers do not count for it. A new process is
+ * recognised by:
  *
- *   its name       each process gives itself another one; its own list tells it, else the lists of the others
- *   a refusal      nothing listened: what answers afterwards is another process, whatever its name
- *   the lists      where there are no names: one that the others have dropped was started again, or hurts them no more
+ *   its UUID               each process has a new one, taken from its own member list or else from its peers' lists
+ *   a refused connection   nothing was listening, so whatever answers afterwards is a new process, whatever its UUID
+ *   the member lists       without UUIDs: a member that its peers have dropped was restarted, or no longer affects them
  */
 import {
   type Answered,
@@ -22,41 +23,42 @@ import { findingsOf, roundList } from './round.ts';
 
 export const NO_ANSWERS: Answered = { health: false, view: false };
 
-type Before = Pick<
+type PreviousProcess = Pick<
   NodeMemory,
   'address' | 'uuid' | 'uuidSinceMs' | 'answered' | 'hasWorked' | 'listedSinceMs'
 > &
   Pick<Instance, 'instanceId'>;
 export type Process = Pick<NodeMemory, 'uuid' | 'uuidSinceMs'> & { readonly answered: Answered };
 
-/** A fleet that is looked at less often may have restarted members between two looks. */
+/** A member may restart unobserved when probe rounds are further apart than this. */
 const RESTART_MS = 8_000;
 
 /**
- * The process that this round's answers are of, with what it had answered before them.
+ * The process that answered in this round, with the probes that it had answered before.
  *
- * @param gapMs since the look before
- * @param isBlindGap nothing of before counts after that time
+ * @param gapMs the time since the previous probe round
+ * @param isBlindGap the gap is so long that earlier observations no longer count
  */
 export const processIn = (
-  before: Before,
+  before: PreviousProcess,
   { rounds, nowMs }: Pick<Observation, 'rounds' | 'nowMs'>,
   { gapMs, isBlindGap }: { readonly gapMs: number; readonly isBlindGap: boolean },
 ): Process => {
   const { instanceId, address } = before;
   const own = roundList(instanceId, rounds)?.find((each) => each.address === address);
   const lists = listsOfOthers(instanceId, rounds);
-  const name = own?.uuid ?? nameIn(lists, address);
+  const name = own?.uuid ?? agreedUuidIn(lists, address);
   const uuid = name ?? before.uuid;
   const findings = findingsOf(instanceId, rounds);
   const isRefused = findings.some(isRefusal);
-  const isNamed = before.uuid !== '';
+  const hasUuid = before.uuid !== '';
   const isServing = findings.some(({ application }) => application.answer === 'ok');
-  // Without its name it is unknown then whether it is the same one; where it serves users, it gets the benefit of the doubt.
+  // Without a UUID, it is unknown after a gap whether this is the same process. A member that serves requests gets the
+  // benefit of the doubt.
   const isDoubtful =
-    name === null && ((isNamed && isBlindGap) || (gapMs > RESTART_MS && isServing));
-  const isDropped = !isNamed && before.listedSinceMs === null && lists.length > 0;
-  const isOther = isRefused || isDoubtful || isDropped || (isNamed && uuid !== before.uuid);
+    name === null && ((hasUuid && isBlindGap) || (gapMs > RESTART_MS && isServing));
+  const isDropped = !hasUuid && before.listedSinceMs === null && lists.length > 0;
+  const isOther = isRefused || isDoubtful || isDropped || (hasUuid && uuid !== before.uuid);
   return {
     uuid,
     uuidSinceMs: isRefused || uuid !== before.uuid ? nowMs : before.uuidSinceMs,
@@ -64,19 +66,22 @@ export const processIn = (
   };
 };
 
-/** What it has answered well, this round included. */
+/** The probes that the process has answered correctly, including this round. */
 export const answeredAfter = (
   { answered }: Process,
   instanceId: InstanceId,
   rounds: readonly Round[],
 ): Answered => {
   const findings = findingsOf(instanceId, rounds);
-  // In a round with a refusal it is unknown which process gave the other answers.
+  // After a refused connection it is unknown which process gave the other answers in that round.
   if (findings.some(isRefusal)) return NO_ANSWERS;
-  return findings.reduce((all, each) => withMore(all, each.answered), answered);
+  return findings.reduce((all, each) => mergeAnswered(all, each.answered), answered);
 };
 
-/** Which judgement of a finding is about this process: the prober was told what the one before this round had answered. */
+/**
+ * Selects which judgement of a finding applies. The prober was told what the previous process had answered, so `ifNew`
+ * applies when the process has changed.
+ */
 export const judgementFor = (
   before: Pick<NodeMemory, 'answered' | 'hasWorked'> | undefined,
   now: Answered,
@@ -88,13 +93,12 @@ export const judgementFor = (
     : undefined;
 };
 
-/** What either of them has. */
-const withMore = (all: Answered, more: Answered): Answered => ({
+const mergeAnswered = (all: Answered, more: Answered): Answered => ({
   ...all,
   ...Object.fromEntries(Object.entries(more).filter(([, hasAnswered]) => hasAnswered !== false)),
 });
 
-/** No process listens. */
+/** The connection was refused: no process is listening. */
 export const isRefusal = ({ judgement }: Finding): boolean =>
   judgement.says === 'fails' && judgement.isRefused === true;
 
@@ -110,8 +114,11 @@ const listsOfOthers = (
       ),
     );
 
-/** The name that all of these members give it; `null`: they do not agree, or none tells a name. */
-const nameIn = (lists: readonly (readonly ViewMember[])[], address: string): string | null => {
+/** The UUID that all these lists give for the address; `null`: they disagree, or none has one. */
+const agreedUuidIn = (
+  lists: readonly (readonly ViewMember[])[],
+  address: string,
+): string | null => {
   const names = lists.flatMap((members) =>
     members.filter((each) => each.address === address).map(({ uuid }) => uuid),
   );
@@ -119,7 +126,7 @@ const nameIn = (lists: readonly (readonly ViewMember[])[], address: string): str
   return name !== undefined && name !== '' && names.every((each) => each === name) ? name : null;
 };
 
-/** A row of an older version tells only whether the node ever worked. */
+/** State stored by an older version records only whether the member was ever healthy. */
 export const answeredOf = ({
   answered,
   hasWorked,

@@ -1,4 +1,7 @@
-/** What the next look reads and asks beyond the plain probes of every node: pure, so that a replay asks the same. */
+/**
+ * Decides what the next tick reads and asks in addition to the basic probes of every member. The functions are pure, so
+ * a replay asks the same questions.
+ */
 
 import type { InstanceId, Inventory, Order, Questions, Reading, Target } from '../observation.ts';
 import type { SideMemory } from '../side.ts';
@@ -12,11 +15,11 @@ import {
 } from '../state.ts';
 import { isAskingForBackups } from './backups.ts';
 
-/** What a tick must read beyond the side that carries the traffic; nothing of it while all is well. */
+/** What a tick must read in addition to the active group. */
 export interface MoveNeeds {
-  /** The other side's inventory and nodes, the routing, and the courier's report. */
+  /** The standby group's inventory and members, the routing, and the session replication report. */
   readonly move: boolean;
-  /** One call through the load balancer to the side in preview. */
+  /** One test request through the load balancer to the group that is being verified. */
   readonly preview: boolean;
 }
 
@@ -31,27 +34,33 @@ export const moveNeeds = (state: State, orders: readonly Order[]): MoveNeeds => 
       state.retained !== undefined ||
       isLost ||
       isRoutingDue ||
-      orders.some((each) => isOpen(each, decided)),
-    preview: failover !== null && failover.path === 'move' && PREVIEWED.includes(failover.phase),
+      orders.some((each) => isPendingFailoverCommand(each, decided)),
+    preview:
+      failover !== null && failover.path === 'move' && PREVIEW_PHASES.includes(failover.phase),
   };
 };
 
-/** From when the rule for verifying may be there until users are. */
-const PREVIEWED: readonly FailoverPhase[] = [...PREPARING_PHASES, 'switch'];
+/** The phases in which the listener rule for verification may exist, up to the traffic switch. */
+const PREVIEW_PHASES: readonly FailoverPhase[] = [...PREPARING_PHASES, 'switch'];
 
-/** A person asks for a failover or a move, and it is not decided yet. */
-const isOpen = ({ id, instanceId }: Order, decided: State['orders']): boolean =>
+/** An operator has requested a failover or switchover, and the command is not decided yet. */
+const isPendingFailoverCommand = ({ id, instanceId }: Order, decided: State['orders']): boolean =>
   instanceId === null && decided.every((each) => each.id !== id);
 
-/** Ticks are a second apart at most times; observers of one round get the same turn. */
+/**
+ * The rotation of checks advances once a second, the shortest usual tick interval. All probers of one round get the
+ * same turn.
+ */
 const TURN_MS = 1_000;
-/** Peers asked about one node that no observer reaches: one of them may be sick itself. */
-const WITNESSES_MAX = 2;
-/** Links between members that are checked in one round, in turn. */
+/** Two peers are asked about a suspect member, because one of them may be unhealthy itself. */
+const PEERS_ASKED_MAX = 2;
+/** The number of links between members that are checked in one round, in rotation. */
 const LINKS_AT_ONCE = 3;
-/** Links checked at once while users' calls fail although every member works. */
+/** The number of links checked in one round while a link is broken, or requests fail although all members are healthy. */
 const LINKS_MAX = 20;
-/** In larger fleets links are checked on suspicion only: each check needs a connection to one member alone. */
+/**
+ * In larger fleets, links are checked only on suspicion, because each check needs a dedicated connection to one member.
+ */
 const WATCHED_LINKS_MEMBERS_MAX = 6;
 
 export const questionsFor = (
@@ -69,12 +78,12 @@ export const questionsFor = (
       ),
     ),
     isLast: false,
-    crossings: [...aboutDoubtful(state, core), ...linksInTurn(state, core, turn)],
+    crossings: [...peerChecksForSuspects(state, core), ...rotatingLinkChecks(state, core, turn)],
     safety: isAskingForBackups(state),
   };
 };
 
-/** The look before an act: what it did not answer once more, and two peers. */
+/** The questions for the final check before an action: repeat the unanswered canary read, and ask two peers. */
 export const lastQuestions = (
   state: SideMemory,
   inventory: Reading<Inventory>,
@@ -87,12 +96,12 @@ export const lastQuestions = (
     ...plain,
     confirm: again === null ? {} : { [target.instanceId]: again },
     isLast: true,
-    crossings: witnesses(membersOf(state, inventory), target),
+    crossings: peerChecksFor(membersOf(state, inventory), target),
     safety: false,
   };
 };
 
-/** The core as far as AWS still tells of it, oldest first. */
+/** The members of the majority partition that still have a known address, oldest first. */
 const membersOf = (state: SideMemory, inventory: Reading<Inventory>): readonly Target[] =>
   state.core.flatMap((id) => {
     const address = inventory.ok
@@ -102,10 +111,14 @@ const membersOf = (state: SideMemory, inventory: Reading<Inventory>): readonly T
   });
 
 /**
- * Peers of every node that an observer did not reach, or that fails for one of them only: the other one may be blind. Of two members the
- * other one is always asked, and so are peers beside another loss: the next eviction does not rest on our word alone.
+ * Peer checks for each member that a prober did not reach, or that fails for only one prober (the other may be blind).
+ * Peers are always asked in a fleet of two, and when another member is failing or missing, so that the next eviction
+ * does not rest on Quorate's own probes alone.
  */
-const aboutDoubtful = (state: SideMemory, core: readonly Target[]): Questions['crossings'] => {
+const peerChecksForSuspects = (
+  state: SideMemory,
+  core: readonly Target[],
+): Questions['crossings'] => {
   const failing = Object.entries(state.nodes).filter(
     ([, { streaks }]) => Object.keys(streaks).length > 0,
   );
@@ -114,31 +127,33 @@ const aboutDoubtful = (state: SideMemory, core: readonly Target[]): Questions['c
   return failing.flatMap(([instanceId, { address, streaks, missingSinceMs }]) => {
     const seen = Object.values(streaks);
     const isDoubtful = isAsked || seen.length === 1 || seen.some(({ reached }) => !reached);
-    return isDoubtful && missingSinceMs === null ? witnesses(core, { instanceId, address }) : [];
+    return isDoubtful && missingSinceMs === null
+      ? peerChecksFor(core, { instanceId, address })
+      : [];
   });
 };
 
-const witnesses = (core: readonly Target[], to: Target): Questions['crossings'] =>
+const peerChecksFor = (core: readonly Target[], to: Target): Questions['crossings'] =>
   core
     .filter(({ instanceId }) => instanceId !== to.instanceId)
-    .slice(0, WITNESSES_MAX)
+    .slice(0, PEERS_ASKED_MAX)
     .map((via) => ({ via, to }));
 
-/** A cut between two members hurts users and shows nowhere else. */
-const linksInTurn = (
+/** A broken link between two members makes requests fail, and no other probe detects it. */
+const rotatingLinkChecks = (
   { symptomsSinceMs, cuts }: SideMemory,
   core: readonly Target[],
   turn: number,
 ): Questions['crossings'] => {
   const isSuspected = symptomsSinceMs !== null || cuts.length > 0;
   if (!isSuspected && core.length > WATCHED_LINKS_MEMBERS_MAX) return [];
-  const ways = core.flatMap((via) =>
+  const links = core.flatMap((via) =>
     core.filter((to) => to.instanceId !== via.instanceId).map((to) => ({ via, to })),
   );
   const count = isSuspected ? LINKS_MAX : LINKS_AT_ONCE;
-  if (ways.length <= count) return ways;
-  const first = (turn * count) % ways.length;
-  return [...ways, ...ways].slice(first, first + count);
+  if (links.length <= count) return links;
+  const first = (turn * count) % links.length;
+  return [...links, ...links].slice(first, first + count);
 };
 
 interface OpenCommand {
@@ -164,11 +179,11 @@ export const openCommands = ({
     ...asked.flatMap(({ commandId, instanceId }) =>
       commandId === null ? [] : [{ commandId, instanceIds: [instanceId] }],
     ),
-    ...ofFences(fences),
+    ...openFenceCommands(fences),
   ];
 };
 
-const ofFences = (fences: State['fences']): readonly OpenCommand[] => {
+const openFenceCommands = (fences: State['fences']): readonly OpenCommand[] => {
   const asked = fences.flatMap(({ hosts }) => hosts.filter(({ status }) => status === 'asked'));
   const ids = [...new Set(asked.flatMap(({ commandId }) => commandId ?? []))];
   return ids.map((commandId) => ({

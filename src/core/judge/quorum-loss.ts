@@ -24,38 +24,41 @@ export const canServeWithoutMember = ({ state, cluster, observation }: Situation
   return serving.length > 0 && (isCurable(cluster) || activeSide(state).seats.length < SEATS_MIN);
 };
 
-/** Since when there is certainly no majority; `null`: there may be one, or there are too few seats to tell. */
+/** The time since which quorum has certainly been lost; `null`: it may not be lost, or the fleet is too small to tell. */
 export const lostSinceMs = ({ state, cluster }: Situation): number | null =>
   cluster.condition === 'Down' || activeSide(state).seats.length >= SEATS_MIN
     ? (activeSide(state).loss?.sureSinceMs ?? null)
     : null;
 
 /**
- * What one prober alone reaches may be in its own zone, and so are the peers that agree with it. Then that zone may be cut off, and the
- * members beyond may be the majority and well. So it is when the other prober does not see, and when it reaches others, but none of the
- * core.
+ * Detects that Quorate may be seeing only one isolated Availability Zone, while the members in other zones are healthy
+ * and have quorum. A prober and the peers that agree with it may all be in that zone. This is suspected when only one
+ * prober can see, or when no member of the majority partition is reached by every prober.
  *
- * @returns the zone; `null`: more than one is seen
+ * @returns the zone; `null`: there is no such suspicion
  */
 export const onlyZoneSeen = (state: State, { inventory, rounds }: Observation): string | null => {
   if (!inventory.ok) return null;
   const { nodes, core } = activeSide(state);
-  // Now, and not only before.
+  // Every prober must reach the instance in this round, not only earlier.
   const isReached = ({ instanceId }: Instance): boolean =>
     Object.values(nodes[instanceId]?.streaks ?? {}).every(({ reached }) => reached) &&
     findingsOf(instanceId, rounds).every(({ judgement }) => judgement.says !== 'unreached');
   const running = inventory.value.instances.filter(({ ec2State }) => ec2State === 'running');
-  const working = running.filter(({ instanceId }) => core.includes(instanceId));
-  const isAlone = rounds.filter(isSighted).length === 1;
-  if (!isAlone && working.some(isReached)) return null;
-  const seen = isAlone ? running.filter(isReached) : working;
+  const healthy = running.filter(({ instanceId }) => core.includes(instanceId));
+  const isSingleProber = rounds.filter(isSighted).length === 1;
+  if (!isSingleProber && healthy.some(isReached)) return null;
+  const seen = isSingleProber ? running.filter(isReached) : healthy;
   const [zone = null, ...more] = new Set(seen.map((each) => each.zone));
-  const isBeyond = running.some((each) => each.zone !== zone && (isAlone || !isReached(each)));
-  return more.length === 0 && isBeyond ? zone : null;
+  const hasUnseenZone = running.some(
+    (each) => each.zone !== zone && (isSingleProber || !isReached(each)),
+  );
+  return more.length === 0 && hasUnseenZone ? zone : null;
 };
 
 /**
- * Evictions alone bring a lost majority back: the core serves, lists no sick member, may not be cut off itself, and there is still time.
+ * Whether evictions alone can restore quorum: the remaining cluster serves requests, no member outside it is harming
+ * it, it is not in a possibly isolated zone, and the deadline has not passed.
  */
 export const isRepairable = ({
   policy,
@@ -71,13 +74,18 @@ export const isRepairable = ({
     const sinceMs = known[id]?.worksSinceMs ?? null;
     return !failing.includes(id) && sinceMs !== null && nowMs - sinceMs >= policy.faultToleranceMs;
   });
-  const isClear = nodes.every(
+  const hasNoHarmfulMember = nodes.every(
     ({ condition: each, instanceId }) => core.includes(instanceId) || !HURTING.includes(each),
   );
   const isInTime =
     loss !== null && nowMs - loss.sinceMs < graceOf(policy, boots) + policy.launchDeadlineMs;
-  const isWhole = onlyZoneSeen(state, observation) === null;
+  const isNoZoneIsolated = onlyZoneSeen(state, observation) === null;
   return (
-    condition === 'QuorumLost' && core.length > 0 && isServing && isClear && isInTime && isWhole
+    condition === 'QuorumLost' &&
+    core.length > 0 &&
+    isServing &&
+    hasNoHarmfulMember &&
+    isInTime &&
+    isNoZoneIsolated
   );
 };

@@ -1,10 +1,9 @@
 /**
- * What one round says of one node, by the findings of all observers.
+ * Combines the findings of all probers (`observer`) into one verdict per member and probe round.
  *
- * A member that was reached and did not answer well has failed, even if another observer got a good
- * answer in the same second: a JVM that spends its life in full collections answers now and then. An
- * observer that did not even reach the host while another did says something about the network, not
- * about the member: the observers disagree.
+ * A member that was reached and gave no good answer has failed, even if another prober got a good answer in the same
+ * second: a JVM in back-to-back full collections still answers occasionally. If one prober cannot reach the host while
+ * another can, that is evidence about the network, not about the member, and the probers disagree.
  */
 import {
   type Address,
@@ -19,42 +18,43 @@ import {
   type ViewMember,
 } from '../observation.ts';
 
-/** One observer's verdict on a node in one round. */
+/** One prober's verdict on a member in one round. */
 export type ObserverVerdict = { readonly observer: string } & Judgement;
 
 export type Verdict =
-  /** Gave a good answer to every observer that reached it. Some observers may not have reached it. */
+  /** The member gave a good answer to every prober that reached it. Some probers may not have reached it. */
   | { readonly verdict: 'works'; readonly byObserver: readonly ObserverVerdict[] }
-  /** An observer that reached it got no good answer, or no observer reached it. */
+  /** A prober reached the member and got no good answer, or no prober reached it. */
   | ({ readonly verdict: 'fails'; readonly byObserver: readonly ObserverVerdict[] } & Omit<
       Failure,
       'says' | 'isRefused'
     >)
-  /** Something answers that could never be read; its application works. */
+  /** The process answers, but its answers have never been readable. Its application works. */
   | {
       readonly verdict: 'unreadable';
       readonly cause: string;
       readonly remedy: string;
       readonly byObserver: readonly ObserverVerdict[];
     }
-  /** No observer that can see has looked at it. */
+  /** No working prober has probed the member. */
   | { readonly verdict: 'unseen'; readonly byObserver: readonly [] };
 
 /**
- * A wrong answer is the strongest evidence, so it names the cause. A member that is silent to one observer is not merely stuck,
- * whatever another observer says.
+ * A wrong answer is the strongest evidence, so it determines the cause. Silence towards one prober outranks a stall
+ * that another prober reports.
  */
-const HARDEST_FIRST: readonly Evidence[] = ['fault', 'silence', 'stuck'];
+const STRONGEST_EVIDENCE_FIRST: readonly Evidence[] = ['fault', 'silence', 'stuck'];
 
 /** Healthy members reply within 10 ms; full collections and migrations take up to 100 ms (measured). */
 export const LATE_MS = 200;
 
-/** What the observers that see found of a node. */
+/** The findings of all working probers for one member. */
 export const findingsOf = (instanceId: InstanceId, rounds: readonly Round[]): readonly Finding[] =>
   rounds.filter(isSighted).flatMap(({ findings }) => findings[instanceId] ?? []);
 
 /**
- * @param as which of the findings' judgements counts, where they differ: that of the process that was there, or of another one
+ * @param as the alternative judgement to use where a finding has one: for a new process, or for a member already known
+ * to be stalled
  * @param isReplyDue the member is known to reply late, and its next reply is not overdue yet
  */
 export const verdictOf = (
@@ -81,7 +81,7 @@ export const verdictOf = (
     });
   if (byObserver.length === 0) return { verdict: 'unseen', byObserver: [] };
   const failing = byObserver.filter((observed) => observed.says === 'fails');
-  const [worst] = HARDEST_FIRST.flatMap((evidence) =>
+  const [worst] = STRONGEST_EVIDENCE_FIRST.flatMap((evidence) =>
     failing.filter((observed) => observed.evidence === evidence),
   );
   if (worst !== undefined) {
@@ -99,21 +99,21 @@ export const verdictOf = (
     : { verdict: 'unreadable', cause: unread.cause, remedy: unread.remedy, byObserver };
 };
 
-/** Observers that said so. */
+/** The names of the probers that gave this verdict. */
 export const observersOf = (
   byObserver: readonly ObserverVerdict[],
   says: ObserverVerdict['says'],
 ): readonly string[] =>
   byObserver.filter((observed) => observed.says === says).map((v) => v.observer);
 
-/** Why the member list of a node that works cannot be read, with the remedy; `null`: it can. */
+/** Why a healthy member's list cannot be read, with the remedy; `null`: it can be read. */
 export const whyNoList = (instanceId: InstanceId, rounds: readonly Round[]): string | null => {
   const findings = findingsOf(instanceId, rounds);
   const [why] = findings.flatMap(({ noList }) => noList ?? []);
   return why === undefined || findings.some(({ members }) => members !== null) ? null : why;
 };
 
-/** The list that this round gives for a node; `null` when no observer got one, or two differ. */
+/** The member list that a member reported in this round; `null`: no prober got one, or the probers got different lists. */
 export const roundList = (
   instanceId: InstanceId,
   rounds: readonly Round[],
@@ -132,15 +132,16 @@ export const addressesOf = (list: readonly ViewMember[]): readonly Address[] =>
 export const sameAddresses = (a: readonly Address[], b: readonly Address[]): boolean =>
   a.length === b.length && a.every((address, index) => address === b[index]);
 
-/** What it did not answer in this round, and is asked for again; `null`: nothing. */
+/** The partition whose canary read went unanswered in this round, to be checked again; `null`: none. */
 export const unansweredIn = (instanceId: InstanceId, rounds: readonly Round[]): number | null =>
   findingsOf(instanceId, rounds).flatMap(({ again }) => again ?? [])[0] ?? null;
 
 /**
- * Since when no observer is let in to ask any member that answers for work of its own. One member alone may be at fault itself. All of
- * them are our trouble: a wrong cluster name, or the members accept no clients.
+ * The time since which every answering member has rejected the probers' canary connections. A single member that
+ * rejects them may be faulty. If all do, the cause is configuration: a wrong cluster name, or members that accept no
+ * clients.
  *
- * @returns `null` while one is let in, or nothing of that is asked
+ * @returns `null` while any member accepts the connection, or the canary is not used
  */
 export const barredSince = (
   before: number | null,
@@ -155,7 +156,10 @@ export const barredSince = (
   return answering.every(({ work }) => work === 'barred') ? (before ?? nowMs) : null;
 };
 
-/** Of a member that works and is not on its own list by the address that EC2 gives: it is not known which one it is. */
+/**
+ * The reason and remedy for a healthy member that cannot be identified, because its EC2 address is not on its own
+ * member list.
+ */
 export const selfRemedy = (
   { instanceId, address }: Pick<Instance, 'instanceId' | 'address'>,
   list: readonly Address[],
@@ -163,24 +167,24 @@ export const selfRemedy = (
 ): string | null => {
   if (list.length === 0 || list.includes(address)) return null;
   const names = findingsOf(instanceId, rounds).flatMap(({ self }) => self ?? []);
-  const namesake = rounds
+  const duplicate = rounds
     .filter(isSighted)
     .flatMap(({ findings }) => Object.entries(findings))
     .find(([id, { self }]) => id !== instanceId && names.includes(self ?? ''));
-  return namesake === undefined
-    ? `responds, but is not on its own list of members (${list.slice(0, SHOWN).join(', ')}): set hazelcast.network.public-address to ${address}`
-    : `responds, but has the same uuid as ${namesake[0]}: was the folder of its persistence copied? Start it again without`;
+  return duplicate === undefined
+    ? `responds, but is not on its own list of members (${list.slice(0, ADDRESSES_SHOWN).join(', ')}): set hazelcast.network.public-address to ${address}`
+    : `responds, but has the same uuid as ${duplicate[0]}: was the folder of its persistence copied? Start it again without`;
 };
 
-const SHOWN = 3;
+const ADDRESSES_SHOWN = 3;
 
-/** Of a member that works and whose list cannot be read. */
+/** The reason and remedy for a healthy member whose member list cannot be read. */
 export const listRemedy = (instanceId: InstanceId, rounds: readonly Round[]): string | null => {
   const why = whyNoList(instanceId, rounds);
   return why === null ? null : `responds, but its list of members cannot be read: ${why}`;
 };
 
-/** What a person should know of a member that is well all the same. */
+/** A remark for operators about a member that is nevertheless healthy. */
 export const remarkOf = (instanceId: InstanceId, rounds: readonly Round[]): string => {
   const working = findingsOf(instanceId, rounds).filter(
     ({ judgement }) => judgement.says === 'works',

@@ -1,28 +1,33 @@
 /**
- * How long a node has worked or failed. Counted from the first failed probe of a streak, never from the last good one: a slow schedule
- * must not make a fault look older than what was seen.
+ * Tracks how long a member has been healthy or failing. A failure is timed from the first failed probe of a streak,
+ * never from the last good one, so that a slow schedule cannot make a fault look older than was observed.
  *
- * Every observer counts for itself, and a node is past its tolerance when every complaining observer has complained for its whole
- * tolerance. Otherwise an observer with packet loss, which has failed for hours, would make the other's first short pause fatal. A round
- * that is good for every observer that reached the node ends all streaks. A good answer to one observer ends its own streak only when no
- * failure follows for a while, because a JVM that spends its life in full collections answers now and then. Recent failures are
- * remembered over good rounds (below).
+ * Each prober has its own streak, and a member is past its tolerance when every prober that reports a failure has done
+ * so for its whole tolerance. Otherwise a prober that has had packet loss for hours would turn the first short pause
+ * seen by the other into an eviction. A round that is good for every prober that reached the member ends their streaks.
+ * A good answer to only one prober ends its streak only if no failure follows for a while, because a JVM in
+ * back-to-back full collections still answers occasionally. Recent failures are remembered across good rounds
+ * (`recentFailuresAfter`).
  */
 import type { Policy } from '../policy.ts';
 import type { NodeMemory, Owed, Streak } from '../side.ts';
 import type { Suspicion } from '../state.ts';
 import { type ObserverVerdict, observersOf, type Verdict } from './round.ts';
 
-type Before = Pick<NodeMemory, 'streaks' | 'owed' | 'failingSinceMs' | 'hasWorked' | 'uuidSinceMs'>;
+type PreviousTimers = Pick<
+  NodeMemory,
+  'streaks' | 'owed' | 'failingSinceMs' | 'hasWorked' | 'uuidSinceMs'
+>;
 
 /**
- * By observer, what is remembered of a member's failures while it answers well (docs/adr/0011). A JVM that spends its life in full
- * collections gives a good round now and then. Its failures are kept meanwhile, and good answers reduce them second for second. So a member
- * that fails most of the time reaches its tolerance, and one that pauses now and then does not.
+ * For each prober, the recent failures (`owed`) of a member that now answers correctly (docs/adr/0011). A JVM in
+ * back-to-back full collections has an occasional good round. Its failure time is kept, and each second of good answers
+ * cancels one second of it. So a member that fails most of the time reaches its tolerance, and a member that pauses
+ * occasionally does not.
  */
 const recentFailuresAfter = (
   policy: Policy,
-  before: Before,
+  before: PreviousTimers,
   { verdict, byObserver }: Verdict,
   atMs: number,
 ): NodeMemory['owed'] => {
@@ -31,28 +36,31 @@ const recentFailuresAfter = (
   const observers = [...new Set([...Object.keys(before.owed), ...Object.keys(before.streaks)])];
   const owed = observers.flatMap((observer) => {
     const observed = byObserver.find((each) => each.observer === observer);
-    // While the observer complains or cannot reach the member, the streak keeps count.
+    // While the prober sees failures or cannot reach the member, its streak keeps the count.
     if (observed?.says === 'unreached' || observed?.says === 'fails') return [];
     const streak = verdict === 'works' ? before.streaks[observer] : undefined;
     const known =
       before.owed[observer] ??
       (streak === undefined ? undefined : failuresOf(policy, streak, atMs));
-    const left = known === undefined ? null : fadedTo(known, atMs);
-    const isIts = left !== null && before.uuidSinceMs < left.sinceMs;
-    return isIts ? [[observer, left] as const] : [];
+    const left = known === undefined ? null : decayedTo(known, atMs);
+    const isSameProcess = left !== null && before.uuidSinceMs < left.sinceMs;
+    return isSameProcess ? [[observer, left] as const] : [];
   });
   return Object.fromEntries(owed);
 };
 
-/** The member is booting, or another process failed than the one that answers now. */
+/** The member is booting, or the process that failed is not the one that answers now. */
 export const isOtherProcess = ({
   hasWorked,
   failingSinceMs,
   uuidSinceMs,
-}: Pick<Before, 'hasWorked' | 'failingSinceMs' | 'uuidSinceMs'>): boolean =>
+}: Pick<PreviousTimers, 'hasWorked' | 'failingSinceMs' | 'uuidSinceMs'>): boolean =>
   !hasWorked || (failingSinceMs !== null && uuidSinceMs >= failingSinceMs);
 
-/** Each look stands for the time until the next one, but only what was seen to be bad from look to look counts as failed. */
+/**
+ * Converts a streak into recent failures. The time up to the first good round adds to `owedMs`, but only the time
+ * between two failed rounds counts as `failedMs`.
+ */
 const failuresOf = (policy: Policy, streak: Streak, atMs: number): Owed => {
   const { failedMs, owedMs, badUntilMs, faultSinceMs, quietSinceMs } = streak;
   const lastMs = badUntilMs === null ? 0 : Math.max(0, atMs - badUntilMs);
@@ -66,21 +74,22 @@ const failuresOf = (policy: Policy, streak: Streak, atMs: number): Owed => {
   };
 };
 
-const fadedTo = (owed: Owed, atMs: number): Owed | null => {
+const decayedTo = (owed: Owed, atMs: number): Owed | null => {
   const owedMs = owed.owedMs - Math.max(0, atMs - owed.atMs);
   return owedMs > 0 ? { ...owed, owedMs, atMs } : null;
 };
 
 /**
- * The streak that an observer resumes when the member fails again: it continues if the member fails for this observer, too; otherwise
- * it has been quiet since. `null`: the failures are outweighed, the observer's own network path is cut, or the process is a new one.
+ * The streak that a prober resumes when the member fails again. The streak is active if the member fails for this
+ * prober too, and otherwise stays quiet. `null`: good answers have cancelled the failures, the prober cannot reach the
+ * member, or the process is new.
  */
 const resumedStreak = (
   owed: Owed,
   observed: ObserverVerdict | undefined,
   { uuidSinceMs, atMs }: { readonly uuidSinceMs: number; readonly atMs: number },
 ): Streak | null => {
-  const left = fadedTo(owed, atMs);
+  const left = decayedTo(owed, atMs);
   const isRefused = observed?.says === 'fails' && observed.isRefused === true;
   const isOther = observed?.says === 'unreached' || isRefused || uuidSinceMs >= owed.sinceMs;
   if (left === null || isOther) return null;
@@ -101,7 +110,7 @@ const resumedStreak = (
 
 export type Timers = Pick<NodeMemory, 'worksSinceMs' | 'failingSinceMs' | 'streaks' | 'owed'>;
 
-/** With the fields that identify the process. */
+/** The timers, with the fields that identify the process. */
 type KnownTimers = Timers & Pick<NodeMemory, 'hasWorked' | 'uuidSinceMs'>;
 
 export const STOPPED_TIMERS: Timers = {
@@ -122,10 +131,10 @@ export const runTimers = (
   switch (verdict.verdict) {
     case 'unseen':
     case 'unreadable':
-      // What happened meanwhile is not known: all timers restart (I2).
+      // The member's health in the meantime is unknown, so all timers restart (I2).
       return STOPPED_TIMERS;
     case 'works': {
-      // Observers that do not reach it go on counting, because they disagree.
+      // Probers that cannot reach the member keep their streaks, which record the disagreement.
       const streaks = observersOf(verdict.byObserver, 'unreached').map((observer) => {
         const sinceMs = before.streaks[observer]?.sinceMs ?? atMs;
         return [observer, { ...NO_ANSWER_YET, sinceMs }] as const;
@@ -154,7 +163,7 @@ const failingTimers = (
   const known = { ...before.streaks, ...Object.fromEntries(resumed) };
   const observers = new Set([...Object.keys(known), ...seen.keys()]);
   const streaks = [...observers].sort().flatMap((observer) => {
-    const streak = runStreak(policy, known[observer] ?? undefined, seen.get(observer), atMs);
+    const streak = streakAfter(policy, known[observer] ?? undefined, seen.get(observer), atMs);
     return streak === null ? [] : [[observer, streak] as const];
   });
   const sinceMs = resumed.map(([, streak]) => streak?.sinceMs ?? atMs);
@@ -175,8 +184,11 @@ const NO_ANSWER_YET = {
   badUntilMs: null,
 };
 
-/** The streak of an observer that did not take part in this round ends as slowly as one with good answers. */
-const runStreak = (
+/**
+ * Updates one prober's streak. If the prober missed this round, the streak ends after the same delay as with good
+ * answers.
+ */
+const streakAfter = (
   policy: Policy,
   before: Streak | undefined,
   observed: ObserverVerdict | undefined,
@@ -185,10 +197,12 @@ const runStreak = (
   if (observed?.says === 'fails' || observed?.says === 'unreached') {
     const evidence = observed.says === 'fails' ? observed.evidence : 'silence';
     // The member answers again, though wrongly. The earlier silence may have been our own network, and does not count.
-    const isBack = before?.reached === false && evidence !== 'silence';
+    const isReachableAgain = before?.reached === false && evidence !== 'silence';
     const known =
-      before === undefined || isBack ? { ...NO_ANSWER_YET, sinceMs: atMs } : repaid(before, atMs);
-    const failed = failedBy(policy, known, observed, atMs);
+      before === undefined || isReachableAgain
+        ? { ...NO_ANSWER_YET, sinceMs: atMs }
+        : withStallCredit(before, atMs);
+    const failed = failureTimeAfter(policy, known, observed, atMs);
     return {
       ...(evidence === 'stuck'
         ? withoutStalledTime(known, failed.failedMs, atMs)
@@ -207,11 +221,16 @@ const runStreak = (
   const quietSinceMs = before.quietSinceMs ?? atMs;
   return atMs - quietSinceMs >= policy.faultToleranceMs
     ? null
-    : { ...streak, stuckSinceMs: null, quietSinceMs, ...failedBy(policy, before, observed, atMs) };
+    : {
+        ...streak,
+        stuckSinceMs: null,
+        quietSinceMs,
+        ...failureTimeAfter(policy, before, observed, atMs),
+      };
 };
 
-/** A stalled member still answers, and answers pay back its missed probes second for second, as good rounds do. */
-const repaid = (streak: Streak, atMs: number): Streak => {
+/** A stalled member still answers. As in good rounds, each second of answers cancels one second of missed probes. */
+const withStallCredit = (streak: Streak, atMs: number): Streak => {
   const seenAtMs = streak.stall?.seenAtMs ?? null;
   if (seenAtMs === null) return streak;
   const owedMs = streak.owedMs - (atMs - seenAtMs);
@@ -230,7 +249,10 @@ const withoutStalledTime = (
   faultSinceMs: faultSinceMs === null ? null : Math.max(faultSinceMs, atMs - failedMs),
 });
 
-/** The stall's timers stand still in rounds without an answer: a pause that begins between two probes looks like a stall for one round. */
+/**
+ * The stall timers stop in rounds without an answer, because a pause that begins between two probes looks like a stall
+ * for one round.
+ */
 const stallAfter = (
   before: Streak['stall'],
   observed: ObserverVerdict,
@@ -248,10 +270,11 @@ const stallAfter = (
 };
 
 /**
- * A cut network path and stuck threads do not come and go with collections: one good answer disproves them. And when no process
- * listens on the port, the one that failed before is gone.
+ * Accumulates the time in which the member itself failed. An unreachable host or a stall adds no `failedMs`: neither
+ * comes and goes with garbage collection, so one good answer disproves it. A refused connection resets the count,
+ * because the process that failed is gone.
  */
-const failedBy = (
+const failureTimeAfter = (
   { faultToleranceMs, probeDeadlineMs }: Policy,
   { failedMs, owedMs, badUntilMs }: Streak,
   observed: ObserverVerdict | undefined,
@@ -264,13 +287,16 @@ const failedBy = (
   if (!isFailing || observed.evidence === 'stuck') {
     return { failedMs, owedMs: owed(passedMs), badUntilMs: null };
   }
-  // A member that did not answer was waited for until the deadline.
+  // The prober waited for a silent member until the probe deadline.
   const waitedMs = observed.evidence === 'silence' ? probeDeadlineMs : 0;
   const badMs = passedMs + waitedMs;
   return { failedMs: failedMs + badMs, owedMs: owed(badMs), badUntilMs: atMs + waitedMs };
 };
 
-/** The suspicion that the timers amount to: the observer whose tolerance ends last decides. */
+/**
+ * The suspicion that follows from the timers. The prober whose tolerance ends last determines when it expires
+ * (`ripeAtMs`).
+ */
 export const suspicionOf = (policy: Policy, timers: Timers, cause: string): Suspicion | null => {
   const { failingSinceMs, streaks } = timers;
   if (failingSinceMs === null) return null;
@@ -282,13 +308,13 @@ export const suspicionOf = (policy: Policy, timers: Timers, cause: string): Susp
   return { ...last, ...(isStalled && { evidence: 'stuck' }), sinceMs: failingSinceMs, cause };
 };
 
-/** Whether an observer complained for a whole tolerance. */
+/** Whether a prober's streak is still active, or lasted a whole tolerance before it went quiet. */
 export const lastedWholeTolerance = (policy: Policy, streak: Streak): boolean =>
   streak.quietSinceMs === null || streak.quietSinceMs >= expiryOf(policy, streak).ripeAtMs;
 
 type Expiry = Pick<Suspicion, 'evidence' | 'ripeAtMs'>;
 
-/** Whichever tolerance of one observer runs out first. */
+/** The earliest tolerance to expire for one prober. */
 const expiryOf = (
   policy: Policy,
   { sinceMs, faultSinceMs, stuckSinceMs, stall }: Streak,
@@ -304,13 +330,13 @@ const expiryOf = (
   const silence = until('silence', sinceMs, policy.silenceToleranceMs);
   const { faultToleranceMs, partialStallToleranceMs } = policy;
   const fault = until('fault', faultSinceMs, faultToleranceMs);
-  if (stall?.seenAtMs == null) return firstOf(silence, fault);
+  if (stall?.seenAtMs == null) return earlierOf(silence, fault);
   // The member answered in this round, so only the stall can run out.
-  return firstOf(
+  return earlierOf(
     until('stuck', stuckSinceMs, Math.max(partialStallToleranceMs, faultToleranceMs)),
     until('stuck', stall.allMs === null ? null : stall.seenAtMs - stall.allMs, faultToleranceMs),
   );
 };
 
-const firstOf = (one: Expiry, other: Expiry): Expiry =>
+const earlierOf = (one: Expiry, other: Expiry): Expiry =>
   other.ripeAtMs < one.ripeAtMs ? other : one;

@@ -1,8 +1,8 @@
 /**
- * Whether users' calls fail although no member is to blame. On several nodes nothing is decided by it: people are told. One node whose
- * application fails alone is replaced in good order (node.ts).
+ * Detects that requests fail although all members are healthy. If the application fails on several members, Quorate
+ * only notifies. If it fails on a single member, that member is replaced gracefully (node.ts).
  *
- * It counts from when they were seen to be served: a path that was never right in the fleets file is no outage.
+ * Failures count only after requests have been seen to succeed, so a wrong path in the fleets file is not an outage.
  */
 import {
   type Address,
@@ -16,46 +16,49 @@ import {
 import type { NodeMemory, SideMemory } from '../side.ts';
 import type { ClusterDiagnosis, Diagnosis } from '../state.ts';
 
-/** Single calls fail now and then. */
-const ALL_FAIL_MS = 30_000;
-/** The load balancer has this long to send users elsewhere, or to find new members healthy: five checks every 30 s, and a slow one. */
-const SOME_FAIL_MS = 180_000;
-/** One that fails alone has been replaced by then. */
-const PART_FAILS_MS = 600_000;
+/** Single requests fail occasionally, so even a failure on all members must last this long. */
+const ALL_FAILING_TOLERANCE_MS = 30_000;
+/**
+ * The time that the load balancer gets to route around a failure or to find new members healthy: five checks 30 s
+ * apart, plus a slow one.
+ */
+const SOME_FAILING_TOLERANCE_MS = 180_000;
+/** A single member whose application fails has been replaced by this time. */
+const PARTIAL_FAILURE_TOLERANCE_MS = 600_000;
 
-interface Found {
+interface ClusterFindings {
   readonly nodes: readonly Diagnosis[];
   readonly cluster: ClusterDiagnosis;
-  /** By working members. */
+  /** The addresses that healthy members list. */
   readonly listed: ReadonlySet<Address>;
 }
 
-type Served = Pick<SideMemory, 'usersFail' | 'symptomsSinceMs'>;
+type RequestFailureFields = Pick<SideMemory, 'usersFail' | 'symptomsSinceMs'>;
 
-/** @returns no `usersFail` as long as they were never seen to be served */
+/** @returns no `usersFail` field until requests have been seen to succeed */
 export const usersAfter = (
-  { usersFail: before, symptomsSinceMs }: Served,
+  { usersFail: before, symptomsSinceMs }: RequestFailureFields,
   { rounds, inventory, nowMs }: Pick<Observation, 'rounds' | 'inventory' | 'nowMs'>,
-  { nodes, cluster, listed }: Found,
-): Served => {
-  // A member that no other one lists costs the others nothing.
+  { nodes, cluster, listed }: ClusterFindings,
+): RequestFailureFields => {
+  // A member that no peer lists does not affect the cluster, so it cannot explain the failures.
   const isExplained = nodes.some(
     ({ suspicion, condition, address }) =>
       listed.has(address) && (suspicion !== null || condition === 'Starting'),
   );
-  const isCalm = cluster.condition === 'Quorate' || cluster.condition === 'Degraded';
-  if (isExplained || !isCalm || !inventory.ok)
+  const hasQuorum = cluster.condition === 'Quorate' || cluster.condition === 'Degraded';
+  if (isExplained || !hasQuorum || !inventory.ok)
     return { symptomsSinceMs: null, ...(before !== undefined && { usersFail: null }) };
-  // Of one that leaves, or that people have taken out, no user expects anything.
-  const sound = nodes.flatMap(({ instanceId, suspicion, condition }) =>
+  // A member that is leaving, or that an operator has removed, is not expected to serve requests.
+  const healthy = nodes.flatMap(({ instanceId, suspicion, condition }) =>
     suspicion === null && condition !== 'Starting' && condition !== 'Unknown' ? instanceId : [],
   );
-  const failing = failingApplications(rounds).filter((id) => sound.includes(id));
+  const failing = failingApplications(rounds).filter((id) => healthy.includes(id));
   const toleranceMs =
-    failing.length > 0 && failing.length === sound.length
-      ? ALL_FAIL_MS
+    failing.length > 0 && failing.length === healthy.length
+      ? ALL_FAILING_TOLERANCE_MS
       : isFelt(failing, inventory.value)
-        ? SOME_FAIL_MS
+        ? SOME_FAILING_TOLERANCE_MS
         : null;
   const symptoms = { symptomsSinceMs: failing.length > 0 ? (symptomsSinceMs ?? nowMs) : null };
   if (toleranceMs === null) return { ...symptoms, usersFail: null };
@@ -64,15 +67,20 @@ export const usersAfter = (
   return { ...symptoms, usersFail: { sinceMs, ripeAtMs: sinceMs + toleranceMs } };
 };
 
-/** The application fails on some members for good, and the load balancer leads users to the others. One that fails alone is replaced before. */
+/**
+ * The application fails persistently on some members, and the load balancer routes traffic to the others. A single
+ * failing member is replaced before this applies.
+ */
 export const isPartlyServed = ({
   usersFail,
   symptomsSinceMs,
   lastTickMs,
-}: Served & Pick<SideMemory, 'lastTickMs'>): boolean =>
-  usersFail === null && symptomsSinceMs !== null && lastTickMs - symptomsSinceMs >= PART_FAILS_MS;
+}: RequestFailureFields & Pick<SideMemory, 'lastTickMs'>): boolean =>
+  usersFail === null &&
+  symptomsSinceMs !== null &&
+  lastTickMs - symptomsSinceMs >= PARTIAL_FAILURE_TOLERANCE_MS;
 
-/** Users are still sent to where the application fails, or the load balancer finds no member healthy. */
+/** Traffic is still routed to a member whose application fails, or the load balancer has no healthy target. */
 export const isFelt = (failing: readonly string[], { instances }: Inventory): boolean => {
   const judged = instances.filter(({ target }) => target === 'healthy' || target === 'unhealthy');
   return (
@@ -84,14 +92,14 @@ export const isFelt = (failing: readonly string[], { instances }: Inventory): bo
   );
 };
 
-/** Since when they fail, once that has lasted; else `null`. */
+/** The time since which requests have failed, once the tolerance is over; otherwise `null`. */
 export const usersFailSince = ({
   usersFail,
   lastTickMs,
 }: Pick<SideMemory, 'usersFail' | 'lastTickMs'>): number | null =>
   usersFail != null && lastTickMs >= usersFail.ripeAtMs ? usersFail.sinceMs : null;
 
-/** The one member of the core whose application fails; `null`: there is none, or it is not alone with that. */
+/** The only member of the majority partition whose application fails; `null`: there is none, or there are several. */
 export const unservedAlone = (
   core: readonly InstanceId[],
   rounds: Observation['rounds'],
@@ -101,9 +109,9 @@ export const unservedAlone = (
   return more.length === 0 && core.length > 1 ? first : null;
 };
 
-/** @returns nothing as long as its application was never seen to serve: no new instance would cure that */
+/** @returns no field until the member's application has been seen to serve, because a new instance would not fix that */
 export const unservedAfter = (
-  { instance: { instanceId }, memory: { unservedSinceMs: before } }: Remembered,
+  { instance: { instanceId }, memory: { unservedSinceMs: before } }: TrackedMember,
   alone: InstanceId | null,
   { rounds, nowMs }: Pick<Observation, 'rounds' | 'nowMs'>,
 ): Pick<NodeMemory, 'unservedSinceMs'> => {
@@ -114,7 +122,7 @@ export const unservedAfter = (
   return { unservedSinceMs: alone === instanceId ? (before ?? nowMs) : null };
 };
 
-interface Remembered {
+interface TrackedMember {
   readonly instance: Pick<Instance, 'instanceId'>;
   readonly memory: Pick<NodeMemory, 'unservedSinceMs'>;
 }

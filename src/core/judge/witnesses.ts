@@ -5,7 +5,10 @@ import { activeSide, type Diagnosis } from '../state.ts';
 import { isExhausted } from './memory.ts';
 import { peerVerdict } from './peers.ts';
 
-/** The member's peers get no answer from it, its JVM is out of memory, or its instance is down. It can neither serve nor hand over data. */
+/**
+ * The member's peers get no answer from it, its JVM is out of memory, or its instance is down. Such a member can
+ * neither serve requests nor hand over data.
+ */
 export const isCutOff = (
   { state, cluster, observation }: Situation,
   instanceId: InstanceId,
@@ -32,7 +35,7 @@ export const isIndependentlyConfirmed = (
   const isUnhealthy = (id: InstanceId): boolean =>
     instanceIn(observation, id)?.target === 'unhealthy';
   return (
-    // No other member lists it any more.
+    // `Dead` means that no other member lists this one.
     condition === 'Dead' ||
     isCutOff(situation, instanceId) ||
     (isUnhealthy(instanceId) && !cluster.core.some(isUnhealthy))
