@@ -109,6 +109,13 @@ describe('a stalled member may hold the last copy', () => {
     expect(lastCopyRisk(situation, third(situation)) !== null).toBe(isAtRisk);
   });
 
+  it('when a healthy member no longer lists a member outside the group', () => {
+    const listed = situationOf({ 3: { 1: STALLED } }, { outsiders: () => [8] });
+    const dropped = memory(1, { lastView: [1, 2, 3].map(addressOf) })(listed);
+    expect(lastCopyRisk(listed, third(listed))).toBeNull();
+    expect(lastCopyRisk(dropped, third(dropped))).toContain('10.0.0.8');
+  });
+
   it('when no healthy member is left to list the members outside the group', () => {
     const { situation } = play({
       size: 1,
