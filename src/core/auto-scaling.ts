@@ -1,13 +1,15 @@
 /**
- * Suspends Auto Scaling's health checks while they would do harm, and resumes them once they would replace no healthy member.
+ * Suspends Auto Scaling's health checks while they would do harm, and resumes them once they would replace no healthy
+ * member.
  *
- * With health check type ELB, Auto Scaling replaces what the load balancer finds unhealthy, and may replace a deregistered target. One
- * unhealthy member or a shared dependency can fail that check on every member. So the checks are suspended from the second such round
- * on, and stay suspended while Auto Scaling would destroy what the gate protects, or the application fails on several responsive
- * members. Where no responsive member is at stake and nothing was evicted for 5 min, the cure is left to Auto Scaling.
+ * With health check type ELB, Auto Scaling replaces what the load balancer finds unhealthy, and may replace a
+ * deregistered target. One unhealthy member or a shared dependency can fail that check on every member. So the checks
+ * are suspended from the second such round on. They stay suspended while Auto Scaling would destroy what the gate
+ * protects, or the application fails on several responsive members. If no responsive member is at risk and nothing was
+ * evicted for 5 min, remediation is left to Auto Scaling.
  *
- * Before the suspension, an EventBridge schedule is created that resumes the checks if Quorate stops running; Quorate postpones it for
- * as long as it runs. What a failover suspends besides is the failover's to resume.
+ * Before the suspension, an EventBridge schedule is created that resumes the checks if Quorate stops running. Quorate
+ * postpones it for as long as it runs. A failover resumes the processes that it suspended itself.
  */
 import {
   type ActOutcome,
@@ -40,59 +42,65 @@ import {
   type Still,
 } from './state.ts';
 
-/** From the suspension, or its last renewal, until the schedule. */
+/** The time from a suspension, or its last renewal, until the schedule resumes the processes. */
 export const SUSPENDED_MS = 600_000;
-/** A call that AWS refused, or whose answer was lost, is repeated after this long. */
-const AGAIN_MS = 5_000;
-/** A sick member may answer now and then, and a good round between bad ones ends nothing. */
+/** A call that AWS refused, or whose response was lost, is retried after this long. */
+const RETRY_AFTER_MS = 5_000;
+/** A suspension ends only after this long without a failed round, because an unhealthy member may flap. */
 const QUIET_MS = 10_000;
 
 /** `HealthCheck` marks instances, and `ReplaceUnhealthy` replaces those that are marked. */
-const HASTY = ['HealthCheck', 'ReplaceUnhealthy'] as const;
+const HEALTH_CHECK_PROCESSES = ['HealthCheck', 'ReplaceUnhealthy'] as const;
 
-interface Kept extends Upkeep {
+interface SuspensionPlan extends Upkeep {
   readonly still: Still | null;
 }
 
-const kept = (still: Still | null): Kept => ({ still, acts: [], reason: '' });
+const withoutActions = (still: Still | null): SuspensionPlan => ({ still, acts: [], reason: '' });
 
-/** @param state with what this tick has planned so far */
-export const holdHealthChecks = (tick: Tick, state: State): Kept => {
+/**
+ * Returns the new suspension record (`still`) and the actions that suspend, renew or resume the health checks.
+ *
+ * @param state the state including what this tick has planned so far
+ */
+export const holdHealthChecks = (tick: Tick, state: State): SuspensionPlan => {
   const { observation } = tick;
   const { inventory, nowMs } = observation;
   const { still, failover, active: side } = state;
-  if (!inventory.ok) return kept(still);
+  if (!inventory.ok) return withoutActions(still);
   const { isCheckedByBalancer = false } = inventory.value;
-  if (still === null && !isCheckedByBalancer) return kept(null);
+  if (still === null && !isCheckedByBalancer) return withoutActions(null);
   const failing = failingMembers(tick, inventory.value);
   const isProtecting = protectsMembers({ ...tick, state }, inventory.value, failing);
   if (tick.holds.length > 0)
-    return isProtecting ? renewedWhileBlocked(tick, still, inventory.value) : kept(still);
-  const isBad = isProtecting || failing.length > 1 || mayStartAgain(tick, inventory.value);
-  // A failover suspends what runs when it begins, and resumes that itself.
+    return isProtecting ? renewedWhileBlocked(tick, still, inventory.value) : withoutActions(still);
+  const isBad = isProtecting || failing.length > 1 || mayBeRestarting(tick, inventory.value);
+  // A failover suspends the processes that are running when it begins, and resumes them itself.
   if (
     failoverEntry(state) !== undefined &&
     (still === null || !isInForce(still, inventory.value)) &&
     still?.side !== otherSide(side)
   )
-    return kept(null);
+    return withoutActions(null);
   if (still === null)
-    return kept(
+    return withoutActions(
       isBad ? { side, processes: [], badAtMs: nowMs, curingAtMs: nowMs, untilMs: 0 } : null,
     );
   if (still.side !== side) {
-    // Traffic has left that group, but it may yet be retained or get the traffic back. Should the one call to resume fail, the schedule does it.
+    // Traffic has left that group, but it may yet be retained or get the traffic back. If the single call to resume
+    // fails, the schedule resumes the processes.
     const isUndecided = failover?.phase === 'drain' || failover?.to === still.side;
-    return isUndecided ? kept(still) : letGo(still);
+    return isUndecided ? withoutActions(still) : resumeNow(still);
   }
   const isFailingOver = failover !== null && isInForce(still, inventory.value);
-  const isCuring = isFailingOver || isProtecting || isEvicting(tick, state);
-  const curingAtMs = isCuring ? nowMs : (still.curingAtMs ?? nowMs);
+  const isRemediating = isFailingOver || isProtecting || isEvicting(tick, state);
+  const curingAtMs = isRemediating ? nowMs : (still.curingAtMs ?? nowMs);
   const now = { ...still, curingAtMs, ...((isBad || isFailingOver) && { badAtMs: nowMs }) };
   const isOver = nowMs - now.badAtMs >= QUIET_MS;
-  if (isOver) return resume(tick, now, { sinceMs: now.badAtMs, left: null });
-  if (isLeftToAutoScaling(now)) return resume(tick, now, { sinceMs: curingAtMs, left: now });
-  return now.badAtMs === nowMs ? hold(now, inventory.value) : kept(now);
+  if (isOver) return resumeWhenSafe(tick, now, { sinceMs: now.badAtMs, left: null });
+  if (isLeftToAutoScaling(now))
+    return resumeWhenSafe(tick, now, { sinceMs: curingAtMs, left: now });
+  return now.badAtMs === nowMs ? suspendOrRenew(now, inventory.value) : withoutActions(now);
 };
 
 /** What a failover has suspended in the active group. */
@@ -103,7 +111,10 @@ const failoverEntry = ({ failover, active }: State): Processes | undefined =>
 
 const ENDING: readonly FailoverPhase[] = ['retire', 'settle', 'undo'];
 
-/** A failover that ends would resume the health checks it suspended. While members need protection, they stay suspended, and are ours. */
+/**
+ * A failover that ends would resume the health checks that it suspended. While members need protection, the checks stay
+ * suspended and the suspension moves to `state.still`.
+ */
 export const withSuspensionTakenOver = (tick: Tick, planned: Planned): Planned => {
   const { plan, state } = planned;
   const { failover, still, active: side } = state;
@@ -114,7 +125,7 @@ export const withSuspensionTakenOver = (tick: Tick, planned: Planned): Planned =
     return planned;
   if (!protectsMembers({ ...tick, state }, inventory.value, failingMembers(tick, inventory.value)))
     return planned;
-  const processes = HASTY.filter((each) => entry.processes.includes(each));
+  const processes = HEALTH_CHECK_PROCESSES.filter((each) => entry.processes.includes(each));
   const rest = entry.processes.filter((each) => !processes.some((taken) => taken === each));
   const changed = failover.changed.flatMap((each) =>
     each === entry ? (rest.length === 0 ? [] : [{ ...entry, processes: rest }]) : [each],
@@ -123,7 +134,7 @@ export const withSuspensionTakenOver = (tick: Tick, planned: Planned): Planned =
     ...(plan.kind === 'act' ? plan.acts : []).filter(
       (act) => act.kind !== 'unsuspend' || act.side !== side,
     ),
-    ...(still === null || still.side === side ? [] : letGo(still).acts),
+    ...(still === null || still.side === side ? [] : resumeNow(still).acts),
   ];
   const next = {
     ...state,
@@ -136,13 +147,19 @@ export const withSuspensionTakenOver = (tick: Tick, planned: Planned): Planned =
     : acting(plan, next, acts, 'the old group has no traffic');
 };
 
-/** While Quorate is paused or blind, things stay as they are: without renewal, the schedule would hand the members to Auto Scaling. */
-const renewedWhileBlocked = (tick: Tick, still: Still | null, inventory: Inventory): Kept => {
+/** Renews a suspension while Quorate is paused or blind. Otherwise the schedule would resume the health checks. */
+const renewedWhileBlocked = (
+  tick: Tick,
+  still: Still | null,
+  inventory: Inventory,
+): SuspensionPlan => {
   const { policy, state, observation } = tick;
   const isRenewed =
     policy.mode === 'act' && still?.side === state.active && isInForce(still, inventory);
   const { nowMs } = observation;
-  return isRenewed ? hold({ ...still, badAtMs: nowMs, curingAtMs: nowMs }, inventory) : kept(still);
+  return isRenewed
+    ? suspendOrRenew({ ...still, badAtMs: nowMs, curingAtMs: nowMs }, inventory)
+    : withoutActions(still);
 };
 
 /** Requests fail on several members, none of which Quorate protects, and for minutes it has evicted nothing. */
@@ -189,8 +206,8 @@ const protectsMembers = (
   );
 };
 
-/** A check every 5 s makes a restarting member's target unhealthy before its tolerance is over. */
-const mayStartAgain = (
+/** Whether a member may be restarting. A check every 5 s makes its target unhealthy before its tolerance ends. */
+const mayBeRestarting = (
   { state, nodes, observation: { nowMs } }: Tick,
   { instances }: Inventory,
 ): boolean =>
@@ -202,22 +219,22 @@ const mayStartAgain = (
       instances.some((each) => isSame(node)(each) && !isLeaving(each)),
   );
 
-/** A member is being evicted, or may be soon: its tolerance runs. */
+/** A member is being evicted, or is within its tolerance and may be evicted soon. */
 const isEvicting = ({ nodes, observation: { nowMs } }: Tick, state: State): boolean =>
   evictionsOf(state).some(({ evictedAtMs }) => evictedAtMs === null) ||
   nodes.some(({ suspicion }) => suspicion !== null && nowMs < suspicion.ripeAtMs);
 
-/** @param left what is remembered once they go on */
-const resume = (
+/** @param left the record to keep after the processes are resumed */
+const resumeWhenSafe = (
   tick: Tick,
   still: Still,
   { sinceMs, left }: { readonly sinceMs: number; readonly left: Still | null },
-): Kept => {
+): SuspensionPlan => {
   const { side, processes } = still;
-  if (processes.length === 0) return kept(left);
+  if (processes.length === 0) return withoutActions(left);
   const acts = resuming(tick, { what: 'processes', side, processes }, sinceMs);
   if (acts.some(({ kind }) => kind === 'unsuspend'))
-    return { ...letGo(still), still: left && { ...left, processes: [] } };
+    return { ...resumeNow(still), still: left && { ...left, processes: [] } };
   // Until the health marks are cleared, the schedule must not resume the processes either.
   const untilMs = tick.observation.nowMs + SUSPENDED_MS;
   const isDue = untilMs - still.untilMs >= SUSPENDED_MS / 2;
@@ -231,7 +248,7 @@ const resume = (
 const isInForce = ({ processes }: Still, { suspended }: Inventory): boolean =>
   processes.length > 0 && processes.every((each) => suspended.includes(each));
 
-/** Members that have worked and now fail users, by our own calls or by those of the load balancer. */
+/** Members that were healthy once and now fail Quorate's application check or the load balancer's health check. */
 const failingMembers = (
   { state, observation: { rounds } }: Tick,
   { instances }: Inventory,
@@ -246,18 +263,19 @@ const failingMembers = (
   );
 };
 
-const hold = (still: Still, inventory: Inventory): Kept => {
+const suspendOrRenew = (still: Still, inventory: Inventory): SuspensionPlan => {
   const { side, untilMs, badAtMs: nowMs } = still;
   const isNew = still.processes.length === 0;
-  // Without those that others have suspended.
+  // Processes that others have suspended are not Quorate's to resume.
   const processes = isNew
-    ? HASTY.filter((each) => !inventory.suspended.includes(each))
+    ? HEALTH_CHECK_PROCESSES.filter((each) => !inventory.suspended.includes(each))
     : still.processes;
   const { scheduleMisses = 0 } = still;
-  const restsMs = isInForce(still, inventory) && scheduleMisses === 0 ? SUSPENDED_MS / 2 : AGAIN_MS;
+  const renewAfterMs =
+    isInForce(still, inventory) && scheduleMisses === 0 ? SUSPENDED_MS / 2 : RETRY_AFTER_MS;
   // The first miss is retried in the next tick. Later ones wait, because each costs the tick a second.
-  const isDue = isNew || scheduleMisses === 1 || nowMs - (untilMs - SUSPENDED_MS) >= restsMs;
-  if (processes.length === 0 || !isDue) return kept(still);
+  const isDue = isNew || scheduleMisses === 1 || nowMs - (untilMs - SUSPENDED_MS) >= renewAfterMs;
+  if (processes.length === 0 || !isDue) return withoutActions(still);
   const next = { ...still, processes, untilMs: nowMs + SUSPENDED_MS };
   return {
     still: next,
@@ -266,36 +284,39 @@ const hold = (still: Still, inventory: Inventory): Kept => {
   };
 };
 
-/** Records whether the schedule that resumes the processes still has to be made. */
+/** Records whether the schedule that resumes the processes still has to be created. */
 export const withScheduleOutcome = (still: Still, { kind, needsSchedule }: ActOutcome): Still => {
   if (kind !== 'suspend') return still;
   const { scheduleMisses = 0, ...scheduled } = still;
   return needsSchedule === true ? { ...still, scheduleMisses: scheduleMisses + 1 } : scheduled;
 };
 
-const letGo = ({ side, processes }: Still): Kept => ({
+const resumeNow = ({ side, processes }: Still): SuspensionPlan => ({
   still: null,
   acts: processes.length === 0 ? [] : [{ kind: 'unsuspend', side, processes, isScheduled: true }],
   reason: 'resume Auto Scaling health checks',
 });
 
 /**
- * Health checks that are too hasty cut boots short, and their marks outlast the boot: an instance that was marked while `ReplaceUnhealthy`
- * was suspended is terminated when it runs again. `AZRebalance` moves instances about while a cluster forms.
+ * The processes that a failover suspends. Health checks can cut a slow boot short, and their marks outlast the boot: an
+ * instance marked while `ReplaceUnhealthy` was suspended is terminated when that process resumes. `AZRebalance` would
+ * replace instances while the cluster forms.
  */
-const DISTURBING = ['HealthCheck', 'ReplaceUnhealthy', 'AZRebalance'] as const;
+const FAILOVER_SUSPENDED_PROCESSES = ['HealthCheck', 'ReplaceUnhealthy', 'AZRebalance'] as const;
 
-/** The processes to suspend on a side; without those that are suspended already, by Quorate or by others. */
+/** The processes to suspend in a group, excluding those that Quorate or others have already suspended. */
 export const processesToHold = (tick: Tick, side: SideName): Changed | null => {
   const inventory = inventoryOf(tick, side);
   if (!inventory.ok) return null;
-  const processes = DISTURBING.filter((each) => !inventory.value.suspended.includes(each));
+  const processes = FAILOVER_SUSPENDED_PROCESSES.filter(
+    (each) => !inventory.value.suspended.includes(each),
+  );
   return processes.length === 0 ? null : { what: 'processes', side, processes };
 };
 
 export type Processes = Extract<Changed, { what: 'processes' }>;
 
-/** Members that work, and that Auto Scaling would replace if its processes ran now. */
+/** The healthy members that Auto Scaling would replace if its processes were resumed now. */
 export const threatenedOn = (
   tick: Tick,
   { side, processes }: Processes,
@@ -306,11 +327,11 @@ export const threatenedOn = (
   const { nodes } = tick.state.sides[side];
   const working = instances.filter((each) => {
     const { worksSinceMs = null, failingSinceMs = null } = nodes[each.instanceId] ?? {};
-    // Of a member that cannot be read only the load balancer tells that it works.
+    // If a member's probe responses are unreadable, only the load balancer shows that it is healthy.
     const isServing = failingSinceMs === null && each.target === 'healthy';
-    // What AWS has against an instance is no mark of a slow boot.
-    const isSound = each.impairments.length === 0 && !isLeaving(each);
-    return isSound && (worksSinceMs !== null || isServing);
+    // An impairment reported by AWS is not the result of a slow boot.
+    const isUnimpaired = each.impairments.length === 0 && !isLeaving(each);
+    return isUnimpaired && (worksSinceMs !== null || isServing);
   });
   const isFailing = ({ target }: Instance): boolean =>
     isCheckedByBalancer && target === 'unhealthy';
@@ -321,20 +342,21 @@ export const threatenedOn = (
 };
 
 /**
- * A member that booted slowly is healthy for the load balancer after five good checks, by default 30 s apart. One that is unhealthy
- * to it for twice as long is left to Auto Scaling, as at any other time.
+ * The load balancer finds a slowly booted member healthy after five successful checks, by default 30 s apart. A target
+ * that stays unhealthy for twice that time is left to Auto Scaling.
  */
 const RECHECK_MS = 300_000;
 
 /**
- * Auto Scaling's processes are resumed once they would replace no member that works.
+ * The next actions towards resuming Auto Scaling's processes, which are resumed once they would replace no healthy
+ * member.
  *
- * @param sinceMs what was read before says nothing of them
+ * @param sinceMs an inventory read at or before this time is too old to decide on
  */
 export const resuming = (tick: Tick, entry: Processes, sinceMs: number): readonly MoveAct[] => {
   const { side, processes } = entry;
   const inventory = inventoryOf(tick, side);
-  // A mark may be newer than what was read before.
+  // Auto Scaling may have marked an instance since the inventory was read.
   if (inventory.ok && inventory.value.readAtMs <= sinceMs) return [];
   const { marked, failing } = threatenedOn(tick, entry);
   if (failing.length > 0 && tick.observation.nowMs - sinceMs < RECHECK_MS) return [];

@@ -30,14 +30,14 @@ export const asInFlight = ({ isFinishing: _, ...eviction }: Eviction): Eviction 
 
 export const asFinishing = (eviction: Eviction): Eviction => ({ ...eviction, isFinishing: true });
 
-/** One thing at a time (I1): the eviction in flight is interrupted, its fences are lifted, and its victim is judged again afterwards. */
+/** Interrupts the eviction in flight (I1). Its fences are lifted, and its victim is diagnosed again afterwards. */
 export const interrupted = ({ evictions }: Evictions): readonly Eviction[] =>
   evictions.flatMap((each) => {
     if (each.isFinishing === true) return [each];
     return each.rungs.length === 0 ? [] : [asUnconfirmed(each)];
   });
 
-/** The list, from the two fields in which rows, reports and older recordings have it. */
+/** Builds the list from the two fields in which rows, reports and older recordings store it. */
 export const evictionsFrom = (fields: {
   readonly inFlight: Eviction | null;
   readonly finishing: readonly Eviction[];

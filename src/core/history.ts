@@ -1,6 +1,6 @@
 /**
- * What is kept for people who ask: what the last tick found, the incident, and what they were told of it. Nothing is decided by it. It is
- * stored, so every type is inferred from the schema that reads it.
+ * The stored data for status and notifications: the last tick's summary, the incident, and the notifications sent. No
+ * action depends on it. Every type is inferred from the schema that parses it.
  */
 import * as v from 'valibot';
 import { type DataOf, InstanceId } from './observation.ts';
@@ -8,7 +8,7 @@ import { type DataOf, InstanceId } from './observation.ts';
 const Ms = v.number();
 const MsOrNull = v.nullable(Ms);
 
-const Held = v.looseObject({
+const StoredBlock = v.looseObject({
   rail: v.string(),
   instanceId: v.nullable(InstanceId),
   reason: v.string(),
@@ -33,20 +33,20 @@ const Impact = v.looseObject({
 });
 export type Impact = DataOf<typeof Impact>;
 
-/** What the last tick made of it all, for people who ask while nothing else can be asked. Nothing is decided by it. */
+/** The result of the last tick, so that status is available without probing the cluster. */
 export const Summary = v.looseObject({
-  /** Its tick. Another one than the state's: it is of an earlier one, and a version that does not write it went on. */
+  /** The time of the tick. If it differs from `lastTickMs`, a version that writes no summary has run since. */
   atMs: Ms,
   mode: v.string(),
-  /** Whether a lost majority is answered without a person: `act`, or `tell`. */
+  /** `Policy.failover`: `act` or `tell`. */
   failover: v.string(),
-  /** Why the cluster is called what it is called. */
+  /** The reason for the cluster's condition. */
   because: v.string(),
-  /** What held back the next step. */
-  holds: v.array(Held),
-  /** Instances that are to be left alone, sick or not. Absent: there are none. */
-  kept: v.exactOptional(v.array(Held)),
-  /** Members whose memory will be full, the first one first. Absent: there are none. */
+  /** The safety rules that blocked the next action. */
+  holds: v.array(StoredBlock),
+  /** Instances protected by the tag `quorate:keep-until`, healthy or not. Absent: none. */
+  kept: v.exactOptional(v.array(StoredBlock)),
+  /** Members forecast to run out of memory, earliest first. Absent: none. */
   fills: v.exactOptional(
     v.array(v.looseObject({ instanceId: InstanceId, of: v.string(), atMs: Ms })),
   ),
@@ -79,18 +79,18 @@ export const Summary = v.looseObject({
 });
 export type Summary = DataOf<typeof Summary>;
 
-/** A member that failed past its tolerance, or that was taken out. */
+/** A member that failed for longer than its tolerance, or that was removed. */
 const Affected = v.looseObject({
   instanceId: InstanceId,
   condition: v.string(),
   because: v.string(),
   sinceMs: Ms,
-  /** `sick`, `recovered` by itself, `evicted` by Quorate, `taken` by others. */
+  /** The outcome: `sick` (still unhealthy), `recovered` by itself, `evicted` by Quorate, or `taken` out by others. */
   fate: v.string(),
   fateAtMs: Ms,
-  /** Who asked for its eviction, and why. Absent: its tolerance was over. */
+  /** Who requested the eviction, and why. Absent: the eviction was automatic. */
   askedBy: v.exactOptional(v.string()),
-  /** In shadow mode: since when it would have been evicted. */
+  /** In shadow mode, when the member would have been evicted. */
   dueAtMs: v.exactOptional(Ms),
 });
 export type Affected = DataOf<typeof Affected>;
@@ -106,15 +106,15 @@ export type DataLoss = DataOf<typeof DataLoss>;
 
 export const Incident = v.looseObject({
   sinceMs: Ms,
-  /** `null`: it is under way. */
+  /** `null`: the incident is still open. */
   endedMs: v.nullable(Ms),
-  /** Since when all has been well. */
+  /** Since when the fleet has been healthy again. */
   quietSinceMs: v.nullable(Ms),
   mode: v.string(),
-  /** The worst condition of the cluster, and why it was called that. */
+  /** The cluster's worst condition during the incident. `because` gives its reason. */
   cluster: v.string(),
   because: v.string(),
-  /** How long users felt it: calls waited for a sick member, or the application failed where users are sent. */
+  /** How long requests were affected: they waited for an unhealthy member, or failed on a target that had traffic. */
   feltMs: v.number(),
   members: v.array(Affected),
   failover: v.exactOptional(
@@ -122,7 +122,7 @@ export const Incident = v.looseObject({
       path: v.string(),
       to: v.string(),
       because: v.string(),
-      /** `under way`, `done`, or why it was undone. */
+      /** `under way`, `done`, or why the failover was rolled back. */
       end: v.string(),
     }),
   ),
@@ -136,19 +136,19 @@ export const Incident = v.looseObject({
 });
 export type Incident = DataOf<typeof Incident>;
 
-/** What people were told of the incident that is under way: no other invocation tells it again (report/notifications.ts). */
+/** The notifications sent for the open incident, so that no invocation repeats them (report/notifications.ts). */
 export const Told = v.looseObject({
-  /** Since when something has been wrong. */
+  /** When the problem began. */
   sinceMs: Ms,
-  /** Since when a rail has held without a break; `null`: none holds. */
+  /** Since when a safety rule has continuously blocked an action; `null`: nothing is blocked. */
   heldSinceMs: v.nullable(Ms),
-  /** When the last message was due; `null`: there was none yet. */
+  /** When the last notification was due; `null`: there was none yet. */
   atMs: v.nullable(Ms),
-  /** What the messages were about. */
+  /** The topics of the notifications sent. */
   topics: v.array(v.string()),
   /** Members that were evicted or, in shadow mode, would have been. */
   victims: v.array(InstanceId),
-  /** Since when all has been well again. */
+  /** Since when the fleet has been healthy again. */
   wellSinceMs: v.nullable(Ms),
 });
 export type Told = DataOf<typeof Told>;

@@ -24,7 +24,7 @@ import {
 import type { SideMemory } from './side.ts';
 import { activeSide, type Diagnosis, majorityOf, type State, toleratedSuspicion } from './state.ts';
 
-/** Time from the first sight of an impact until its notification and its page, in ms. A page of `null` never comes. */
+/** The time in ms from the first observation of an impact until its notification and its page; `null`: no page. */
 interface Delays {
   readonly notifyMs: number;
   readonly pageMs: number | null;
@@ -34,7 +34,7 @@ const pageAfter = (ms: number): Delays => ({ notifyMs: ms, pageMs: ms });
 
 /** Every impact that a prober sees is reported within 30 s, which leaves 10 s for the ticks before and after this delay. */
 const CONFIRM_MS = 20_000;
-/** Quorate has this long after a member's tolerance to mitigate, before a person is paged. */
+/** Quorate has this long after a member's tolerance to mitigate, before an operator is paged. */
 const MITIGATE_MS = 30_000;
 
 const DELAYS = {
@@ -147,7 +147,7 @@ const impactsOf = (
 export const impactOf = (summary: Summary | undefined, kind: ImpactKind): Impact | undefined =>
   summary?.impacts?.find((each) => each.kind === kind);
 
-/** The impacts that have lasted long enough to be reported. While Quorate is blind, only that is certain. */
+/** The impacts that have lasted long enough to be reported. While Quorate is blind, only `blind` is reported. */
 export const confirmedImpacts = (impacts: readonly Impact[], nowMs: number): readonly Impact[] => {
   const blind = impacts.filter(({ kind }) => kind === 'blind');
   return (blind.length > 0 ? blind : impacts).filter(({ notifyAtMs }) => nowMs >= notifyAtMs);

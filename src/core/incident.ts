@@ -1,4 +1,4 @@
-/** Goes on with the record of an incident, from one tick to the next. */
+/** Updates the record of the current incident in each tick. The record is for reporting; no action depends on it. */
 import type { Situation } from './acts.ts';
 import { dataLossAfter } from './data-loss.ts';
 import type { Affected, Impact, Incident } from './history.ts';
@@ -24,18 +24,18 @@ import {
   type State,
 } from './state.ts';
 
-/** One tick, with the state before it, and the one without what was planned. */
+/** One tick, with the previous state (`before`) and the state after diagnosis but before planning (`learnt`). */
 interface TickRecord extends Situation {
   readonly before: State;
   readonly learnt: State;
 }
 
-/** A member that fails again so soon belongs to the same incident. It also bounds how many there can be in a day: 288. */
+/** A failure within this time belongs to the same incident. This also limits incidents to 288 a day. */
 const QUIET_MS = 300_000;
 const MEMBERS_MAX = 8;
 const TEXT_MAX = 200;
 
-/** `null`: nothing is wrong, and the end of the last one has been told. */
+/** Returns `null` if nothing is wrong and the last incident ended in an earlier tick. */
 export const incidentAfter = (tick: TickRecord, impacts: readonly Impact[]): Incident | null => {
   const { before, cluster, policy, observation } = tick;
   const { nowMs } = observation;
@@ -45,16 +45,17 @@ export const incidentAfter = (tick: TickRecord, impacts: readonly Impact[]): Inc
   const affected = isJudged ? affectedIn(tick, known?.members ?? []) : (known?.members ?? []);
   const isTrouble = confirmed.length > 0 || (isJudged && isTroubled(tick, affected));
   if (known === null && !isTrouble) return null;
-  const isFeltNow = confirmed.some(({ kind }) => FELT.includes(kind)) || isFeltByUsers(tick);
+  const isFeltNow =
+    confirmed.some(({ kind }) => USER_FACING_IMPACTS.includes(kind)) || areRequestsAffected(tick);
   const sinceMs = known?.sinceMs ?? beginningOf(tick, [...affected, ...confirmed]);
-  // Also the time within its tolerance: it was felt then, too.
+  // A new incident also counts the time within the tolerance, because requests were already affected then.
   const tickMs = Math.min(nowMs - activeSide(before).lastTickMs, policy.blindGapMs);
   const moreMs = known === null ? nowMs - sinceMs : tickMs;
-  // An instance that only drains, for minutes, keeps the cluster `Degraded`.
+  // A draining instance keeps the cluster `Degraded` for minutes, and must not prolong the incident.
   const isCalm =
     cluster.condition === 'Quorate' || isWhole(tick, tick.state) || isScaledToZero(observation);
-  const isWell = !isTrouble && isCalm && !isFeltNow;
-  const quietSinceMs = isWell ? (known?.quietSinceMs ?? nowMs) : null;
+  const isRecovered = !isTrouble && isCalm && !isFeltNow;
+  const quietSinceMs = isRecovered ? (known?.quietSinceMs ?? nowMs) : null;
   const isOver = quietSinceMs !== null && nowMs - quietSinceMs >= QUIET_MS;
   const isWorse = known === null || rankOf(cluster.condition) < rankOf(known.cluster);
   const worst = isWorse
@@ -70,7 +71,7 @@ export const incidentAfter = (tick: TickRecord, impacts: readonly Impact[]): Inc
     quietSinceMs,
     mode: policy.mode,
     feltMs: (known?.feltMs ?? 0) + (isFeltNow ? moreMs : 0),
-    members: withDue(tick, affected).slice(0, MEMBERS_MAX),
+    members: withShadowEvictionTimes(tick, affected).slice(0, MEMBERS_MAX),
     ...failoverIn(tick, known),
     ...(kinds.length > 0 && { impacts: kinds }),
     ...(failure !== null && { failoverFailure: failure.slice(0, TEXT_MAX) }),
@@ -80,31 +81,31 @@ export const incidentAfter = (tick: TickRecord, impacts: readonly Impact[]): Inc
 };
 
 /** The kinds of impact that make requests fail. */
-const FELT: readonly string[] = ['quorum', 'unrouted', 'member'];
+const USER_FACING_IMPACTS: readonly string[] = ['quorum', 'unrouted', 'member'];
 
-/** Why a failover is being rolled back; `null` if it is not, if a person aborted it, or if the cluster recovered first. */
+/** Why a failover is being rolled back; `null` if it is not, an operator aborted it, or the cluster recovered first. */
 export const failureOf = (failover: Failover | null): string | null =>
   failover?.phase === 'undo' && failover.isStandbyFit !== true ? failover.undoneFor : null;
 
 export const UNSURE: readonly ClusterDiagnosis['condition'][] = ['Blind', 'Unknown', 'Forming'];
 
-/** Every seat is held by a member that works with the others, whatever still drains, and nothing is under way. */
+/** Every member slot is filled by a healthy cluster member, and no remediation is in progress. Draining is ignored. */
 export const isWhole = (
   { cluster, nodes }: Pick<Situation, 'cluster' | 'nodes'>,
   state: State,
 ): boolean => {
   const { seats } = activeSide(state);
-  const isSound = (id: string | null): boolean =>
+  const isHealthy = (id: string | null): boolean =>
     nodes.some(({ instanceId, suspicion }) => instanceId === id && suspicion === null);
   return (
     !UNSURE.includes(cluster.condition) &&
     seats.length > 0 &&
-    seats.every((seat) => isHeldBy(cluster.core)(seat) && isSound(seat.instanceId)) &&
+    seats.every((seat) => isHeldBy(cluster.core)(seat) && isHealthy(seat.instanceId)) &&
     !isActing(state)
   );
 };
 
-/** Beyond what still drains. */
+/** A remediation is in progress. An evicted instance that is only draining does not count. */
 const isActing = (state: State): boolean =>
   evictionsOf(state).some(({ evictedAtMs }) => evictedAtMs === null) ||
   state.retirement !== null ||
@@ -116,7 +117,7 @@ const rankOf = (condition: string): number =>
 
 export const LOST: readonly ClusterDiagnosis['condition'][] = ['Down', 'QuorumLost', 'Split'];
 
-/** Without a seat there was no cluster yet that could be lost. */
+/** Without any member slot, no cluster has formed yet, so none can be lost. */
 const isLost = ({ cluster, state }: TickRecord): boolean =>
   LOST.includes(cluster.condition) && activeSide(state).seats.length > 0;
 
@@ -144,20 +145,20 @@ const beginningOf = (
   );
 };
 
-const isFeltByUsers = (tick: TickRecord): boolean => {
+const areRequestsAffected = (tick: TickRecord): boolean => {
   const { nodes, state, observation } = tick;
   const { inventory, rounds } = observation;
   return (
     isLost(tick) ||
     nodes.some(({ condition }) => HURTING.includes(condition)) ||
-    // A path that was never right in the fleets file says nothing of users.
+    // An application check that never passed may be misconfigured, and is no evidence that requests fail.
     (activeSide(state).usersFail !== undefined &&
       inventory.ok &&
       isFelt(failingApplications(rounds), inventory.value))
   );
 };
 
-/** Those that were known, with what has become of them, and those that are new. */
+/** The members already in the incident and the newly affected ones, each with its current outcome (`fate`). */
 const affectedIn = (tick: TickRecord, known: readonly Affected[]): readonly Affected[] => {
   const { nodes, state, observation } = tick;
   const { nowMs } = observation;
@@ -170,10 +171,10 @@ const affectedIn = (tick: TickRecord, known: readonly Affected[]): readonly Affe
       const about = { instanceId, condition, because: because.slice(0, TEXT_MAX) };
       return { ...about, sinceMs, fate: 'sick', fateAtMs: sinceMs };
     });
-  return [...known, ...added].map((each) => withFate(tick, each));
+  return [...known, ...added].map((each) => withMemberOutcome(tick, each));
 };
 
-const withFate = (tick: TickRecord, member: Affected): Affected => {
+const withMemberOutcome = (tick: TickRecord, member: Affected): Affected => {
   const { nodes, learnt, state, before, observation } = tick;
   const { nowMs, inventory } = observation;
   if (member.fate === 'evicted' || member.fate === 'taken' || !inventory.ok) return member;
@@ -192,7 +193,7 @@ const withFate = (tick: TickRecord, member: Affected): Affected => {
     instance === undefined
       ? activeSide(learnt).nodes[member.instanceId] === undefined
       : isLeaving(instance);
-  // A failover takes the sick ones, and the side that they are on.
+  // During a failover, Quorate itself removes the unhealthy members and their group.
   if (isGone) return turned((state.failover ?? before.failover) === null ? 'taken' : 'evicted');
   const node = nodes.find(isSame(member));
   const isRetiring = state.retirement?.instanceId === member.instanceId;
@@ -200,12 +201,15 @@ const withFate = (tick: TickRecord, member: Affected): Affected => {
   return isWorking && !isRetiring ? turned('recovered') : turned('sick');
 };
 
-/** What would be done in mode `act`: asked of the plan itself, so that both cannot differ. */
-const withDue = (tick: TickRecord, members: readonly Affected[]): readonly Affected[] => {
+/** In shadow mode, records when each member would have been evicted. It runs the real planner, so the two agree. */
+const withShadowEvictionTimes = (
+  tick: TickRecord,
+  members: readonly Affected[],
+): readonly Affected[] => {
   const { policy, learnt, observation } = tick;
   const isNew = members.some(({ fate, dueAtMs }) => fate === 'sick' && dueAtMs === undefined);
   if (policy.mode !== 'shadow' || !isNew) return members;
-  // Without those that are known already: the plan names one at a time.
+  // The planner picks one victim at a time, so members that are already recorded are left out.
   const isDue = (id: InstanceId): boolean =>
     members.some(({ instanceId, dueAtMs }) => instanceId === id && dueAtMs !== undefined);
   const nodes = tick.nodes.filter(({ instanceId }) => !isDue(instanceId));

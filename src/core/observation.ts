@@ -1,17 +1,17 @@
 /**
- * What one tick sees: what probers find of the nodes, what AWS says of them, what people ask, and how far a move is. Data only, and what a
- * node says is only ever evidence. A prober knows the kind of cluster and judges its own answers, so that nothing else in the core has to
- * know what members of that kind can be asked, or how they answer.
+ * The input of one tick: probe results, the AWS inventory, operators' commands and the progress of a failover. What a
+ * member reports is only evidence and never selects a target (I12). Probers interpret the members' replies themselves,
+ * so src/core does not depend on the cluster software. Fields named `observer` identify a prober.
  *
- * Times are milliseconds since the epoch on the controller's clock. Observers' clocks are never used.
+ * Times are milliseconds since the epoch on the controller's clock. The probers' clocks are never used.
  *
- * What is stored in a row is declared once, as the schema that reads it; its type is inferred. A field that older versions did not write
- * has a default there or may be absent.
+ * Stored data is declared once, as the schema that parses it, and its type is inferred. A field that older versions did
+ * not write is optional or has a default.
  */
 
 import * as v from 'valibot';
 
-/** What a schema lets through: read-only, and without the unknown fields of other versions, which a row keeps all the same. */
+/** A schema's output type: read-only, and without the unknown fields of other versions, which the row still preserves. */
 export type DataOf<Schema extends v.GenericSchema> = KnownFields<v.InferOutput<Schema>>;
 type KnownFields<T> = T extends readonly (infer Item)[]
   ? readonly KnownFields<Item>[]
@@ -21,64 +21,64 @@ type KnownFields<T> = T extends readonly (infer Item)[]
 
 export const InstanceId = v.string();
 export type InstanceId = string;
-/** IPv4 address as EC2 gives it. */
+/** An IPv4 address as reported by EC2. */
 export const Address = v.string();
 export type Address = string;
 export const Count = v.pipe(v.number(), v.integer(), v.minValue(0));
 
-/** A node by the names that AWS gives it. */
+/** A member's identity in AWS. */
 export const Target = v.looseObject({ instanceId: InstanceId, address: Address });
 export type Target = DataOf<typeof Target>;
 
-/** The names alone, of whatever else is known of a node. */
 export const targetOf = ({ instanceId, address }: Target): Target => ({ instanceId, address });
 
-/** For lists of whatever is kept by instance. */
+/** A predicate that matches records with the same instance id. */
 export const isSame =
   (one: Pick<Target, 'instanceId'>) =>
   (other: { readonly instanceId: InstanceId | null }): boolean =>
     one.instanceId === other.instanceId;
 
 /**
- * A fleet has one place to live, and may have a second one to move to: blue is the group of the fleets file, green its
- * standby. One of them carries the traffic. They swap roles with every move, and Quorate never moves back by itself (I10).
+ * A fleet has one Auto Scaling group (blue) and optionally a standby (green). Code and stored fields call a group a
+ * `side`. The active group serves the traffic. Every failover swaps the roles, and Quorate never fails back
+ * automatically (I10).
  */
 export const SideName = v.picklist(['blue', 'green']);
 export type SideName = DataOf<typeof SideName>;
 
 export const otherSide = (side: SideName): SideName => (side === 'blue' ? 'green' : 'blue');
 
-/** A value, or why it could not be read. An error is never an empty list. */
+/** A value, or the reason why it could not be read. An error is never represented as an empty list. */
 export type Reading<T> =
   | { readonly ok: true; readonly value: T }
   | {
       readonly ok: false;
       readonly error: string;
-      /** It was read, and what it is of is not there. */
+      /** The call succeeded, but the resource does not exist. */
       readonly isGone?: true;
     };
 
-/** Why an answer was no good although something answered. */
+/** Why a probe failed although the host responded. */
 export type WrongCause =
-  /** The host's kernel refused the connection: nothing listens. */
+  /** The host's kernel refused the connection: no process listens on the port. */
   | 'refused'
-  /** Connected, then closed or reset without a complete answer. */
+  /** The connection was closed or reset before the response was complete. */
   | 'closed'
   /** An HTTP status other than the expected one, redirects included. */
   | 'status'
-  /** An answer that cannot be parsed. */
+  /** The response cannot be parsed. */
   | 'garbage'
-  /** More bytes than the probe's limit. */
+  /** The response exceeds the probe's size limit. */
   | 'tooLarge';
 
-/** Why nothing usable came within the deadline. It may be the node, or the way to it. */
+/** Why a probe timed out. The cause may be the member or the network path to it. */
 export type SilentCause =
-  /** No answer to the TCP handshake, or no route: may be our own network. */
+  /** The TCP handshake timed out, or there is no route. The prober's own network may be at fault. */
   | 'connectTimeout'
-  /** Connected, but no complete answer in time: a hang, a long pause, or byte by byte. */
+  /** The connection opened, but the response was not complete in time: a hang, a long pause or a very slow reply. */
   | 'answerTimeout';
 
-/** One probe by one observer. Silence and a wrong answer are different evidence. */
+/** The result of one probe by one prober. A timeout (`silent`) and a bad response (`wrong`) are different evidence. */
 export type Probe<T> =
   | { readonly answer: 'ok'; readonly value: T; readonly tookMs: number }
   | {
@@ -89,38 +89,38 @@ export type Probe<T> =
     }
   | { readonly answer: 'silent'; readonly cause: SilentCause; readonly tookMs: number };
 
-/** An entry in a member's list. */
+/** An entry in a member's view, which is its list of cluster members. */
 export interface ViewMember {
   readonly address: Address;
-  /** Empty where members have none. */
+  /** Empty if the cluster software has no member uuids. */
   readonly uuid: string;
-  /** Another member is listed at its address. */
+  /** Another member is listed at the same address. */
   readonly hasNeighbour?: true;
 }
 
-/** Bytes used, and the limit; `null` where the JVM has none. */
+/** The usage and limit of a JVM memory pool. `maxBytes` is `null` if the pool has no limit. */
 export interface Pool {
   readonly usedBytes: number;
   readonly maxBytes: number | null;
-  /** Part of what is used may be garbage: no collection has been reported, or classes come and go. */
+  /** The usage may include garbage: no collection has been reported, or classes are being loaded and unloaded. */
   readonly hasGarbage?: true;
 }
 
-/** A JVM's memory as its metrics tell it. `null`: not told. */
+/** A JVM's memory according to its metrics. A pool is `null` if it is not reported. */
 export interface Memory {
   /** Metaspace, or PermGen before Java 8. */
   readonly metaspace: Pool | null;
-  /** The heap after the last collection: what is really kept. */
+  /** The heap usage after the last garbage collection. */
   readonly heapAfterGc: Pool | null;
 }
 
 /**
- * The kind of failure, which picks the tolerance: silence may be a long GC pause; a wrong answer (`fault`) is not, nor
- * are partition threads that do no work while everything else answers (`stuck`).
+ * The kind of failure, which selects the tolerance. `silence` is a timeout and may be a long GC pause. `fault` is a bad
+ * response. `stuck` means that partition threads are stalled while the other probes succeed.
  */
 export type Evidence = 'silence' | 'fault' | 'stuck';
 
-/** What a process has answered well, in the words of the prober that asked: nothing here reads them, and other versions do. */
+/** The probes that a process has answered successfully. Only probers, including other versions, interpret the fields. */
 export const Answered = v.looseObject({
   health: v.boolean(),
   view: v.boolean(),
@@ -129,85 +129,85 @@ export const Answered = v.looseObject({
 });
 export type Answered = DataOf<typeof Answered>;
 
-/** The cause of a member that gave no answer at all. */
+/** The `cause` of a member that did not respond at all. */
 export const SILENT = 'does not answer';
 
 export interface Failure {
   readonly says: 'fails';
   readonly evidence: Evidence;
-  /** For people. */
+  /** A human-readable description. */
   readonly cause: string;
-  /** No process listens on the port: it is gone, or has not started yet. */
+  /** No process listens on the port: it has exited, or has not started yet. */
   readonly isRefused?: true;
   /** With the evidence `stuck`: other partitions of the member still answer. */
   readonly isPartial?: true;
-  /** It never answered, and cannot be read: what fails is its application. Then there is a remedy, too. */
+  /** The member never answered a probe readably, and its application check fails. `remedy` is set in this case. */
   readonly isUnread?: true;
   readonly remedy?: string;
 }
 
 export type Judgement =
-  /** `unreached`: nothing came back from the host. */
+  /** `works`: healthy. `unreached`: the host did not respond at all. */
   | { readonly says: 'works' | 'unreached' }
-  /** Something answers that could never be read. */
+  /** The port responds, but its responses could never be parsed. */
   | { readonly says: 'unreadable'; readonly cause: string; readonly remedy: string }
   | Failure;
 
-/** What one observer found of one node in one round. */
+/** One prober's result for one member in one probe round. */
 export interface Finding {
-  /** Of the process that was there before. */
+  /** The judgement if the process is the same as in earlier rounds. */
   readonly judgement: Judgement;
-  /** Of another process, which earlier answers say nothing of: only where it differs. */
+  /** The judgement if the process is new, so that earlier responses do not apply. Absent: same as `judgement`. */
   readonly ifNew?: Judgement;
-  /** Of a member that was stuck before: only where it differs. */
+  /** The judgement if the member was already stalled. Absent: same as `judgement`. */
   readonly ifStuck?: Judgement;
-  /** What it answered well, in the prober's own words: handed back to the prober next time, and read only there. */
+  /** Opaque to src/core, and passed back to the prober in the next round. */
   readonly answered: Answered;
-  /** What it did not answer, by the prober's own number: asked for again next time. */
+  /** The prober's id of an unanswered request (a canary partition), to be checked again in the next round. */
   readonly again?: number;
-  /** The members that it lists, oldest first; `null`: it gave no list. */
+  /** The member's view, oldest member first; `null`: the member returned none. */
   readonly members: readonly ViewMember[] | null;
-  /** Its own uuid, where its list has other addresses than those that EC2 gives. */
+  /** The member's own uuid. Present only if its view uses other addresses than EC2 reports. */
   readonly self?: string;
-  /** By which host it is listed, in the same case. */
+  /** The host under which the member lists itself. Present in the same case as `self`. */
   readonly listedAs?: string;
-  /** Why its list cannot be read, and what to do about that. */
+  /** Why the member's view cannot be read, and how to fix that. */
   readonly noList?: string;
-  /** What it says of the whole cluster: the state that people have put it in, if any. Absent: it says nothing. */
+  /** `chosen` is the cluster state that an operator has set, such as FROZEN, or `null`. Absent: not reported. */
   readonly cluster?: { readonly chosen: string | null };
-  /** Work of its own, which some faults alone keep it from. `barred`: the prober is not let in to ask for any. Absent: not known. */
+  /** `done`: the member served a canary read. `barred`: the prober's client is not admitted. Absent: unknown. */
   readonly work?: 'done' | 'barred';
   /** How long the canary replies of this round took, in ms. Absent: no reply arrived. */
   readonly latency?: { readonly fastestMs: number; readonly slowestMs: number };
-  /** Whether the member's backups are in sync, measured `ageMs` ago. Absent: it was not asked. `isUntold`: it was asked and did not say. */
+  /** `areMade`: backups were in sync `ageMs` ago. `isUntold`: the member did not answer. Absent: it was not asked. */
   readonly copies?: { readonly areMade: boolean; readonly ageMs: number; readonly isUntold?: true };
-  /** What users get. A symptom, never a verdict on the member. */
+  /** The application check. A failure is a symptom, never a verdict on this member. */
   readonly application: Probe<null>;
-  /** `null`: the fleet has no metrics to read. */
+  /** `null`: the fleet has no memory metrics configured. */
   readonly memory: Probe<Memory> | null;
-  /** What a person should know of it although it works. */
+  /** A warning for operators about a member that is otherwise healthy. */
   readonly remark?: string;
-  /** For people: each thing that was asked, and what came back. */
+  /** Each probe and its response, for display. */
   readonly told: readonly { readonly probe: string; readonly answer: string }[];
 }
 
-/** A peer witness: `via`, asked through one connection to it alone for something that only `to` has. */
+/** A peer check: the prober asks member `via` for a key that member `to` owns, to test the link between them. */
 export interface Crossing {
   readonly via: InstanceId;
   readonly to: InstanceId;
-  /** `none`: could not be asked, which says nothing. */
+  /** `none`: the check could not be run, which is no evidence. */
   readonly answer: 'ok' | 'silent' | 'none';
 }
 
-/** One observer's round: what it found of each node, or why it saw nothing. */
+/** One prober's probe round: its findings by member, or why the round failed. */
 export type Round =
   | {
       readonly observer: string;
-      /** The observer's self-test: it reached the load balancer or at least one node. */
+      /** The prober's self-test passed: it reached the load balancer or at least one member. */
       readonly sighted: boolean;
       readonly findings: Readonly<Record<InstanceId, Finding>>;
       readonly crossings: readonly Crossing[];
-      /** Why nothing was found of some nodes, where an observer could not look at all of them. */
+      /** Why some members have no finding, if the prober could not probe all of them. */
       readonly missed?: string;
     }
   | { readonly observer: string; readonly failed: string };
@@ -216,8 +216,8 @@ export const isSighted = (round: Round): round is Extract<Round, { sighted: bool
   'sighted' in round && round.sighted;
 
 /**
- * Nodes whose application fails users, for every observer that asked. A symptom and no verdict: one sick
- * member can cause it on all nodes.
+ * The members whose application check fails for every prober that ran it. This is a symptom and not a verdict, because
+ * one unhealthy member can fail the check on all members.
  */
 export const failingApplications = (rounds: readonly Round[]): readonly InstanceId[] => {
   const sighted = rounds.filter(isSighted);
@@ -229,27 +229,27 @@ export const failingApplications = (rounds: readonly Round[]): readonly Instance
   );
 };
 
-/** What a prober has to know of a node to judge it. */
+/** The history of a member that a prober needs to judge it. */
 export interface Known {
   readonly answered: Answered;
-  /** Any process of the node. Absent: an older version does not tell. */
+  /** Whether any process on this instance was ever healthy. Older versions omit the field. */
   readonly hasWorked?: boolean;
-  /** How long its process has been there; `null`: its kind tells no names, so it is not known. */
+  /** The age of the member's process; `null`: unknown, because the member reports no uuid. */
   readonly processMs: number | null;
-  /** By which host its last process was listed, where that is not the address that EC2 gives. */
+  /** The host under which the last process was listed, if that differs from its EC2 address. */
   readonly listedAs?: string;
 }
 
-/** What a round asks beyond the plain probes of every node. */
+/** What a probe round checks in addition to the standard probes. */
 export interface Questions {
-  /** Observers of one round get the same number: where a prober asks for one thing after the other, they ask for the same. */
+  /** All probers of a round get the same number, so that probes which rotate through samples pick the same ones. */
   readonly turn: number;
-  /** What a member did not answer, by the prober's own number for it: asked for again, over a fresh connection. */
+  /** By member, the `Finding.again` of an unanswered request, to be repeated over a new connection. */
   readonly confirm: Readonly<Record<InstanceId, number>>;
-  /** The last look: asked although an earlier question is still unanswered. */
+  /** The round is a final check, which is sent even while an earlier request is unanswered. */
   readonly isLast: boolean;
   readonly crossings: readonly { readonly via: Target; readonly to: Target }[];
-  /** Ask every node whether all copies are made. */
+  /** Whether to ask every member if its backups are in sync. */
   readonly safety: boolean;
 }
 
@@ -263,41 +263,41 @@ export type TargetState =
   /** Not registered in the target group, or a state that AWS added later. */
   | 'unknown';
 
-/** One instance of the fleet's group, as AWS tells it. */
+/** One instance of the fleet's group, as reported by AWS. */
 export interface Instance {
   readonly instanceId: InstanceId;
   readonly address: Address;
-  /** Those that EC2 gives it besides, on any network interface, public ones too. Absent: none. */
+  /** The instance's other addresses on any network interface, including public ones. Absent: none. */
   readonly otherAddresses?: readonly Address[];
   readonly zone: string;
   /** EC2 state: `pending`, `running`, `shutting-down`, `terminated`, `stopping`, `stopped`. */
   readonly ec2State: string;
   /** Auto Scaling lifecycle: `InService`, `Pending:Wait`, `Terminating`, ... Unknown words are tolerated. */
   readonly lifecycle: string;
-  /** In standby for our own replacement in good order, so it does not count as leaving. */
+  /** Quorate put the instance in Standby for a graceful replacement, so it does not count as leaving. */
   readonly isRetiring?: true;
   readonly launchedAtMs: number;
   /** Carries `quorate:fleet=<this fleet>` (I11). */
   readonly tagged: boolean;
   readonly target: TargetState;
-  /** Auto Scaling has marked it: it goes as soon as `ReplaceUnhealthy` runs, however well it works by then. */
+  /** Auto Scaling has marked the instance `Unhealthy`. `ReplaceUnhealthy` will replace it even if it has recovered. */
   readonly isMarkedUnhealthy?: true;
   /** The SSM agent reported recently; `null` when AWS did not say. */
   readonly agentOnline: boolean | null;
-  /** What AWS has against it; empty when all is well, or when AWS did not say. */
+  /** The problems that AWS reports for the instance. Also empty if they could not be read. */
   readonly impairments: readonly Impairment[];
-  /** People or programs want it left alone for a time. */
+  /** The instance is protected from Quorate by the tag `quorate:keep-until`. */
   readonly kept?: Kept;
 }
 
 export interface Kept {
-  /** For people: who, and why. */
+  /** Who protects the instance and why, for display. */
   readonly reason: string;
-  /** `null`: that cannot be read. */
+  /** `null`: the end time cannot be parsed. */
   readonly untilMs: number | null;
 }
 
-/** AWS reports that an instance is sick, or will go. */
+/** An AWS report that an instance is unhealthy or will be taken away. */
 export interface Impairment {
   readonly kind: 'systemStatus' | 'instanceStatus' | 'scheduledEvent' | 'spotNotice';
   /** AWS's code: `impaired`, `instance-retirement`, `marked-for-termination`, ... */
@@ -306,10 +306,10 @@ export interface Impairment {
   readonly atMs: number | null;
 }
 
-/** Another program or person that is changing the group right now. Quorate must not get in its way (I5). */
+/** An external change to the group that is in progress. Quorate must not interfere with it (I5). */
 export interface OtherActor {
   readonly kind: 'instanceRefresh' | 'suspendedProcess' | 'deployment';
-  /** For people: which refresh, process or tag. */
+  /** The refresh, process or tag concerned, for display. */
   readonly detail: string;
 }
 
@@ -326,29 +326,25 @@ export interface Inventory {
   /** Auto Scaling marks instances that the load balancer finds unhealthy (health check type ELB). */
   readonly isCheckedByBalancer?: true;
   readonly otherActors: readonly OtherActor[];
-  /** Instances of the group that EC2 has terminated and Auto Scaling no longer lists. Members that still list them wait in vain. */
+  /** Terminated instances that Auto Scaling no longer lists. Members that still list them wait for them in vain. */
   readonly departed: readonly InstanceId[];
   readonly instances: readonly Instance[];
-  /**
-   * Instances that Auto Scaling lists and EC2 tells nothing of, perhaps not yet. Nothing is concluded from that. Absent: there are none.
-   */
+  /** Instances that Auto Scaling lists but EC2 does not describe, perhaps not yet. This is no evidence. Absent: none. */
   readonly unread?: readonly InstanceId[];
-  /**
-   * Instances seen before that Auto Scaling no longer lists and EC2 still runs: detached, or left out of a reading. Absent: there are none.
-   */
+  /** Known instances that EC2 runs but Auto Scaling no longer lists: detached, or missing from a response. Absent: none. */
   readonly outside?: readonly InstanceId[];
-  /** Private addresses of the load balancer: the observers' self-test. `null`: not known this time. */
+  /** The load balancer's private addresses, for the probers' self-test; `null`: unknown in this tick. */
   readonly balancerAddresses: readonly Address[] | null;
 }
 
-/** EC2 gives a terminated instance's address to the next one. */
+/** Whether EC2 has reassigned the target's address to another instance. */
 export const isReused = ({ instances }: Inventory, { instanceId, address }: Target): boolean =>
   instances.some((each) => each.address === address && each.instanceId !== instanceId);
 
-/** An instance refresh that replaces root volumes starts the instance anew, and takes care of it. */
+/** `ReplacingRootVolume` counts as leaving, because the instance refresh restarts and manages that instance. */
 const LEAVING = /^(Terminat|Detach|EnteringStandby|Standby|ReplacingRootVolume)/;
 
-/** Auto Scaling or a person is taking the instance out. */
+/** Auto Scaling or an operator is removing the instance. */
 export const isLeaving = ({
   lifecycle,
   ec2State,
@@ -359,8 +355,8 @@ export const isLeaving = ({
   ec2State === 'terminated';
 
 /**
- * Auto Scaling terminates it, and lets the load balancer drain it first: for 300 s by default, in which its process runs on. A hook comes
- * after that.
+ * Auto Scaling is terminating the instance and waits for the load balancer to drain it. The process keeps running
+ * during that time (300 s by default). Lifecycle hooks run afterwards.
  */
 export const isDraining = ({
   lifecycle,
@@ -371,9 +367,8 @@ export const isDraining = ({
 const STANDBY = /^(Entering)?Standby$/;
 
 /**
- * The inventory in which the standby of our own retirement is told apart. A member that is replaced in good order is in standby in its
- * group: Auto Scaling neither counts it nor sends it calls, and it stays a member of the cluster. An instance that others put in standby
- * counts as leaving.
+ * Marks the instance that Quorate put in Standby for a graceful replacement. Auto Scaling neither counts it nor routes
+ * requests to it, but it remains a cluster member. An instance that others put in Standby counts as leaving.
  */
 export const withOwnStandby = (
   inventory: Inventory,
@@ -387,51 +382,51 @@ export const withOwnStandby = (
   ),
 });
 
-/** In standby, and not for our own retirement as far as `withOwnStandby` has marked it. */
+/** Somebody else put the instance in Standby. The inventory must have passed through `withOwnStandby`. */
 export const isSetAside = ({ lifecycle, isRetiring }: Instance): boolean =>
   isRetiring !== true && STANDBY.test(lifecycle);
 
-/** A person took it out of the group, and it still carries the fleet's tag. */
+/** An operator detached the instance from the group, and it still carries the fleet's tag. */
 export const isDetached = ({ lifecycle }: Instance): boolean => lifecycle === 'Detached';
 
 export const isStandingBy = ({ isRetiring }: Instance): boolean => isRetiring === true;
 
-/** Auto Scaling says so once the load balancer has drained it. */
+/** Auto Scaling reports `Standby` only after the load balancer has drained the instance. */
 export const isDrained = ({ lifecycle, isRetiring }: Instance): boolean =>
   isRetiring === true && lifecycle === 'Standby';
 
-/** What became of a command that a host was asked to run. */
+/** The status of an SSM command. */
 export type CommandStatus =
   | { readonly status: 'pending' }
   | { readonly status: 'succeeded'; readonly detail: string }
-  /** The host refused or failed: `detail` is its own last line, and the exit code that of the script in infra/documents. */
+  /** The host refused or failed. `detail` is the last output line of the script in infra/documents. */
   | { readonly status: 'failed'; readonly detail: string; readonly exitCode?: number }
   | { readonly status: 'unknown'; readonly detail: string };
 
-/** The status of one command on one host. */
+/** The status of one SSM command on one host. */
 export type CommandResult = CommandStatus & {
   readonly commandId: string;
   readonly instanceId: InstanceId;
 };
 
 /**
- * `failover`: to the other side, or rebuilt in place, although the tolerance is not over. `move`: the same of a cluster
- * that works, for which nothing is isolated. `abort`: undo the one under way.
+ * `failover` switches to the standby, or rebuilds in place, without waiting for the tolerance. `move` is a planned
+ * switchover of a healthy cluster, which kills no member. `abort` rolls back the one in progress.
  */
 export const OrderKind = v.picklist(['evict', 'replace', 'failover', 'move', 'abort']);
 
 /**
- * The command `retire` is stored as `replace` with this name in place of an instance id. Earlier versions cannot read a new kind of
- * order; this one they read, and refuse.
+ * The command `retire` is stored as `replace` with this name in place of an instance id. Earlier versions cannot parse
+ * a new command kind, but they can parse and refuse this form.
  */
 export const RETAINED_GROUP = 'retained-group';
 
-/** What a person asked for by hand. Decided by the loop like anything else, and once for each `id`. */
+/** An operator's command. The loop checks it against the safety rules, and decides it once for each `id`. */
 export const Order = v.looseObject({
-  /** The person's request id: the same one again is the same order. */
+  /** The request id, which is the idempotency key. */
   id: v.string(),
   kind: OrderKind,
-  /** `null`: it is about the whole fleet. */
+  /** `null`: the command applies to the whole fleet. */
   instanceId: v.nullable(InstanceId),
   by: v.string(),
   reason: v.string(),
@@ -446,9 +441,9 @@ const OnePause = v.looseObject({
   untilMs: v.nullable(v.number()),
 });
 
-/** Asked by a person; stops every act until it is lifted or `untilMs` has passed. */
+/** An operator's pause. It blocks actions until it is lifted or `untilMs` has passed. */
 export interface Pause extends DataOf<typeof OnePause> {
-  /** Of other people or for other reasons; none of them lasts longer than this one (requests/pause-list.ts). */
+  /** Pauses by other operators or for other reasons. None lasts longer than this one (requests/pause-list.ts). */
   readonly others?: readonly Pause[];
 }
 export const Pause: v.GenericSchema<unknown, Pause> = v.looseObject({
@@ -456,104 +451,101 @@ export const Pause: v.GenericSchema<unknown, Pause> = v.looseObject({
   others: v.exactOptional(v.array(v.lazy(() => Pause))),
 });
 
-/** Where the load balancer sends users, as it says itself. */
+/** Where the load balancer routes traffic, as read from AWS. */
 export interface Routing {
-  /** `null`: to neither side alone; a person or another program has changed it. */
+  /** `null`: traffic does not go to exactly one group, because somebody else changed the routing. */
   readonly side: SideName | null;
-  /** The side that the rule for verifying leads to; `null` while there is none. */
+  /** The group that the verification rule forwards to; `null` while there is no such rule. */
   readonly preview: SideName | null;
-  /** A change that takes more than one step has come half way: users, or some of them, are not led to this side yet. */
+  /** A switch that takes several calls is incomplete: some or all traffic does not reach this group yet. */
   readonly isHalf?: true;
-  /** What else sends users to this side and may not be changed: after a move it would send them to an empty group. */
+  /** Other routes to this group that Quorate may not change. After a failover they would point to an empty group. */
   readonly stranded?: readonly string[];
 }
 
-/** How one call through the load balancer to the side in preview ended, by observer. */
+/** The result of one prober's verification request through the load balancer to the new group. */
 export interface Preview {
   readonly observer: string;
   readonly answer: 'ok' | 'wrong' | 'silent';
-  /** For people: the status, or what went wrong. */
+  /** The HTTP status or the error, for display. */
   readonly detail: string;
 }
 
-/** A courier's report on one job, in a row of its own. */
+/** The progress report of one session replication job (the courier function). Phase `level` means caught up. */
 export const CourierReport = v.looseObject({
   /** The failover's fence number. */
   job: Count,
-  /** Grows with every report: a courier that stops reporting is dead. Its clock is never used. */
+  /** A heartbeat counter. A job whose counter stops is considered dead; its clock is never used. */
   beat: Count,
   phase: v.picklist(['copying', 'level', 'ended', 'failed']),
-  /** Whole passes over all maps. */
+  /** Completed passes over all maps. */
   passes: Count,
-  /** Age of the oldest change that is not carried yet; `null` before the first pass is over. */
+  /** The age of the oldest change that is not replicated yet; `null` until the first pass is complete. */
   lagMs: v.nullable(v.number()),
   moved: Count,
-  /** Not carried, because they have expired or are about to. */
+  /** Entries skipped because they have expired or are about to. */
   expired: Count,
-  /** On partitions without an answer. */
+  /** Entries on partitions that did not respond. */
   unreachable: Count,
-  /** Changed on the new side meanwhile, and left as they are there. */
+  /** Entries that were changed in the new group meanwhile, and were not overwritten. */
   conflicts: Count,
-  /** For people: what it does, or why it failed. */
+  /** The current activity or the error, for display. */
   detail: v.string(),
 });
 export type CourierReport = DataOf<typeof CourierReport>;
 
-/** The state of the vault, as the courier last reported it in a row of its own. */
+/** The status of session snapshots (the `vault`), as last reported by the courier function in its own row. */
 export const VaultReport = v.looseObject({
   /**
-   * When the last whole generation was begun; `null`: there is none. On the clock of the function that took it: the clocks of
-   * AWS's hosts are ms apart, and this is about minutes.
+   * When the last complete snapshot began; `null`: there is none. This uses the clock of the function that took it,
+   * which is safe because AWS clocks differ by milliseconds and snapshot ages are minutes.
    */
   takenAtMs: v.nullable(v.number()),
   entries: v.number(),
   bytes: v.number(),
   tookMs: v.number(),
-  /** Why the last try failed, or what it left undone; `null`: all is well. */
+  /** Why the last attempt failed or was incomplete; `null`: it succeeded. */
   error: v.nullable(v.string()),
 });
 export type VaultReport = DataOf<typeof VaultReport>;
 
-/** What one tick sees of one side. */
-interface SideSight {
+/** One tick's observation of one group. */
+interface GroupObservation {
   readonly inventory: Reading<Inventory>;
   readonly rounds: readonly Round[];
 }
 
-/** What a tick sees beyond the side that carries the traffic. */
+/** The additional observations that a failover needs. */
 export interface MoveSight {
-  /** `null`: the fleet has no standby. */
-  readonly other: SideSight | null;
+  /** The group that is not active; `null`: the fleet has no standby. */
+  readonly other: GroupObservation | null;
   readonly routing: Reading<Routing>;
-  /** Calls through the load balancer to the side in preview; empty when there is no preview. */
+  /** The verification requests through the load balancer; empty while there is no verification rule. */
   readonly previews: readonly Preview[];
-  /** The courier's last report, whichever job it is about; `null` inside: there was none yet. */
+  /** The last session replication report, of any job. The value is `null` if there is none yet. */
   readonly courier: Reading<CourierReport | null>;
 }
 
-/**
- * Everything one tick knows: the side that carries the traffic, and in `move` the other one. Two equal observations with equal state and
- * policy give equal plans (I7).
- */
-export interface Observation extends SideSight {
-  /** When this tick was meant to begin. */
+/** All input of one tick. The inherited fields describe the active group, and `move` describes the other one. */
+export interface Observation extends GroupObservation {
+  /** When this tick was scheduled to start. */
   readonly dueAtMs: number;
-  /** Before the first probe was sent: the time that failures of this round are dated with. */
+  /** The time before the first probe was sent. Failures in this round are dated with it. */
   readonly startedAtMs: number;
-  /** After the last answer: the time of the decision. */
+  /** The time after the last response, which is the time of the decision. */
   readonly nowMs: number;
-  /** Of every command whose outcome is still open, as far as SSM tells. */
+  /** The status of each pending SSM command, as far as SSM reports it. */
   readonly commands: readonly CommandResult[];
   readonly pause: Pause | null;
-  /** Oldest first. */
+  /** Operators' commands, oldest first. */
   readonly orders: readonly Order[];
-  /** What belongs to a move to the other side; `null`: not read, because no move is under way or likely. */
+  /** `null`: not read, because no failover is in progress or likely. */
   readonly move: MoveSight | null;
-  /** The vault's last report; `null`: the fleet has no vault. `null` inside: there was no report yet. */
+  /** The last snapshot report; `null`: snapshots are not configured. The value is `null` if there is no report yet. */
   readonly vault: Reading<VaultReport | null> | null;
 }
 
-/** `undefined` also while the inventory cannot be read. */
+/** Returns `undefined` if the instance is not listed or the inventory cannot be read. */
 export const instanceIn = (
   { inventory }: Pick<Observation, 'inventory'>,
   instanceId: InstanceId,
@@ -562,12 +554,15 @@ export const instanceIn = (
     ? inventory.value.instances.find((each) => each.instanceId === instanceId)
     : undefined;
 
-interface Around {
+interface ObservedState {
   readonly state: { readonly active: SideName };
   readonly observation: Observation;
 }
 
-export const inventoryOf = ({ state, observation }: Around, side: SideName): Reading<Inventory> =>
+export const inventoryOf = (
+  { state, observation }: ObservedState,
+  side: SideName,
+): Reading<Inventory> =>
   side === state.active
     ? observation.inventory
     : (observation.move?.other?.inventory ?? {

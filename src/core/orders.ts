@@ -1,4 +1,8 @@
-/** What people ask for by hand: decided once for each request id, by the same rails, and remembered under it. */
+/**
+ * Decides operators' commands (`orders` in the row). Each request id is decided once, and its result is stored. A
+ * command passes the same safety rules as an automatic action, but skips the tolerance, the final check, the gate and
+ * the fleet's rate limit.
+ */
 
 import { type Hold, heldBy, type Planned, type Tick, watching } from './acts.ts';
 import { beginEviction } from './evict/eviction.ts';
@@ -21,45 +25,45 @@ import {
   type State,
 } from './state.ts';
 
-/** Results kept for repeated requests; older ones are forgotten. */
-const KEPT_MAX = 20;
+/** How many results are kept to answer repeated requests. */
+const RESULTS_MAX = 20;
 /**
- * Some rails pass by themselves: observers may see again at the next tick, and after a gap members count as sound once they have
- * worked for a whole tolerance. An order is refused for such a rail only when it is this old. The caller waits for 25 s.
+ * Some blocks clear by themselves: probers may recover in the next tick, and after a gap members count as healthy again
+ * after one tolerance. Such a block refuses a command only once the command is this old. The caller waits for 25 s.
  */
-const WAITED_MS = 20_000;
+const TRANSIENT_BLOCK_WAIT_MS = 20_000;
 
-/** An order that no invocation decided in time. The caller was told so long ago, and may not want it any more. */
+/** An undecided command is refused at this age. Its caller timed out long ago, and may no longer want it. */
 const STALE_MS = 60_000;
 const STALE = `${ruleName('I2')}: the command is too old to run: try again with a new request id`;
 
-/** Takes up the oldest order that is not decided yet; `null` when there is nothing to decide. */
+/** Decides the oldest undecided command. Returns `null` if there is none, or if it waits for a block to clear. */
 export const decideOrder = (tick: Tick): Planned | null => {
   const { state, nodes, observation } = tick;
   const order = observation.orders.find(({ id }) => state.orders.every((each) => each.id !== id));
   if (order === undefined) return null;
   if (observation.nowMs - order.atMs > STALE_MS) return refused(tick, order, STALE);
-  if (order.instanceId === null) return decideFleetOrder(tick, order);
+  if (order.instanceId === null) return decideFleetCommand(tick, order);
   const node = nodes.find(({ instanceId }) => instanceId === order.instanceId);
-  const holds = holdsOrder(tick, { ...order, instanceId: order.instanceId }, node);
-  const lateAtMs = order.atMs + WAITED_MS;
-  const isPassing =
+  const holds = blocksMemberCommand(tick, { ...order, instanceId: order.instanceId }, node);
+  const lateAtMs = order.atMs + TRANSIENT_BLOCK_WAIT_MS;
+  const isTransient =
     holds.some(({ rail }) => rail === 'I2') ||
     holds.every(({ untilMs }) => untilMs !== null && untilMs < lateAtMs);
-  if (holds.length > 0 && isPassing && observation.nowMs < lateAtMs) return null;
+  if (holds.length > 0 && isTransient && observation.nowMs < lateAtMs) return null;
   if (order.instanceId === RETAINED_GROUP && holds.length === 0)
     return beginRetiringGroup(accepted(tick, order, 'retire'), order.id);
-  if (node === undefined || holds.length > 0) return refused(tick, order, wordsOf(holds));
+  if (node === undefined || holds.length > 0) return refused(tick, order, describeBlocks(holds));
   const orderId = order.id;
   const next = accepted(tick, order, order.kind);
   if (evictionsOf(state).some(isSame(node)))
     return watching(next, asOrdered(next.state, node, orderId));
-  return order.kind === 'replace' && isWorking(node)
+  return order.kind === 'replace' && isServing(node)
     ? beginRetirement(next, node, { because: reasonOf(order), orderId })
     : beginEviction(next, node, { begunBy: 'order', orderId });
 };
 
-/** An eviction that the gate has stopped goes on as the operator's. */
+/** An eviction that the gate has blocked continues as the operator's, which overrides the gate. */
 const asOrdered = (state: State, node: Diagnosis, orderId: string): State => {
   const ordered = (eviction: Eviction): Eviction =>
     isSame(node)(eviction) ? { ...eviction, begunBy: 'order', orderId } : eviction;
@@ -74,38 +78,41 @@ export const acceptedCommands = (tick: Tick): NonNullable<Summary['accepted']> =
   );
   const acceptedFor = (kind: Order['kind']): readonly InstanceId[] =>
     troubled
-      .filter((node) => holdsOrder(tick, { kind, instanceId: node.instanceId }, node).length === 0)
+      .filter(
+        (node) =>
+          blocksMemberCommand(tick, { kind, instanceId: node.instanceId }, node).length === 0,
+      )
       .map(({ instanceId }) => instanceId);
-  const failover = holdsFleetOrder(tick, 'failover', wayOut(tick, 'order')).length === 0;
+  const failover = blocksFleetCommand(tick, 'failover', wayOut(tick, 'order')).length === 0;
   return { evict: acceptedFor('evict'), replace: acceptedFor('replace'), failover };
 };
 
-const holdsFleetOrder = (tick: Tick, kind: Order['kind'], way: Way): readonly Hold[] => [
+const blocksFleetCommand = (tick: Tick, kind: Order['kind'], way: Way): readonly Hold[] => [
   ...tick.holds,
   ...(tick.state.failover === null ? [] : [BUSY_FAILOVER]),
-  ...holdsMove(tick, kind, way),
+  ...blocksSwitchCommand(tick, kind, way),
 ];
 
 const BUSY_FAILOVER = heldBy('I1', 'a failover is under way: try again when that is done');
 
-/** Orders about the fleet as a whole. */
-const decideFleetOrder = (tick: Tick, order: Order): Planned | null => {
+/** Decides `failover`, `move` and `abort`. */
+const decideFleetCommand = (tick: Tick, order: Order): Planned | null => {
   const { state, observation } = tick;
   if (order.kind === 'abort') return decideAbort(tick, order);
   const kind = activeSide(state).loss === null ? 'order' : 'loss';
   const way = wayOut(tick, 'order');
-  const holds = holdsFleetOrder(tick, order.kind, way);
-  const isPassing = holds.some(({ rail }) => rail === 'I2');
-  // What it needs to see is read from the next tick on.
-  if (isPassing && observation.nowMs < order.atMs + WAITED_MS) return null;
-  if (holds.length > 0) return refused(tick, order, wordsOf(holds));
+  const holds = blocksFleetCommand(tick, order.kind, way);
+  const isTransient = holds.some(({ rail }) => rail === 'I2');
+  // The standby and the routing are only observed from the next tick on.
+  if (isTransient && observation.nowMs < order.atMs + TRANSIENT_BLOCK_WAIT_MS) return null;
+  if (holds.length > 0) return refused(tick, order, describeBlocks(holds));
   const isPlanned = order.kind === 'move';
   const asked = { begunBy: kind, isPlanned, isForced: !isPlanned, orderId: order.id } as const;
   return begin(accepted(tick, order, way.path), { ...way, because: reasonOf(order) }, asked);
 };
 
-/** A planned move is of a cluster that works, and never becomes a rebuilding, which loses what it has. */
-const holdsMove = (
+/** A planned switchover needs a healthy cluster. It never falls back to a rebuild, which would lose the data. */
+const blocksSwitchCommand = (
   { policy, state, cluster }: Tick,
   kind: Order['kind'],
   way: Way,
@@ -139,13 +146,17 @@ const decideAbort = (tick: Tick, order: Order): Planned => {
     : aborted;
 };
 
-/** Members that serve are replaced in good order; others are evicted. */
-const isWorking = ({ condition, suspicion }: Diagnosis): boolean =>
+/** `replace` is graceful for a member that serves requests. Any other member is evicted. */
+const isServing = ({ condition, suspicion }: Diagnosis): boolean =>
   suspicion === null && ['Healthy', 'Impaired', 'Severed'].includes(condition);
 
-type NodeOrder = Pick<Order, 'kind'> & { readonly instanceId: string };
+type MemberCommand = Pick<Order, 'kind'> & { readonly instanceId: string };
 
-const holdsOrder = (tick: Tick, order: NodeOrder, node: Diagnosis | undefined): readonly Hold[] => {
+const blocksMemberCommand = (
+  tick: Tick,
+  order: MemberCommand,
+  node: Diagnosis | undefined,
+): readonly Hold[] => {
   const { state } = tick;
   const { instanceId } = order;
   const leaving = state.evictions.find((each) => each.instanceId === instanceId);
@@ -162,13 +173,16 @@ const holdsOrder = (tick: Tick, order: NodeOrder, node: Diagnosis | undefined): 
     const reason = `${busy.instanceId} is being removed: try again when that is done`;
     return [heldBy('I1', reason, instanceId)];
   }
-  if (order.kind === 'replace' && node !== undefined && isWorking(node)) {
+  if (order.kind === 'replace' && node !== undefined && isServing(node)) {
     return holdsRetirement(tick, instanceId, true);
   }
   return blocksEviction(tick, instanceId, { isOrdered: true });
 };
 
-/** The gate spares the member, and no other eviction is in flight. A graceful replacement waits for such a member, so it is no obstacle. */
+/**
+ * The gate blocks this member's removal, and no other eviction is in flight. A graceful replacement that waits for such
+ * a member does not block the command.
+ */
 const isStoppedAtGate = (tick: Tick, node: Diagnosis): boolean => {
   const isDue = node.suspicion !== null || tick.state.retirement?.phase === 'stop';
   return (
@@ -177,7 +191,7 @@ const isStoppedAtGate = (tick: Tick, node: Diagnosis): boolean => {
   );
 };
 
-const wordsOf = (holds: readonly Hold[]): string => holds.map(describeBlock).join('; ');
+const describeBlocks = (holds: readonly Hold[]): string => holds.map(describeBlock).join('; ');
 
 const reasonOf = ({ by, reason }: Order): string => `asked for by ${by}: ${reason}`;
 
@@ -195,5 +209,5 @@ const withRecord = (
   decided: Pick<OrderRecord, 'status' | 'detail'>,
 ): State => {
   const record: OrderRecord = { id, kind, instanceId, by, ...decided, atMs: observation.nowMs };
-  return { ...state, orders: [...state.orders, record].slice(-KEPT_MAX) };
+  return { ...state, orders: [...state.orders, record].slice(-RESULTS_MAX) };
 };

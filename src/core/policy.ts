@@ -1,112 +1,112 @@
-/** Every number that a decision depends on. Defaults carry their reason; config/policy-problems.ts checks them against each other. */
+/**
+ * The tunable values that decisions depend on. Each default states its reason, and config/policy-problems.ts checks the
+ * values against each other.
+ */
 
 export interface Policy {
-  /** `shadow`: decide and tell, act on nothing. New fleets start there (I5). */
+  /** `shadow`: decide and report, but take no action. New fleets start in shadow mode (I5). */
   readonly mode: 'shadow' | 'act';
   /**
-   * What counts for more when the members do not become safe in time after a loss (I4). `data`: the next kill waits for
-   * as long as it takes. `mitigation`: it goes on after `safetyDeadlineMs`, because users wait.
+   * The priority when backups are not back in sync in time after a loss (I4). `data`: the next kill waits indefinitely.
+   * `mitigation`: it proceeds after `safetyDeadlineMs`, because requests are failing.
    */
   readonly prefer: 'data' | 'mitigation';
-  /**
-   * A majority that is lost. `tell`: the way out is decided and told, and begins when a person orders it. `act`: it begins by
-   * itself.
-   */
+  /** On quorum loss, `tell` notifies and waits for an operator's command; `act` starts the failover automatically. */
   readonly failover: 'tell' | 'act';
-  /** The fleets file names a second group to move to. */
+  /** The fleets file names a standby group. */
   readonly standby: boolean;
   /**
-   * How the new side is asked for a good answer before users go there. `balancer`: through the load balancer, by calls with a
-   * header of ours. `nodes`: where it knows no such rule, each of its nodes is called.
+   * How the new group is verified before it gets traffic. `balancer`: by requests with Quorate's header through the
+   * load balancer. `nodes`: by a request to each member, for load balancers without header rules.
    */
   readonly verifyBy: 'balancer' | 'nodes';
-  /** The fleets file names maps that are carried to it. */
+  /** The fleets file names maps for session replication. */
   readonly sessions: boolean;
-  /** How often a generation of them is kept outside of the cluster, and how old one may be to be used; `null`: never. */
+  /** The interval between session snapshots, and the maximum age of one that is restored; `null`: no snapshots. */
   readonly vault: { readonly everyMs: number; readonly maxAgeMs: number } | null;
-  /** Normal distance of two ticks. */
+  /** The normal interval between ticks. */
   readonly tickEveryMs: number;
-  /** Distance of two ticks while anything is suspect or in flight. */
+  /** The interval between ticks while a member is suspect or an action is in progress. */
   readonly suspectTickEveryMs: number;
   /**
-   * Deadline of one probe. Healthy members answer in 1-4 ms. A JVM that is running out of Metaspace takes 0.1-0.95 s
-   * for some seconds before it falls silent (measured), and fails its users all the while; a deadline of a second
-   * calls that well. A hiccup fails a round, and a round is no verdict: the tolerance is.
+   * The timeout of one probe. Healthy members answer in 1-4 ms. A JVM that is running out of Metaspace takes 0.1-0.95 s
+   * for some seconds before it stops responding (measured), and fails requests meanwhile; a timeout of 1 s would find
+   * it healthy. A short timeout is safe, because only failures that outlast the tolerance lead to an action.
    */
   readonly probeDeadlineMs: number;
-  /** Deadline of the last look: one that works again answers at once. */
+  /** The timeout of the final check. A member that has recovered answers at once. */
   readonly lastLookDeadlineMs: number;
-  /** How long a member may be silent (it may be a long GC pause). */
+  /** How long a member may be unresponsive. The cause may be a long GC pause. */
   readonly silenceToleranceMs: number;
-  /** How long a member may give wrong answers. */
+  /** How long a member may return bad responses. */
   readonly faultToleranceMs: number;
   /** How long some partitions of a member may stall while others answer. One long call looks the same, and ends by itself. */
   readonly partialStallToleranceMs: number;
-  /** From launch until a node that never worked counts as failed. */
+  /** The time from launch until a member that was never healthy counts as failed. */
   readonly startupGraceMs: number;
-  /** How long the core must list a joiner before it takes a seat. */
+  /** How long the cluster must list a new member before it fills a member slot. */
   readonly stableAfterMs: number;
-  /** A tick that begins later than this after it was due does not act (I2). */
+  /** A tick that starts more than this long after its scheduled time takes no action (I2). */
   readonly lateAfterMs: number;
   /** After a gap between ticks longer than this, all timers restart (I2). */
   readonly blindGapMs: number;
-  /** Rung 2: from SendCommand until the next rung. */
+  /** Kill step: the time from SendCommand until the next eviction step. */
   readonly killDeadlineMs: number;
-  /** Rung 2: how long the host may spend on evidence before the kill, at most a second: users wait for it. */
+  /** Kill step: how long the host may collect diagnostics first. At most 1 s, because it delays mitigation. */
   readonly captureMs: number;
-  /** Rung 3: from SendCommand of the kill until its peers are asked to shut the victim out. */
+  /** Fence step: the time from the kill's SendCommand until the peers are asked to fence the victim. */
   readonly fenceAfterMs: number;
-  /** Rung 3: from asking the peers until all of it is undone. */
+  /** Fence step: the time from asking the peers until an incomplete fence is rolled back. */
   readonly fenceDeadlineMs: number;
-  /** Rung 3: after this long the peers remove the rule by themselves. It is renewed while the victim may live. */
+  /** Fence step: the peers remove the firewall rule after this long. It is renewed while the victim may be running. */
   readonly fenceMs: number;
-  /** I4: how long the next kill waits until the members are safe again. */
+  /** How long the next kill waits for backups to be in sync again (I4). */
   readonly safetyDeadlineMs: number;
-  /** Rung 0: how long a spare may take until it works in the core. */
+  /** Graceful replacement: how long the spare may take to become a healthy cluster member. */
   readonly spareDeadlineMs: number;
-  /** Rung 0: how long a retiring node is left to answer the calls that it has, at most. */
+  /** Graceful replacement: the longest time that the old member gets to finish its open requests. */
   readonly drainMs: number;
-  /** Rung 0: how long the member may take to stop in good order. */
+  /** Graceful replacement: how long the member may take to shut down. */
   readonly stopDeadlineMs: number;
-  /** Rung 0: quiet time after a retirement that could not get a spare. */
+  /** Graceful replacement: the backoff after an attempt that could not get a spare. */
   readonly retireBackoffMs: number;
-  /** Rung 4: from the Auto Scaling terminate until EC2 terminate with force. */
+  /** Replace step: the time from the Auto Scaling termination until a forced EC2 termination. */
   readonly replaceDeadlineMs: number;
-  /** The same, when the member was not proven out of the cluster: it still hurts. */
+  /** Replaces `replaceDeadlineMs` while the member is not proven to have left the cluster, and may still harm it. */
   readonly replaceUnprovenDeadlineMs: number;
-  /** Rung 4: from EC2 terminate until it is tried again. */
+  /** Terminate step: the time until the EC2 termination is retried. */
   readonly terminateDeadlineMs: number;
   /** How long an eviction waits for the members to drop a victim whose instance is gone. */
   readonly ghostPatienceMs: number;
-  /** How long there must be no majority, beyond doubt, until a failover begins. */
+  /** How long quorum loss must be certain before a failover begins. */
   readonly confirmMs: number;
   /** How long a stalled cluster may be without quorum until it fails over to the standby. */
   readonly stallFailoverMs: number;
-  /** Failover: from asking for instances until all of them run. */
+  /** Failover: the time from requesting instances until all of them must be running. */
   readonly launchDeadlineMs: number;
-  /** Failover: how long the courier may take for all sessions, once. */
+  /** Failover: how long session replication may take for its first full pass. */
   readonly copyDeadlineMs: number;
-  /** Failover: how long both sides may take to become level. */
+  /** Failover: how long session replication may take to catch up. */
   readonly levelDeadlineMs: number;
-  /** Failover: how far the new side may be behind when users go there. */
+  /** Failover: the maximum replication lag at which traffic is switched. */
   readonly lagMaxMs: number;
-  /** Failover: from asking through the load balancer until the new side answers well. */
+  /** Failover: how long the new group may take to pass verification. */
   readonly verifyDeadlineMs: number;
-  /** Failover: from changing the load balancer until it shows that. */
+  /** Failover: how long the load balancer may take to show the new routing. */
   readonly switchDeadlineMs: number;
-  /** Failover: how long the old side may take to go. */
+  /** Failover: how long the old group may take to shut down. */
   readonly goDeadlineMs: number;
-  /** Failover: a courier that has told nothing for this long is dead. */
+  /** Failover: a session replication job that has not reported for this long is considered dead. */
   readonly courierSilenceMs: number;
-  /** Quiet time after a failed failover. */
+  /** The backoff after a failed failover. */
   readonly failoverBackoffMs: number;
-  /** Kills per seat within `seatBudgetWindowMs` (I9). */
+  /** The maximum number of kills per member slot within `seatBudgetWindowMs` (I9). */
   readonly seatKillsMax: number;
   readonly seatBudgetWindowMs: number;
-  /** Kills per fleet within `fleetBudgetWindowMs` (I9). */
+  /** The maximum number of incidents with kills per fleet within `fleetBudgetWindowMs` (I9). */
   readonly fleetKillsMax: number;
   readonly fleetBudgetWindowMs: number;
-  /** How long after a kill no member is evicted that only our own probes find sick (I9). */
+  /** For this long after a kill, no member is evicted that only Quorate's probers find unhealthy (I9). */
   readonly cooldownMs: number;
 }
 
@@ -148,46 +148,46 @@ export const DEFAULT_POLICY: Policy = {
   startupGraceMs: 300_000,
   stableAfterMs: 10_000,
   lateAfterMs: 2_000,
-  // Below the tolerance of silence: time without a look must not count as seen. A slow tick takes 5 s.
+  // Below the default silence tolerance, so that unobserved time cannot use it up. A slow tick takes 5 s.
   blindGapMs: 8_000,
-  // SSM needs about 1.5 s to dispatch and 1.5 s to report; twice that, then the next rung.
+  // Twice what SSM needs: about 1.5 s to dispatch and 1.5 s to report.
   killDeadlineMs: 6_000,
-  // A host that executes has proven it by then: 1.5 s to dispatch, 0.5 s of evidence, 0.4 s until its peers drop it (measured).
+  // A working kill shows by then: 1.5 s to dispatch, 0.5 s of diagnostics, 0.4 s until peers drop it (measured).
   fenceAfterMs: 4_000,
   // Twice what SSM needs to dispatch and to report.
   fenceDeadlineMs: 6_000,
-  // The most that a host accepts. An address may be given to another instance.
+  // The maximum that a host accepts, because EC2 may reassign the address to another instance.
   fenceMs: 600_000,
-  // Copies of a few hundred MB are made in seconds; a second sick member keeps the others from ever being safe.
+  // A few hundred MB re-replicate in seconds, but with a second unhealthy member backups never get in sync.
   safetyDeadlineMs: 30_000,
   spareDeadlineMs: 600_000,
   drainMs: 15_000,
   // A graceful shutdown moves the member's partitions away first.
   stopDeadlineMs: 120_000,
   retireBackoffMs: 600_000,
-  // Sockets and a thread dump of a JVM that answers take 0.2-0.3 s; one that does not answer never gives one.
+  // A socket list and a thread dump take 0.2-0.3 s on a responsive JVM. An unresponsive one never returns a dump.
   captureMs: 500,
-  // Deregistration delay (300 s by default) and lifecycle hooks are waited for once the member is harmless.
+  // Once the member is harmless, Quorate waits for the deregistration delay (300 s by default) and lifecycle hooks.
   replaceDeadlineMs: 600_000,
   replaceUnprovenDeadlineMs: 10_000,
   terminateDeadlineMs: 60_000,
-  // Twice the 300 s that Hazelcast's heart-beat time-out was by default up to 3.8.
+  // Twice Hazelcast's default heartbeat timeout up to 3.8 (300 s).
   ghostPatienceMs: 600_000,
-  // On top of the tolerances. Instances that come back from a pause of the whole zone do so in seconds.
+  // This adds to the tolerances. Instances recover from a zone-wide pause within seconds.
   confirmMs: 10_000,
   // A database failover takes one or two minutes, and the stall ends with it. A deadlock never ends.
   stallFailoverMs: 300_000,
-  // An instance runs 10-60 s after it was asked for; capacity that is short does not come back in minutes.
+  // An instance runs 10-60 s after the request. A capacity shortage does not end within minutes.
   launchDeadlineMs: 300_000,
   // A million entries take about a minute (goal: 15,000 in a second).
   copyDeadlineMs: 900_000,
   levelDeadlineMs: 120_000,
   lagMaxMs: 1_000,
-  // Two health checks of the load balancer's slowest usual setting (30 s) and a new rule.
+  // Covers a new listener rule and two health checks at the load balancer's slowest usual interval (30 s).
   verifyDeadlineMs: 120_000,
   switchDeadlineMs: 30_000,
   goDeadlineMs: 900_000,
-  // It tells once a second; a cold start in a VPC takes seconds.
+  // The job reports once a second, and a cold start in a VPC takes seconds.
   courierSilenceMs: 20_000,
   failoverBackoffMs: 600_000,
   seatKillsMax: 1,

@@ -1,4 +1,4 @@
-/** A span of time for people: exact while seconds count, in larger units after ten minutes. */
+/** Formats a duration for display: in seconds below ten minutes, and in larger units from there on. */
 
 export const seconds = (ms: number): string => {
   const inSeconds = Math.round(ms / 100) / 10;

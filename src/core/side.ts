@@ -1,8 +1,8 @@
 /**
- * What is remembered of one side from one tick to the next: its members, and the cluster that they form. It is stored, so every type is
- * inferred from the schema that reads it.
+ * The state of one group (a `side`) that is kept between ticks: its members and the cluster that they form. The state
+ * is stored, so every type is inferred from the schema that parses it.
  *
- * Times are milliseconds since the epoch on the controller's clock. Observers' clocks are never used.
+ * Times are milliseconds since the epoch on the controller's clock. The probers' clocks are never used.
  */
 import * as v from 'valibot';
 import { Address, Answered, Count, type DataOf, InstanceId } from './observation.ts';
@@ -10,14 +10,14 @@ import { Address, Answered, Count, type DataOf, InstanceId } from './observation
 const Ms = v.number();
 const MsOrNull = v.nullable(Ms);
 
-/** The words of a closed set. */
+/** The keys of a record, with their literal type. */
 export const namesOf = <Name extends string>(
   set: Readonly<Record<Name, unknown>>,
 ): readonly Name[] => Object.keys(set).filter((name): name is Name => name in set);
 
 /**
- * What a node or a cluster can be: closed sets, and the same words in state, log, metric, event, command line and runbook.
- * Each with its meaning in one clause, as `quorate explain` tells it.
+ * The conditions of a member and of a cluster, each with the description that `quorate explain` prints. Both sets are
+ * closed, and the same names appear in state, logs, metrics, events, the CLI and the runbook.
  */
 export const NODE_CONDITIONS = {
   Healthy: 'responds and is a cluster member',
@@ -52,17 +52,17 @@ export const CLUSTER_CONDITIONS = {
 export type ClusterCondition = keyof typeof CLUSTER_CONDITIONS;
 const ClusterCondition = v.picklist(namesOf(CLUSTER_CONDITIONS));
 
-/** After the loss of a member its data has fewer copies than configured, until the members report otherwise (I4). */
+/** Re-replication after the loss of a member. Backups count as out of sync until the members report otherwise (I4). */
 const Resync = v.looseObject({
   sinceMs: Ms,
-  /** Rounds in a row in which every member of the core was safe. */
+  /** Consecutive rounds in which every cluster member reported its backups in sync. */
   safeRounds: v.number(),
 });
 export type Resync = DataOf<typeof Resync>;
 
 /** What is known about the cluster's backups (judge/backups.ts). */
 const Backups = v.looseObject({
-  /** The members at the last time that backups were in sync, and those that joined since. Empty: backups were never known to be in sync. */
+  /** The members when backups were last in sync, and those that joined since. Empty: never known to be in sync. */
   members: v.array(
     v.looseObject({
       address: Address,
@@ -81,41 +81,44 @@ const Backups = v.looseObject({
 });
 export type Backups = DataOf<typeof Backups>;
 
-/** A link that is cut for one direction, as peers see it. */
+/** A one-way link failure between two members, found by a peer check. */
 const Cut = v.looseObject({
   via: InstanceId,
   to: InstanceId,
   sinceMs: Ms,
   seenAtMs: Ms,
-  /** An observer did not reach the other end either: the network was cut, and TCP may use it no sooner, though it is back. */
+  /** Set if a prober could not reach `to` either. After such a network outage, TCP backoff may last until this time. */
   stalledUntilMs: v.exactOptional(Ms),
 });
 export type Cut = DataOf<typeof Cut>;
 
-/** One place of the quorum base. The base grows when a joiner is stable and shrinks only on a deliberate scale-in. */
+/**
+ * One slot of the expected members, from which quorum is computed. A slot is added when a new member is stable, and is
+ * removed only on a deliberate scale-in.
+ */
 const Seat = v.looseObject({
   seat: v.pipe(v.number(), v.integer()),
-  /** `null` after its holder was evicted, until a newcomer is stable. */
+  /** `null` after the slot's member was evicted, until a new member is stable. */
   instanceId: v.nullable(InstanceId),
 });
 export type Seat = DataOf<typeof Seat>;
 
-/** There is no majority. */
+/** A loss of quorum. */
 const Loss = v.looseObject({
   sinceMs: Ms,
-  /** Since when that is certain: all members that could still form one are sick, gone, or too late. `null`: they still may. */
+  /** Since when the loss is certain: the members needed for quorum are unhealthy, gone or overdue. `null`: not yet. */
   sureSinceMs: MsOrNull,
   /** When the remaining members last served well enough that no failover was needed. */
   servedAtMs: v.exactOptional(Ms),
 });
 export type Loss = DataOf<typeof Loss>;
 
-/** One observer's run of bad rounds with one node. A good answer now and then does not end it. */
+/** One prober's run of failed rounds for one member. An occasional successful probe does not end it. */
 const Streak = v.looseObject({
   sinceMs: Ms,
-  /** The first *wrong answer* in it; `null` while there was only silence. */
+  /** The first bad response in the streak; `null` while there were only timeouts. */
   faultSinceMs: MsOrNull,
-  /** Since when, without a break, it answered well and did no work. */
+  /** Since when the member has continuously answered probes but served no canary read. */
   stuckSinceMs: v.optional(MsOrNull, null),
   /** How long the member has been stalled. Rounds without an answer do not count, and any canary reply ends the stall. */
   stall: v.exactOptional(
@@ -127,48 +130,48 @@ const Streak = v.looseObject({
       seenAtMs: MsOrNull,
     }),
   ),
-  /** The observer reached the host at least once: the failures are the node's, not the network's. */
+  /** The prober reached the host at least once, so the failures are the member's and not the network's. */
   reached: v.boolean(),
-  /** Since when the observer has seen no failure, after the last bad round. */
+  /** Since when the prober has seen no failure, after the last failed round. */
   quietSinceMs: MsOrNull,
-  /** How long the present process was seen to fail by its own fault, without the time from a bad round to a good one. */
+  /** How long the current process was seen failing by its own fault, excluding the time from a failed to a good round. */
   failedMs: v.optional(v.number(), 0),
-  /** The same, reduced by good answers; at most the tolerance of a wrong answer. */
+  /** `failedMs` reduced by healthy time, and capped at the fault tolerance. */
   owedMs: v.optional(v.number(), 0),
-  /** Until when the last round saw it fail by its own fault; `null`: it did not. */
+  /** The end of the last round, if the member failed in it by its own fault; otherwise `null`. */
   badUntilMs: v.optional(MsOrNull, null),
 });
 export type Streak = DataOf<typeof Streak>;
 
-/** What is remembered of an observer's streak while it gets good answers: a member may answer now and then (docs/adr/0011). */
+/** The failure time carried over from a streak while probes succeed, to detect a flapping member (docs/adr/0011). */
 const Owed = v.looseObject({
   failedMs: v.number(),
-  /** How much of that since its first wrong answer; `null`: there was only silence. */
+  /** The part of `failedMs` since the first bad response; `null`: there were only timeouts. */
   faultMs: v.nullable(v.number()),
-  /** Since when it has got good answers. */
+  /** Since when the probes have succeeded. */
   sinceMs: Ms,
-  /** How long it has to answer well from `atMs` on until all of it is forgotten. */
+  /** How long the member must stay healthy, from `atMs` on, until this record is dropped. */
   owedMs: v.number(),
   atMs: Ms,
 });
 export type Owed = DataOf<typeof Owed>;
 
-/** One reading of a pool of memory: seconds since the epoch, and parts of 10,000 of its limit. */
+/** One sample of a memory pool: seconds since the epoch, and usage in 1/10,000 of the pool's limit. */
 const Fullness = v.looseObject({ atS: Count, full: Count });
 export type Fullness = DataOf<typeof Fullness>;
 
-/** How the memory of a process fills, the newest readings first. */
+/** The memory usage samples of a process, newest first. */
 export const Filling = v.looseObject({
   /** Metaspace or PermGen. */
   classes: v.array(Fullness),
-  /** What is left of the heap after collections. */
+  /** Heap usage after garbage collections. */
   heap: v.array(Fullness),
-  /** Its Metaspace has no limit, so that nothing can be foreseen. */
+  /** Metaspace has no limit, so its exhaustion cannot be forecast. */
   isFree: v.exactOptional(v.boolean()),
-  /** When its host was last asked for it, and how many full collections there had been by then. */
+  /** When the host was last queried for memory counters, and the number of full collections at that time. */
   askedAtS: v.exactOptional(Count),
   collections: v.exactOptional(Count),
-  /** When the last of them ended. */
+  /** When the last full collection ended. */
   collectedAtS: v.exactOptional(Count),
 });
 export type Filling = DataOf<typeof Filling>;
@@ -176,38 +179,38 @@ export type Filling = DataOf<typeof Filling>;
 const NodeMemory = v.looseObject({
   address: Address,
   firstSeenMs: Ms,
-  /** Answered well at least once. */
+  /** The member was healthy at least once. */
   hasWorked: v.boolean(),
-  /** Since when every round has found it working. */
+  /** Since when the member has been healthy in every round. */
   worksSinceMs: v.optional(MsOrNull, null),
-  /** First failed probe since the last round that was good for every observer that reached it. */
+  /** The first failed probe since the last round that succeeded for every prober that reached the member. */
   failingSinceMs: MsOrNull,
-  /** By observer: its own run of rounds without a good answer. */
+  /** The current failure streaks, by prober. */
   streaks: v.optional(v.record(v.string(), Streak), {}),
-  /** By observer: the failures of such a run, until good answers have outweighed them. */
+  /** By prober, the failure time of past streaks that healthy time has not yet offset. */
   owed: v.optional(v.record(v.string(), Owed), {}),
-  /** Since when the core has listed it without a break. */
+  /** Since when the cluster has continuously listed the member. */
   listedSinceMs: MsOrNull,
-  /** The member list it gave in the last round, oldest first. Reads can be torn, so it does not count yet. */
+  /** The member's view in the last round, oldest first. A read can be inconsistent, so this view is unconfirmed. */
   lastView: v.nullable(v.array(Address)),
-  /** The last member list that it gave in two consecutive rounds: the one that counts. */
+  /** The confirmed view: the last one that the member returned in two consecutive rounds. */
   view: v.nullable(v.array(Address)),
-  /** Its process's uuid, and since when. A restarted process has a new one. Empty: the member does not tell it. */
+  /** The uuid of the member's process, which changes with every restart. Empty: the member does not report one. */
   uuid: v.optional(v.string(), ''),
   uuidSinceMs: v.optional(Ms, 0),
-  /** By which host its list last had the member itself, where that is not its address. */
+  /** The host under which the member last listed itself, if that differs from its address. */
   listedAs: v.exactOptional(v.string()),
-  /** Of the process that is there now. Rows of older versions have none. */
+  /** The probes that the current process has answered. Absent in rows of older versions. */
   answered: v.exactOptional(Answered),
-  /** Of the present process. Not in the row, which is written every 5 s: loop/filling.ts keeps it beside. */
+  /** Samples of the current process. loop/filling.ts stores them outside the row, which is written every 5 s. */
   filling: v.exactOptional(Filling),
-  /** From when until when the core has listed another member at its address. */
+  /** The period in which the cluster listed a second member at this address. */
   neighbour: v.exactOptional(v.nullable(v.looseObject({ sinceMs: Ms, untilMs: Ms }))),
-  /** The uuid with which it was in the core; `null`: it never was. */
+  /** The uuid with which the member was in the majority partition; `null`: it never was. */
   coreUuid: v.optional(v.nullable(v.string()), null),
-  /** Since when it has worked apart from the core. */
+  /** Since when the member has been running outside the majority partition. */
   strayingSinceMs: v.optional(MsOrNull, null),
-  /** Since when its application has failed users while those of all other members have served them. Absent until it was seen to serve. */
+  /** Since when the application check has failed on this member alone. Absent until the check has first passed. */
   unservedSinceMs: v.exactOptional(MsOrNull),
   /** A run of late canary replies (judge/latency.ts). */
   late: v.exactOptional(
@@ -219,25 +222,25 @@ const NodeMemory = v.looseObject({
       crawlingSinceMs: MsOrNull,
     }),
   ),
-  /** What it did not answer, by the prober's own number: asked for again. */
+  /** The canary partition that did not answer, to be checked again. */
   canaryPartition: v.optional(MsOrNull, null),
-  /** It carried the fleet's tag when EC2 last told of it (I11). */
+  /** The instance carried the fleet's tag when EC2 last described it (I11). */
   tagged: v.optional(v.boolean(), false),
   condition: NodeCondition,
   conditionSinceMs: Ms,
-  /** The first of the inventory's readings in a row that left it out: one may be stale. */
+  /** The first of the consecutive inventory reads that omitted the instance. A single read may be stale. */
   missingSinceMs: v.optional(MsOrNull, null),
 });
 export type NodeMemory = DataOf<typeof NodeMemory>;
 
-/** The member answers well, but not yet for as long as it had failed. */
+/** The member answers probes again, but has not yet been healthy for as long as it had failed. */
 export const hasRecentFailures = ({ owed }: Pick<NodeMemory, 'owed'>): boolean =>
   Object.keys(owed).length > 0;
 
-/** An instance that the inventory has left out for so long is gone: Auto Scaling's readings lag by a second or two. */
+/** An instance missing from the inventory for this long is gone. Auto Scaling's responses lag by a second or two. */
 export const GONE_AFTER_MS = 5_000;
 
-/** What is remembered of one side: its nodes, and the cluster that they form. */
+/** `seats` are the expected member slots. `core` is the majority partition (see `ClusterDiagnosis`). */
 export const SideMemory = v.looseObject({
   lastTickMs: Ms,
   nodes: v.record(InstanceId, NodeMemory),
@@ -247,18 +250,18 @@ export const SideMemory = v.looseObject({
   clusterSinceMs: Ms,
   resync: v.optional(v.nullable(Resync), null),
   backups: v.exactOptional(Backups),
-  /** `null` while the core has a majority, or no observer can see. */
+  /** `null` while the cluster has quorum, or while no prober can see it. */
   loss: v.optional(v.nullable(Loss), null),
-  /** For how long the majority was seen to be lost; also while there is one only with members that may be answering now and then. */
+  /** How long quorum was observed lost, including time in which it depended on members that may be flapping. */
   lostMs: v.optional(v.number(), 0),
   cuts: v.optional(v.array(Cut), []),
-  /** Since when the application has failed users somewhere although every member works. */
+  /** Since when an application check has failed although every member is healthy. */
   symptomsSinceMs: v.optional(MsOrNull, null),
-  /** Users' calls fail, and no member is to blame (judge/users.ts); `null`: they are served. Absent until they were first seen to be. */
+  /** Requests fail and no member is the cause (judge/users.ts); `null`: they succeed. Absent until they first did. */
   usersFail: v.exactOptional(v.nullable(v.looseObject({ sinceMs: Ms, ripeAtMs: Ms }))),
-  /** Since when no prober has been let in to ask any member for work of its own; `null`: one is, or none asks for that. */
+  /** Since when no member has admitted a prober's canary client; `null`: one does, or no canary is in use. */
   muteSinceMs: v.optional(MsOrNull, null),
-  /** How long newcomers took from launch until the core listed them, newest last (ms): the start-up grace is learned from them. */
+  /** Boot times in ms, from launch until the cluster listed the member, newest last. They set the startup grace. */
   boots: v.optional(v.array(v.number()), []),
 });
 export type SideMemory = DataOf<typeof SideMemory>;

@@ -1,5 +1,11 @@
 /**
- * The whole decision of a tick, pure: equal policy, state and observation give an equal plan (I7). `settle.ts` records the result.
+ * The decision of one tick. Start here to learn why a member was or was not killed.
+ *
+ * 1. `diagnose` (judge/) gives each member a condition. A failing member becomes evictable when its tolerance ends.
+ * 2. `planNext` (plan.ts) chooses the next actions, or reports the safety rules that block them. Read that file next.
+ * 3. The caller (loop/tick.ts) commits the new state, runs the actions, and records their outcome with settle.ts.
+ *
+ * `step` is pure: the same policy, state and observation give the same plan (I7), so every decision can be replayed.
  */
 import {
   blocksOf,
@@ -36,17 +42,17 @@ import {
 
 export interface Stepped {
   readonly state: State;
-  /** The state with what was learnt in this tick, and without what was planned. */
+  /** The state after this tick's diagnosis and before planning. */
   readonly learnt: State;
   readonly plan: Plan;
-  /** In shadow mode, while anything is due: what would be done in mode `act`, and without a pause. Else `null`. */
+  /** In shadow mode, when the plan is blocked: the plan in mode `act` and without a pause. Otherwise `null`. */
   readonly unheld: Planned | null;
-  /** To hosts, beside the plan: they change nothing. */
+  /** Read-only queries to hosts, sent in addition to the plan. */
   readonly questions: readonly Question[];
   readonly nodes: readonly Diagnosis[];
   readonly cluster: ClusterDiagnosis;
   readonly changes: readonly Change[];
-  /** Nodes whose application fails users. */
+  /** The members whose application check fails. */
   readonly symptoms: readonly InstanceId[];
 }
 
@@ -58,7 +64,11 @@ export const step = (policy: Policy, before: State, observed: Observation): Step
         inventory: { ok: true, value: withOwnStandby(inventory.value, before.retirement) } as const,
       }
     : observed;
-  const diagnosed = diagnose(policy, withoutGap(policy, before, observation), observation);
+  const diagnosed = diagnose(
+    policy,
+    withDeadlineExtendedByGap(policy, before, observation),
+    observation,
+  );
   const situation = withRemedy(withHostReports(diagnosed));
   const planned = planNext(situation);
   const { plan } = planned;
@@ -90,8 +100,12 @@ export const step = (policy: Policy, before: State, observed: Observation): Step
   };
 };
 
-/** Time without a watching invocation counts for no deadline of a failover: each step gets its whole time. */
-const withoutGap = ({ blindGapMs }: Policy, state: State, { startedAtMs }: Observation): State => {
+/** Extends a failover's phase deadline by the time in which no controller ran, so that each phase gets its full time. */
+const withDeadlineExtendedByGap = (
+  { blindGapMs }: Policy,
+  state: State,
+  { startedAtMs }: Observation,
+): State => {
   const gapMs = startedAtMs - activeSide(state).lastTickMs;
   const { failover } = state;
   if (failover === null || gapMs <= blindGapMs) return state;
@@ -99,7 +113,7 @@ const withoutGap = ({ blindGapMs }: Policy, state: State, { startedAtMs }: Obser
   return { ...state, failover: { ...failover, phaseSinceMs } };
 };
 
-/** Conditions that differ from the state before. A node seen for the first time is a change from `null`. */
+/** The conditions that changed in this tick. A member seen for the first time changes from `null`. */
 const changesSince = (
   before: State,
   nodes: readonly Diagnosis[],

@@ -23,12 +23,12 @@ const latenessOf = ({ policy, observation }: Situation): number => {
   const { dueAtMs, startedAtMs, nowMs } = observation;
   return Math.max(
     startedAtMs - dueAtMs,
-    nowMs - startedAtMs - OBSERVING_PROBES * policy.probeDeadlineMs,
+    nowMs - startedAtMs - OBSERVATION_DEADLINES_MAX * policy.probeDeadlineMs,
   );
 };
 
 /** Observing takes one probe deadline plus the calls around it; three deadlines are generous. */
-const OBSERVING_PROBES = 3;
+const OBSERVATION_DEADLINES_MAX = 3;
 
 /** Without a healthy majority, Quorate cannot tell which member is the unhealthy one. */
 export const blocksUnjudgedCluster = (

@@ -46,7 +46,7 @@ export const isForcedFailover = ({ failover, active }: State): boolean =>
   failover.phase !== 'undo' &&
   failover.phase !== 'settle';
 
-/** What the gate has against the destructive actions of a plan. */
+/** The gate's blocks against the destructive actions of a plan. */
 export const blocksPlan = (situation: Situation, { plan, state }: Planned): readonly Hold[] => {
   const acts = plan.kind === 'act' ? plan.acts : [];
   const victims = new Set(acts.flatMap((act) => victimOf(situation, act) ?? []));

@@ -36,7 +36,7 @@ export const otherLoss = (
   return `${name} has failed or left since backups were last in sync`;
 };
 
-/** The same process is a healthy member. Of a member outside the group, only the others' lists are known. */
+/** The same process is still a healthy member. For a member outside the group, only its peers' views are known. */
 const isIntact = (
   situation: Situation,
   { address, sinceMs }: Backups['members'][number],

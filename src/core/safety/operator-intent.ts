@@ -23,7 +23,7 @@ const describeChosenState = (state: string): string =>
 export const isPaused = ({ pause, nowMs }: Observation): boolean =>
   pause !== null && (pause.untilMs === null || nowMs < pause.untilMs);
 
-/** While others change the group, a replacement by Quorate would get in their way or never start. Kills continue. */
+/** While others change the group, a replacement by Quorate would interfere or never start. Kills continue. */
 export const blocksReplacement = (
   { observation: { inventory } }: Situation,
   instanceId: InstanceId,
@@ -35,7 +35,7 @@ export const blocksReplacement = (
       })
     : [];
 
-/** A kept instance is not killed, fenced or replaced, whatever it does to the cluster. */
+/** An instance tagged `quorate:keep-until` is not killed, fenced or replaced, even if it harms the cluster. */
 export const blocksKept = (
   inventory: Observation['inventory'],
   instanceId: InstanceId,

@@ -35,7 +35,7 @@ export const ghostProblems = (
     ],
   ];
   return problems
-    .filter(([isSo]) => isSo)
+    .filter(([applies]) => applies)
     .map(([, rail, reason]) => heldBy(rail, reason, instanceId));
 };
 
@@ -49,8 +49,8 @@ export const ownershipProblems = (
   const holds: Hold[] = [];
   if (!inventory.groupTagged) holds.push(hold('I11', untagged('the group')));
   if (!instance.tagged) holds.push(hold('I11', untagged('the instance')));
-  const namesakes = inventory.instances.filter(({ address }) => address === instance.address);
-  if (namesakes.length > 1)
+  const withSameAddress = inventory.instances.filter(({ address }) => address === instance.address);
+  if (withSameAddress.length > 1)
     holds.push(hold('I12', `its address ${instance.address} is not its own`));
   return holds;
 };

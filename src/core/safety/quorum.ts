@@ -1,10 +1,11 @@
 /**
- * I3, quorum: the cluster without the victim keeps quorum. Newcomers do not count, nor does a member that failed a moment ago: an
- * unhealthy member may answer now and then, and a memory leak hits all members at the same time.
+ * I3, quorum: the cluster must keep quorum without the victim. New members do not count, nor does a member that failed
+ * a moment ago: an unhealthy member may flap, and a memory leak hits all members at the same time.
  *
- * Without quorum, members that are gone may be replaced, because the serving members lose nothing. The same holds for a newcomer that
- * never started. An island is spared then: nothing says which partition is the real cluster, and partitions merge by themselves. That
- * also covers a cluster that splits before it was stable, when only one partition has seats.
+ * Without quorum, members that are gone may be replaced, because the serving members lose nothing. The same holds for a
+ * new member that never started. An island is not evicted then: Quorate cannot tell which partition is the real
+ * cluster, and partitions merge by themselves. That also covers a cluster that splits before it was stable, when only
+ * one partition has member slots (`seats`).
  */
 import { type Hold, heldBy, type Situation } from '../acts.ts';
 import { isRepairable, onlyZoneSeen, SEATS_MIN } from '../judge/quorum-loss.ts';
@@ -13,7 +14,7 @@ import { activeSide, type Diagnosis, majorityOf } from '../state.ts';
 import { isSplitWaitingFor } from './certainty.ts';
 import { isOneOfTwo, twoMemberBlockReason } from './two-members.ts';
 
-/** How the removal of a member comes about. */
+/** The circumstances of a member's removal. */
 export interface Removal {
   /** An operator's command. The operator may know why a fourth member fails within the hour, and is a third source in a fleet of two. */
   readonly isOrdered?: boolean;
@@ -31,43 +32,45 @@ export const blocksQuorumLoss = (
   const { policy, state, observation, cluster } = situation;
   const { nodes, seats } = activeSide(state);
   const condition = nodes[instanceId]?.condition ?? 'Unknown';
-  const isSeated = seats.some((seat) => seat.instanceId === instanceId);
+  const hasSlot = seats.some((seat) => seat.instanceId === instanceId);
   const hasNeverJoined =
     condition === 'Dead' &&
-    !isSeated &&
+    !hasSlot &&
     cluster.core.length > 0 &&
-    // It may have joined those whom nobody reaches.
+    // If the probers see only one zone, the member may have joined a partition in another zone.
     onlyZoneSeen(state, observation) === null;
   const isGone = GONE.includes(condition) && !isListedByMinority(situation, instanceId);
   if (hasNeverJoined || (isGone && isRepairable(situation))) return [];
   if (isSplitWaitingFor(situation, instanceId)) return [];
   const desired = observation.inventory.ok ? observation.inventory.value.desired : 0;
-  if (condition === 'Island' && !isSeated && cluster.core.length < majorityOf(desired)) {
+  if (condition === 'Island' && !hasSlot && cluster.core.length < majorityOf(desired)) {
     const reason = `${cluster.core.length} of ${desired} members are together, which is no quorum: the separated members may be the real cluster`;
     return [heldBy('I3', reason, instanceId)];
   }
   const needed = majorityOf(seats.length);
-  const soundAtMs = seats
+  const healthyAtMs = seats
     .flatMap((seat) => seat.instanceId ?? [])
     .filter((id) => id !== instanceId && cluster.core.includes(id))
-    // One that an observer does not reach may be in a zone that is cut off.
+    // A member that one prober cannot reach may be in an isolated zone.
     .filter((id) => Object.keys(nodes[id]?.streaks ?? {}).length === 0)
     .flatMap((id) => nodes[id]?.worksSinceMs ?? [])
     .map((sinceMs) => sinceMs + policy.faultToleranceMs)
     .sort((a, b) => a - b);
-  const left = soundAtMs.filter((atMs) => observation.nowMs >= atMs).length;
-  // Of two members none can be spared, but one that stands by, or has no seat yet, is a third one.
-  if (left >= needed && (seats.length >= SEATS_MIN || !isSeated)) return [];
+  const left = healthyAtMs.filter((atMs) => observation.nowMs >= atMs).length;
+  // A fleet of two has no member to spare, unless the victim has no slot (it is in Standby, or new).
+  if (left >= needed && (seats.length >= SEATS_MIN || !hasSlot)) return [];
   if (seats.length < SEATS_MIN || (left === 1 && isOneOfTwo(situation, instanceId))) {
     if (left === 1 && hasSpare) return [];
     const reason =
-      left === 1 ? twoMemberBlockReason(situation, instanceId, isOrdered) : tooFew(seats.length);
+      left === 1
+        ? twoMemberBlockReason(situation, instanceId, isOrdered)
+        : describeTooFewMembers(seats.length);
     return reason === null ? [] : [heldBy('I3', reason, instanceId)];
   }
 
   const reason = `eviction would break quorum: ${left} of ${seats.length} healthy, ${needed} required`;
-  // When enough of them have worked for long enough, if nothing else happens.
-  return [heldBy('I3', reason, instanceId, soundAtMs[needed - 1])];
+  // The block ends when enough members have been healthy for long enough.
+  return [heldBy('I3', reason, instanceId, healthyAtMs[needed - 1])];
 };
 
 /** Another partition still lists this member. Without quorum we cannot tell which partition is the real cluster. */
@@ -80,7 +83,7 @@ const isListedByMinority = ({ state, cluster }: Situation, instanceId: InstanceI
   );
 };
 
-const tooFew = (seats: number): string =>
+const describeTooFewMembers = (seats: number): string =>
   seats === 0
     ? 'no member has been stable yet'
     : `no member of the ${seats} would be left that is known to be healthy`;

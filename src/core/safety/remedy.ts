@@ -16,7 +16,7 @@ export const symptomOf = ({ isResponsive, suspicion, condition }: Diagnosis): st
   return condition === 'Island' || condition === 'Zombie' ? 'isolation' : null;
 };
 
-/** Why a kill of this member would not help; `null`: nothing says so. */
+/** Why killing this member would not help; `null`: there is no evidence of that. */
 export const failedRemedy = ({ state: { remedy } }: Situation, node: Diagnosis): string | null => {
   if (remedy === undefined || isSame(node)(remedy) || symptomOf(node) !== remedy.symptom)
     return null;

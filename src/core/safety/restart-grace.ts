@@ -43,7 +43,7 @@ export const graceEndOf = (situation: Situation, node: Diagnosis): number => {
   return (fromMs ?? node.suspicion?.sinceMs ?? observation.nowMs) + restartGraceOf(situation, node);
 };
 
-/** AWS neither takes the instance away nor reports its hardware as failed. */
+/** The instance is running, is not being removed, and has no failed system status check. */
 const canComeBack = ({ observation }: Situation, { instanceId }: Diagnosis): boolean => {
   const instance = instanceIn(observation, instanceId);
   return (

@@ -1,6 +1,15 @@
 /**
- * Which safety rules are checked before which step (docs/ARCHITECTURE.md, "Safety rules"). Every rule is checked every time and all
- * blocks are kept, so that "why did it not act?" gets a complete answer. Kills, fences and terminations also pass gate.ts.
+ * Which safety rules are checked before which step. Every rule is checked every time and all blocks are reported, so
+ * that "why did it not act?" gets a complete answer. A block carries the number of its rule:
+ *
+ * - I2, certainty.ts: the observation is missing, late or ambiguous.
+ * - I3, quorum.ts and two-members.ts: the cluster would have no quorum without the member.
+ * - I4, replication.ts: backups are still re-replicating after the last loss.
+ * - I5, operator-intent.ts: shadow mode, a pause, a cluster state set by an operator, or a protected instance.
+ * - I9, rate-limit.ts: there were too many recent kills.
+ * - I11 and I12, ownership.ts: the instance is not the fleet's, or its address is not unique.
+ *
+ * Kills, fences and terminations must also pass gate.ts (I13 to I15). docs/ARCHITECTURE.md lists all rules.
  */
 import type { Hold, Situation } from '../acts.ts';
 import { type InstanceId, instanceIn, isLeaving } from '../observation.ts';

@@ -22,13 +22,13 @@ export const blocksDroppedMember = (situation: Situation, node: Diagnosis): read
     instanceIn(situation.observation, instanceId)?.ec2State === 'running';
   const untilMs = graceEndOf(situation, node);
   const doubt =
-    isHanging && situation.observation.nowMs < untilMs ? doubtAbout(situation, node) : null;
+    isHanging && situation.observation.nowMs < untilMs ? reasonToWait(situation, node) : null;
   if (doubt === null) return [];
   const reason = `${instanceId} hangs outside the cluster and may merge stale data when it wakes, but ${doubt}: ${overrideFor(instanceId)}`;
   return [heldBy('I13', reason, instanceId, untilMs)];
 };
 
-const doubtAbout = (situation: Situation, node: Diagnosis): string | null => {
+const reasonToWait = (situation: Situation, node: Diagnosis): string | null => {
   const { state, cluster } = situation;
   const side = activeSide(state);
   const backups = backupsOf(side);

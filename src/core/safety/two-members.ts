@@ -1,7 +1,7 @@
 /**
- * I3 for a cluster of two, which has no quorum to keep. One member is evicted only if the other proves that it does its own work, and
- * the victim fails for both probers and for a third source: its peer, its host, EC2, or the operator who gives the command. Two healthy
- * members that are split from each other are both left alone.
+ * I3 for a cluster of two, which has no quorum to keep. One member is evicted only if the other serves canary reads,
+ * and the victim fails for both probers and for a third source: its peer, its host, EC2, or the operator who gives the
+ * command. If two healthy members are split from each other, neither is evicted.
  */
 import type { Situation } from '../acts.ts';
 import { findingsOf } from '../judge/round.ts';
@@ -28,7 +28,7 @@ export const isOneOfTwo = ({ state, cluster }: Situation, instanceId: InstanceId
   );
 };
 
-/** @returns `null` when no doubt is left */
+/** Why this member of two may not be evicted; `null`: it may. */
 export const twoMemberBlockReason = (
   situation: Situation,
   instanceId: InstanceId,
@@ -36,8 +36,8 @@ export const twoMemberBlockReason = (
 ): string | null => {
   const { state, cluster, observation } = situation;
   const other = cluster.core.find((id) => id !== instanceId) ?? '';
-  const isAtWork = findingsOf(other, observation.rounds).some(({ work }) => work === 'done');
-  if (!isAtWork)
+  const servesCanary = findingsOf(other, observation.rounds).some(({ work }) => work === 'done');
+  if (!servesCanary)
     return `fleet of two: it is unknown whether ${other} is processing operations (canary)`;
   const { streaks = {} } = activeSide(state).nodes[instanceId] ?? {};
   if (Object.keys(streaks).length < 2) return 'fleet of two: it does not fail for both probers';
