@@ -1,34 +1,34 @@
-/** What is decided and done: acts, plans, and how they ended. Data only; every value survives a JSON round trip. */
+/** The types for actions, plans and their outcomes. All values are plain data and survive a JSON round trip. */
 import type { Address, InstanceId, Observation, SideName, Target } from './observation.ts';
 import type { Policy } from './policy.ts';
 import type { ClusterDiagnosis, Diagnosis, State } from './state.ts';
 
-/** One call on the world. Ids come from AWS or the fleets file, never from a node (I12). */
+/** One call to AWS or to a host. Ids come from AWS or the fleets file, never from a member (I12). */
 export type Act = NodeAct | MoveAct | Question;
 
-/** Ask a host what becomes of its member's service. Nothing is changed. */
+/** A read-only query to a host about its member's service. */
 export interface Question {
   readonly kind: 'ask';
   readonly target: Target;
 }
 
-/** One call about one node. */
+/** An action on one member. `fence` is the fencing token: hosts refuse a lower number for the same victim. */
 export type NodeAct =
-  /** Out of the load balancer; skipped when it is the last healthy target. */
+  /** Removes the member from the load balancer. Skipped if it is the last healthy target. */
   | { readonly kind: 'deregister'; readonly target: Target }
-  /** Undo of `deregister` when the last look says the node works again. */
+  /** Reverts `deregister` when the member has recovered. */
   | { readonly kind: 'register'; readonly target: Target }
-  /** Ask the victim's host to kill the member. */
+  /** Asks the victim's host to kill the member's process. */
   | {
       readonly kind: 'kill';
       readonly target: Target;
       readonly fence: number;
-      /** The host refuses after this time. */
+      /** The host refuses the SSM command after this time. */
       readonly notAfterMs: number;
-      /** The host refuses to kill a process started later than this: it is not the one that misbehaved. */
+      /** The host refuses to kill a process that started after this time, because it is not the one that failed. */
       readonly startedBeforeMs: number;
     }
-  /** Ask the core's hosts to refuse the victim's address until `untilMs`, or sooner when it is lifted. */
+  /** Asks the peers' hosts to block the victim's address until `untilMs`, or until the fence is lifted. */
   | {
       readonly kind: 'fence';
       readonly target: Target;
@@ -37,10 +37,10 @@ export type NodeAct =
       readonly fence: number;
       readonly notAfterMs: number;
       readonly untilMs: number;
-      /** Of the fleet: a host refuses to fence more than a minority. */
+      /** The number of expected members. A host refuses to fence more than a minority of them. */
       readonly seats: number;
     }
-  /** Undo of `fence`. */
+  /** Reverts `fence`. */
   | {
       readonly kind: 'lift';
       readonly target: Target;
@@ -49,7 +49,7 @@ export type NodeAct =
       readonly notAfterMs: number;
       readonly seats: number;
     }
-  /** Ask the host to stop the member in good order within `stopMs`. */
+  /** Asks the host to stop the member gracefully within `stopMs`. */
   | {
       readonly kind: 'stop';
       readonly target: Target;
@@ -57,20 +57,20 @@ export type NodeAct =
       readonly notAfterMs: number;
       readonly stopMs: number;
     }
-  /** Out of the group's service, but not out of the cluster: Auto Scaling drains it and launches a spare in its place. */
+  /** Auto Scaling drains the instance and launches a spare. The member stays in the cluster. */
   | { readonly kind: 'enterStandby'; readonly target: Target }
-  /** Undo of `enterStandby`; it makes the desired capacity one larger. */
+  /** Reverts `enterStandby`, and raises the desired capacity by one. */
   | { readonly kind: 'exitStandby'; readonly target: Target }
-  /** Set the group's desired capacity back after `exitStandby`. */
+  /** Restores the group's desired capacity after `exitStandby`. */
   | { readonly kind: 'resize'; readonly target: Target; readonly desired: number }
-  /** Terminate in the Auto Scaling group; with `shrink` its place goes with it: a spare that is not needed. */
+  /** Terminates the instance through Auto Scaling. `shrink` also lowers the desired capacity, for an unneeded spare. */
   | { readonly kind: 'replace'; readonly target: Target; readonly shrink: boolean }
-  /** EC2 terminate with force, skipping the OS shutdown. */
+  /** Forces an EC2 termination, skipping the OS shutdown. */
   | { readonly kind: 'terminate'; readonly target: Target };
 
-/** One call on the world that moves a fleet to another side, or undoes a part of that. Every one may come twice. */
+/** An action on a whole group, mostly for a failover or its rollback. Each one is safe to repeat. */
 export type MoveAct =
-  /** The group's size: minimum and desired capacity. */
+  /** Sets the group's minimum size and desired capacity. */
   | {
       readonly kind: 'scale';
       readonly side: SideName;
@@ -81,55 +81,55 @@ export type MoveAct =
       readonly kind: 'suspend';
       readonly side: SideName;
       readonly processes: readonly string[];
-      /** When a schedule of AWS resumes them, whatever becomes of Quorate. */
+      /** When an EventBridge schedule resumes the processes, even if Quorate has stopped running. */
       readonly untilMs?: number;
     }
   | {
       readonly kind: 'unsuspend';
       readonly side: SideName;
       readonly processes: readonly string[];
-      /** A schedule would do it later, and is not needed any more. */
+      /** A schedule exists to resume the processes, and is no longer needed. */
       readonly isScheduled?: true;
     }
-  /** Takes back Auto Scaling's mark `Unhealthy`, which it never takes back by itself. */
+  /** Clears Auto Scaling's `Unhealthy` mark, which Auto Scaling never clears by itself. */
   | { readonly kind: 'markHealthy'; readonly side: SideName; readonly node: Target }
-  /** A rule that leads calls with our header to this side; the load balancer begins to check its targets with it. */
+  /** Adds a listener rule that forwards requests with Quorate's header to this group. That starts its health checks. */
   | { readonly kind: 'preview'; readonly side: SideName }
   | { readonly kind: 'endPreview'; readonly side: SideName }
-  /** All users to this side. Where that takes two changes, a second act completes the first. */
+  /** Routes all traffic to this group. If that takes two changes, a second action completes the first. */
   | { readonly kind: 'switch'; readonly side: SideName }
-  /** Start a courier, or another one after it died: from members that can be read to members of the new side. */
+  /** Starts or restarts session replication, from the readable members to the members of the new group. */
   | {
       readonly kind: 'carry';
       readonly side: SideName;
       readonly job: number;
       readonly from: readonly Target[];
       readonly to: readonly Target[];
-      /** The earlier job that this one undoes; `null`: none. */
+      /** The earlier replication job that this one reverses; `null`: none. */
       readonly undoes: number | null;
     }
-  /** Takes out an instance in standby on a side that goes: the group's size does not remove it. */
+  /** Terminates an instance in Standby in a group that is being retired. Scaling to zero would not remove it. */
   | { readonly kind: 'dismiss'; readonly side: SideName; readonly node: Target }
-  /** The same from the last whole generation of the vault, when no member can be read. */
+  /** Restores sessions from the last complete snapshot, when no member is readable. */
   | {
       readonly kind: 'restore';
       readonly side: SideName;
       readonly job: number;
       readonly to: readonly Target[];
     }
-  /** A generation of the vault is taken from these members. */
+  /** Takes a session snapshot from these members. */
   | { readonly kind: 'keep'; readonly side: SideName; readonly nodes: readonly Target[] }
-  /** The courier finishes its work in progress, and ends. */
+  /** Tells the replication job to finish its work in progress and end. */
   | { readonly kind: 'endCarry'; readonly side: SideName; readonly job: number };
 
-/** How one call on the world ended. */
+/** The result of one action. */
 export interface Performed {
   readonly kind: Act['kind'];
   readonly startedAtMs: number;
   readonly finishedAtMs: number;
   /**
-   * `deferred`: AWS said "not now" (throttled), nothing happened, ask again. `unknown`: the reply was
-   * lost, the world will tell. `skipped`: a precondition failed on the spot.
+   * `deferred`: AWS throttled the call, so nothing happened and it can be retried. `unknown`: the response was lost,
+   * and a later observation will show the result. `skipped`: a precondition failed just before the call.
    */
   readonly outcome: 'done' | 'failed' | 'deferred' | 'unknown' | 'skipped';
   readonly detail: string;
@@ -138,9 +138,9 @@ export interface Performed {
   readonly needsSchedule?: true;
 }
 
-/** The same, with the node that it was about, and the fence number and the hosts that an order to peers was for. */
+/** A result together with its member and, for an SSM command to peers, the fence number and the hosts. */
 export interface ActOutcome extends Performed {
-  /** `null`: it was about a whole side. */
+  /** `null`: the action applied to a whole group. */
   readonly instanceId: InstanceId | null;
   readonly fence: number | null;
   readonly hosts: readonly InstanceId[];
@@ -161,7 +161,7 @@ type RailId =
   | 'I14'
   | 'I15';
 
-/** A rail that holds an act back, and when to ask again (`null`: when something changes). */
+/** A safety rule (`rail`) that blocks an action. `untilMs` is when the block ends; `null`: when the situation changes. */
 export interface Hold {
   readonly rail: RailId;
   readonly instanceId: InstanceId | null;
@@ -169,7 +169,7 @@ export interface Hold {
   readonly untilMs: number | null;
 }
 
-/** Of the whole fleet, unless an instance is named; until something changes, unless a time is. */
+/** Creates a block. By default it applies to the whole fleet and has no end time. */
 export const heldBy = (
   rail: RailId,
   reason: string,
@@ -177,7 +177,10 @@ export const heldBy = (
   untilMs: number | null = null,
 ): Hold => ({ rail, instanceId, reason, untilMs });
 
-/** The command that overrides a block. It goes at the end of the block's reason, where the CLI and notifications look for it. */
+/**
+ * The command that overrides a block. It goes at the end of the block's reason, where the CLI and notifications look
+ * for it.
+ */
 export const overrideFor = (instanceId: InstanceId): string =>
   `npx quorate evict ${instanceId} --reason "..."`;
 
@@ -187,7 +190,7 @@ export type Plan =
   | {
       readonly kind: 'act';
       readonly acts: readonly Act[];
-      /** Probe the victim once more first; stand down if it works (ladder, rung 0). */
+      /** Run the final check first: probe the victim once more, and cancel the plan if it is healthy. */
       readonly lastLook: boolean;
       readonly reason: string;
       /** What is blocked while these actions run. Absent: nothing. */
@@ -199,24 +202,24 @@ export type Plan =
 export const blocksOf = (plan: Plan): readonly Hold[] =>
   plan.kind === 'watch' ? [] : (plan.holds ?? []);
 
-/** Acts that are due beside the plan, whatever it is. */
+/** Maintenance actions that are due in addition to any plan. */
 export interface Upkeep {
   readonly acts: readonly Act[];
   readonly reason: string;
   readonly holds?: readonly Hold[];
 }
 
-/** All that a decision is taken from. */
+/** All inputs of a decision. */
 export interface Situation {
   readonly policy: Policy;
   readonly observation: Observation;
-  /** With everything that was learnt in this tick; while it is planned, also with what was planned so far. */
+  /** The state after this tick's diagnosis. During planning, it also includes what has been planned so far. */
   readonly state: State;
   readonly nodes: readonly Diagnosis[];
   readonly cluster: ClusterDiagnosis;
 }
 
-/** What is planned, and the state with the record of it. */
+/** A plan, and the state that records it. */
 export interface Planned {
   readonly plan: Plan;
   readonly state: State;
@@ -224,7 +227,7 @@ export interface Planned {
 
 export interface Tick extends Situation {
   readonly nextCheckAtMs: number;
-  /** What holds back every act, whatever it is. */
+  /** The blocks that apply to every action. */
   readonly holds: readonly Hold[];
 }
 
@@ -241,7 +244,7 @@ export const holding = (
   holds: readonly Hold[],
 ): Planned => ({ plan: { kind: 'hold', holds, nextCheckAtMs }, state });
 
-/** Without a last look. */
+/** A plan with actions and no final check. */
 export const acting = (
   { nextCheckAtMs }: Next,
   state: State,
@@ -258,16 +261,16 @@ export const withBlocks = (plan: Plan, more: readonly Hold[]): Plan => {
     : { kind: 'hold', holds, nextCheckAtMs: plan.nextCheckAtMs };
 };
 
-/** The result of a plan, for `settle`. `untouched`: no act of this eviction can ever have been tried. */
+/** The result of a plan, for `settle`. `untouched`: no action of this eviction can have been attempted yet. */
 export type Outcome =
   | {
       readonly kind: 'acted';
       readonly confirmed: boolean;
       readonly outcomes: readonly ActOutcome[];
     }
-  /** The last look found the victim working. */
+  /** The final check found the victim healthy. */
   | { readonly kind: 'stoodDown'; readonly reason: string; readonly untouched: boolean }
-  /** A check just before the act refused it: lost lease, moved target, no observer could look. Nothing was done. */
+  /** A check just before the action failed (lease lost, target changed, no prober available). Nothing was done. */
   | {
       readonly kind: 'prevented';
       readonly rail: RailId | 'lease';
@@ -275,7 +278,7 @@ export type Outcome =
       readonly untouched: boolean;
     };
 
-/** A condition that changed in this tick; `instanceId` null: the cluster's. */
+/** A condition that changed in this tick. `instanceId` is `null` for the cluster's condition. */
 export interface Change {
   readonly instanceId: InstanceId | null;
   readonly from: Change['to'] | null;

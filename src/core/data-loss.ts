@@ -1,6 +1,7 @@
 /**
- * Estimates what an incident did to the data. Quorate never reads sessions, so the estimate rests on which processes survived and, in a
- * failover, on the report of session replication. It assumes one synchronous backup, which is Hazelcast's default.
+ * Estimates what an incident did to the data. Quorate never reads sessions, so the estimate rests on which processes
+ * survived and, in a failover, on the report of session replication. It assumes one synchronous backup, which is
+ * Hazelcast's default.
  */
 import type { Situation } from './acts.ts';
 import { isRestoring, reportOf } from './failover/sessions.ts';

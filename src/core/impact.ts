@@ -1,7 +1,7 @@
 /**
- * Impact: what hurts users or endangers their data right now. Alerts, incidents and `status` rest on this list. The list does not depend
- * on the mode, on the plan or on whether a culprit was found, so an outage that Quorate cannot explain or remediate is still reported.
- * No action depends on it.
+ * Impact: what hurts users or endangers their data right now. Alerts, incidents and `status` rest on this list. The
+ * list does not depend on the mode, on the plan or on whether a culprit was found, so an outage that Quorate cannot
+ * explain or remediate is still reported. No action depends on it.
  */
 import type { Situation } from './acts.ts';
 import { holdersOf } from './data-loss.ts';
@@ -40,7 +40,10 @@ const MITIGATE_MS = 30_000;
 const DELAYS = {
   /** The inventory cannot be read, or no prober sees the cluster. The alarm `blind` pages after two minutes. */
   blind: { notifyMs: CONFIRM_MS, pageMs: null },
-  /** A cluster that had quorum lacks it. By default Quorate has decided on a failover after 20 s, and the page reports that decision. */
+  /**
+   * A cluster that had quorum lacks it. By default Quorate has decided on a failover after 20 s, and the page reports
+   * that decision.
+   */
   quorum: pageAfter(CONFIRM_MS + 2_000),
   /** No listener forwards to the active group. The inventory that shows this may be 15 s old already. */
   unrouted: pageAfter(8_000),
@@ -156,7 +159,10 @@ export const confirmedImpacts = (impacts: readonly Impact[], nowMs: number): rea
 export const isScaledToZero = ({ inventory }: Pick<Observation, 'inventory'>): boolean =>
   inventory.ok && inventory.value.desired === 0;
 
-/** Addresses that healthy members list and that belong to no instance of the group. Quorate neither probes nor evicts them. */
+/**
+ * Addresses that healthy members list and that belong to no instance of the group. Quorate neither probes nor evicts
+ * them.
+ */
 export const outsidersOf = ({ nodes, core }: SideMemory): readonly Address[] => {
   const own = new Set(Object.values(nodes).map(({ address }) => address));
   const listed = new Set(core.flatMap((id) => nodes[id]?.view ?? []));

@@ -1,7 +1,19 @@
 /**
- * What to do next, most urgent first: put back what must not stand any more, go on with the eviction in flight, start one
- * if a node is ripe and every rail agrees, obey people, replace in good order what still works, or watch. One at a time
- * (I1); of several ripe nodes the one that has hurt longest.
+ * Chooses the next actions from the diagnosis. `planMember` decides whether a member is killed. An automatic eviction
+ * starts only if all of the following hold:
+ *
+ * 1. The member's condition is evictable and its tolerance has ended (`isEvictable` in state.ts).
+ * 2. No other eviction is in flight (I1), and no failover or rebuild is still preparing or switching.
+ * 3. No safety rule blocks it: see `blocksEviction` in safety/rules.ts for quorum, backups, pauses and rate limits.
+ * 4. The gate allows it: see safety/gate.ts for the last copy of data, kills that did not help, and restarts.
+ *
+ * `planMember` also blocks a terminated member that cannot be fenced, a restarting member that cannot be replaced now,
+ * and a hung member whose data may still be needed (safety/stale-member.ts). Of several candidates, the one that has
+ * failed longest goes first. If all are blocked, the plan has kind `hold` and lists every block. A final check
+ * (`lastLook`) just before the kill cancels the eviction if the member has recovered.
+ *
+ * The order of priority is: operators' commands, failover, the eviction in flight, a new eviction, graceful
+ * replacement. Fences, Auto Scaling suspensions and snapshots are maintained alongside.
  */
 
 import {
@@ -42,7 +54,7 @@ import {
   isUnderWay,
 } from './state.ts';
 
-/** No plan leaves here without passing the gate. One that does not pass is dropped whole, together with its records. */
+/** Every plan must pass the gate. A plan that does not is dropped entirely, together with its state changes. */
 export const planNext = (situation: Situation): Planned => {
   const tick = tickOf(situation);
   const planned = planAll(tick);
@@ -61,7 +73,7 @@ const planAll = (seen: Tick): Planned => {
   const vault = withVaultReport(seen.state.vault, seen.observation);
   const tick = { ...seen, state: { ...seen.state, fences, vault } };
   const planned = withHealthChecks(tick, planGeneration(tick, withRetained(tick, planFleet(tick))));
-  // An eviction that ends in this tick needs its fence no more.
+  // An eviction that ends in this tick no longer needs its fence.
   const evictions = evictionsOf(planned.state);
   const acts = kept.filter(
     (each) => each.kind !== 'fence' || evictions.some(({ fence }) => fence === each.fence),
@@ -70,7 +82,7 @@ const planAll = (seen: Tick): Planned => {
   return { ...planned, plan: withUpkeep(planned.plan, fencing) };
 };
 
-/** The retained group is never urgent, and a refusal about it must not cancel an action on the active one. */
+/** The retained group is never urgent, and a refusal that concerns it must not cancel an action on the active group. */
 const withRetained = (tick: Tick, planned: Planned): Planned => {
   if (planned.plan.kind === 'act') return planned;
   const kept = keepRetained(tick, planned.state);
@@ -78,7 +90,7 @@ const withRetained = (tick: Tick, planned: Planned): Planned => {
 };
 
 const withHealthChecks = (tick: Tick, given: Planned): Planned => {
-  // A last look is about one victim, and may end all acts of its plan.
+  // A final check concerns one victim, and can cancel all actions of its plan, so nothing is added to that plan.
   if (given.plan.kind === 'act' && given.plan.lastLook) return given;
   const planned = withSuspensionTakenOver(tick, given);
   const kept = holdHealthChecks(tick, planned.state);
@@ -86,7 +98,7 @@ const withHealthChecks = (tick: Tick, given: Planned): Planned => {
   return { state, plan: withUpkeep(planned.plan, kept) };
 };
 
-/** Beside whatever else is done: a host that does not answer must not keep the ladder from its next rung. */
+/** Adds maintenance actions to any plan, so that a host that does not respond cannot delay the next eviction step. */
 const withUpkeep = (plan: Plan, { acts, reason, holds = [] }: Upkeep): Plan => {
   if (acts.length === 0) return withBlocks(plan, holds);
   if (plan.kind === 'act') return withBlocks({ ...plan, acts: [...plan.acts, ...acts] }, holds);
@@ -95,16 +107,16 @@ const withUpkeep = (plan: Plan, { acts, reason, holds = [] }: Upkeep): Plan => {
   return withBlocks(upkeep, [...blocksOf(plan), ...holds]);
 };
 
-/** People first, then the fleet as a whole, then its members. */
+/** Operators' commands come first, then the fleet as a whole (failover), then single members. */
 const planFleet = (given: Tick): Planned => {
-  const obeyed = decideOrder(given);
-  if (obeyed !== null) return goOn(given, obeyed);
+  const commanded = decideOrder(given);
+  if (commanded !== null) return withFirstFailoverStep(given, commanded);
   if (given.state.failover !== null) return planFailover(given, given.state.failover);
   const tick = withServing(given);
   const lost = planLoss(tick);
-  const begun = lost === null ? null : goOn(tick, lost);
+  const begun = lost === null ? null : withFirstFailoverStep(tick, lost);
   if (begun?.plan.kind !== 'hold') return begun ?? planMembers(tick);
-  // A blocked failover blocks no eviction that is possible all the same.
+  // A blocked failover does not prevent an eviction that the safety rules allow.
   const { plan, state } = planMembers(tick);
   return {
     state,
@@ -115,27 +127,27 @@ const planFleet = (given: Tick): Planned => {
   };
 };
 
-/** What was begun just now makes its first changes in the same tick: its record is committed before any of them is made. */
-const goOn = (tick: Tick, begun: Planned): Planned => {
+/** A new failover takes its first actions in the same tick. Its record is committed before any of them runs. */
+const withFirstFailoverStep = (tick: Tick, begun: Planned): Planned => {
   const { failover } = begun.state;
   const isNew = failover !== null && tick.state.failover === null;
   return isNew ? planFailover({ ...tick, state: begun.state }, failover) : begun;
 };
 
-/** In these phases users are on a side that works. Evictions there come first, and the failover's remaining steps go on after them. */
-const GUARDED: readonly FailoverPhase[] = ['drain', 'retire', 'settle', 'undo'];
+/** In these phases a working group serves the traffic. Evictions there take priority over the failover's steps. */
+const PHASES_ALLOWING_EVICTION: readonly FailoverPhase[] = ['drain', 'retire', 'settle', 'undo'];
 
 const planFailover = (tick: Tick, failover: Failover): Planned => {
   const planned = failover.path === 'move' ? planMove(tick, failover) : planRebuild(tick, failover);
   const next = planned.state.failover;
-  // What was seen in this tick is of the side that users were on when it began.
+  // This tick's diagnosis describes the group that was active when the tick began.
   const hasSwapped = planned.state.active !== tick.state.active;
-  if (next === null || hasSwapped || !GUARDED.includes(next.phase)) return planned;
+  if (next === null || hasSwapped || !PHASES_ALLOWING_EVICTION.includes(next.phase)) return planned;
   const node = planMembers({ ...tick, state: planned.state });
   if (planned.plan.kind === 'watch') return node;
   if (node.plan.kind !== 'act')
     return { ...planned, plan: withBlocks(planned.plan, blocksOf(node.plan)) };
-  // The failover's acts of this tick are not done, so no courier was started that could be waited for.
+  // The failover's actions for this tick are dropped, so the state must not record a newly started replication job.
   const { courier } = failover;
   return { ...node, state: { ...node.state, failover: { ...next, courier } } };
 };
@@ -143,7 +155,7 @@ const planFailover = (tick: Tick, failover: Failover): Planned => {
 const planMembers = (given: Tick): Planned => {
   const tick = release(setAside(given));
   const planned = planMember(tick);
-  // A last look is about one victim, and may end all acts of its plan.
+  // A final check concerns one victim, and can cancel all actions of its plan, so nothing is added to that plan.
   if (planned.plan.kind === 'act' && planned.plan.lastLook) return planned;
   const finished = finish(tick, planned.state);
   const kept = keepAsides(tick, finished.state);
@@ -153,16 +165,16 @@ const planMembers = (given: Tick): Planned => {
   };
 };
 
-/** The eviction in flight, the next one, or what is not urgent. */
+/** Continues the eviction in flight, or starts the next one, or else plans a graceful replacement. */
 const planMember = (tick: Tick): Planned => {
   const { state, nodes, observation } = tick;
   const inFlight = inFlightOf(state);
   if (inFlight !== null) return planEviction(tick, inFlight);
-  const ripe = nodes
+  const evictable = nodes
     .filter((node) => isEvictable(node, observation.nowMs))
     .filter((node) => !isFinishing(tick, node) && !isWaitedFor(tick, node))
     .sort((a, b) => sinceMs(a) - sinceMs(b) || (a.instanceId < b.instanceId ? -1 : 1));
-  const judged = ripe.map((node) => ({
+  const judged = evictable.map((node) => ({
     node,
     holds: [
       ...blocksEviction(tick, node.instanceId),
@@ -172,8 +184,8 @@ const planMember = (tick: Tick): Planned => {
       ...blocksDestruction(tick, node.instanceId),
     ],
   }));
-  const free = judged.find(({ holds }) => holds.length === 0);
-  if (free !== undefined) return startEviction(tick, free.node);
+  const unblocked = judged.find(({ holds }) => holds.length === 0);
+  if (unblocked !== undefined) return startEviction(tick, unblocked.node);
   if (judged.length > 0)
     return holding(
       tick,
@@ -193,7 +205,7 @@ const planMember = (tick: Tick): Planned => {
 
 const sinceMs = ({ suspicion }: Diagnosis): number => suspicion?.sinceMs ?? 0;
 
-/** A member that falls sick while it is being replaced in good order is evicted. That carries out its order, too. */
+/** A member that fails during its graceful replacement is evicted. That also completes the operator's command. */
 const startEviction = (tick: Tick, node: Diagnosis): Planned => {
   const { retirement } = tick.state;
   const isRetiring = retirement?.instanceId === node.instanceId;
@@ -204,31 +216,31 @@ const startEviction = (tick: Tick, node: Diagnosis): Planned => {
 };
 
 /**
- * Dense ticks while anything is suspect or in flight. A silent node takes a whole probe deadline to
- * observe, so the last of them waits until its round ends just when the tolerance does, instead of
- * beginning earlier and ending in the middle of the next one.
+ * When the next tick is due. Ticks are more frequent while a member is suspect or an action is in progress. Probing an
+ * unresponsive member takes a full probe timeout, so the deciding tick is timed for its probe round to end exactly when
+ * the tolerance does.
  */
 const nextCheck = (situation: Situation): number => {
   const { policy, nodes, state, observation } = situation;
   const { startedAtMs, nowMs } = observation;
   const suspicions = nodes.flatMap(({ suspicion }) => suspicion ?? []);
-  // Also one that answers well again: it may be one that answers now and then.
+  // A member that has just recovered may be flapping, so it is probed at the higher rate too.
   const isDoubtful = Object.values(activeSide(state).nodes).some(hasRecentFailures);
   const isBusy =
     activeSide(state).loss !== null || isDoubtful || isUnderWay(state) || state.fences.length > 0;
   if (suspicions.length === 0 && !isBusy) return startedAtMs + policy.tickEveryMs;
-  const denseAtMs = Math.max(nowMs, startedAtMs + policy.suspectTickEveryMs);
+  const fastTickAtMs = Math.max(nowMs, startedAtMs + policy.suspectTickEveryMs);
   const decisive = [
     ...suspicions.map(({ ripeAtMs, evidence }) =>
       evidence === 'fault' ? ripeAtMs : ripeAtMs - policy.probeDeadlineMs,
     ),
-    ...confirmingAtMs(situation),
-  ].filter((atMs) => atMs >= nowMs && atMs < denseAtMs + policy.probeDeadlineMs);
-  return decisive.length > 0 ? Math.min(...decisive) : denseAtMs;
+    ...lossConfirmationTicksMs(situation),
+  ].filter((atMs) => atMs >= nowMs && atMs < fastTickAtMs + policy.probeDeadlineMs);
+  return decisive.length > 0 ? Math.min(...decisive) : fastTickAtMs;
 };
 
-/** A round that takes its whole deadline ends just when the loss is confirmed; one that is answered is asked again then. */
-const confirmingAtMs = ({ policy, state }: Situation): readonly number[] => {
+/** The two tick times that confirm quorum loss without delay: one for a round that times out, one for a fast round. */
+const lossConfirmationTicksMs = ({ policy, state }: Situation): readonly number[] => {
   const { confirmMs, probeDeadlineMs } = policy;
   const sureSinceMs =
     state.failover === null ? (activeSide(state).loss?.sureSinceMs ?? null) : null;

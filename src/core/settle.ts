@@ -1,4 +1,4 @@
-/** Records the result of a plan: what each act came to. Acts that were planned and not tried are forgotten. */
+/** Records the outcome of a plan's actions in the state. Actions that were planned but not attempted are dropped. */
 
 import type { Outcome } from './acts.ts';
 import { withScheduleOutcome } from './auto-scaling.ts';
@@ -13,19 +13,19 @@ import { isSame } from './observation.ts';
 import type { Policy } from './policy.ts';
 import { activeSide, asUnconfirmed, type Eviction, rungOf, type State, withNode } from './state.ts';
 
-/** @param policy for the length of the kill history that budgets need */
+/** @param policy sets how long the kill history is kept for the rate limit */
 export const settle = (policy: Policy, state: State, outcome: Outcome, nowMs: number): State => {
   switch (outcome.kind) {
     case 'prevented':
-      return outcome.untouched ? withoutPlan(state) : withoutUnasked(state);
+      return outcome.untouched ? withoutPlan(state) : withoutUnsentFences(state);
     case 'stoodDown':
-      return stoodDown(policy, state, { untouched: outcome.untouched, nowMs });
+      return afterCancellation(policy, state, { untouched: outcome.untouched, nowMs });
     case 'acted':
-      return acted(policy, state, outcome, nowMs);
+      return afterActions(policy, state, outcome, nowMs);
   }
 };
 
-/** Without the eviction that was about to begin and its fence, which no host was asked for. Its order is decided again. */
+/** Removes the eviction that was about to begin, and its unsent fence. Its command, if any, is decided again. */
 const withoutPlan = (state: State): State => {
   const inFlight = inFlightOf(state);
   if (inFlight === null) return state;
@@ -36,8 +36,8 @@ const withoutPlan = (state: State): State => {
   };
 };
 
-/** Without fences that no host was asked for. */
-const withoutUnasked = (state: State): State => ({
+/** Removes fences that were not sent to any host. */
+const withoutUnsentFences = (state: State): State => ({
   ...state,
   fences: state.fences.filter(
     ({ hosts }) =>
@@ -45,7 +45,7 @@ const withoutUnasked = (state: State): State => ({
   ),
 });
 
-const stoodDown = (
+const afterCancellation = (
   policy: Policy,
   before: State,
   { untouched, nowMs }: { readonly untouched: boolean; readonly nowMs: number },
@@ -53,13 +53,13 @@ const stoodDown = (
   const inFlight = inFlightOf(before);
   if (inFlight === null) return before;
   const state = withGoodRound(policy, before, inFlight, nowMs);
-  // What an earlier tick may have begun is undone or taken up by the next one.
+  // If an earlier tick may have acted already, the next tick resumes the eviction or rolls it back.
   return untouched
     ? withoutPlan(state)
-    : withEviction(withoutUnasked(state), asUnconfirmed(inFlight));
+    : withEviction(withoutUnsentFences(state), asUnconfirmed(inFlight));
 };
 
-const acted = (
+const afterActions = (
   policy: Policy,
   state: State,
   { confirmed, outcomes }: Extract<Outcome, { kind: 'acted' }>,
@@ -73,15 +73,18 @@ const acted = (
   const evictions = state.evictions.flatMap((eviction) => {
     const own = outcomes.filter(isSame(eviction));
     if (own.some(isUndone)) return [];
-    // The last look was at the victim of the eviction in flight.
+    // The final check applied only to the victim of the eviction in flight.
     const isConfirmed = confirmed && eviction.isFinishing !== true;
     return [own.reduce(record, isConfirmed ? { ...eviction, confirmedAtMs: nowMs } : eviction)];
   });
-  const told = { ...state, fences, retirement, failover, evictions, aside, still };
-  return evictions.reduce<State>((next, eviction) => withKill(policy, next, eviction, nowMs), told);
+  const updated = { ...state, fences, retirement, failover, evictions, aside, still };
+  return evictions.reduce<State>(
+    (next, eviction) => withKill(policy, next, eviction, nowMs),
+    updated,
+  );
 };
 
-/** A last look that finds the member working counts as a good round. */
+/** A final check that finds the member healthy counts as a successful probe round. */
 const withGoodRound = (
   policy: Policy,
   state: State,
@@ -94,12 +97,12 @@ const withGoodRound = (
   return withNode(state, instanceId, { ...STOPPED_TIMERS, owed });
 };
 
-/** Counts the kill of an eviction once. */
+/** Adds an eviction's kill to the kill history, exactly once. */
 const withKill = (policy: Policy, state: State, eviction: Eviction, nowMs: number): State => {
   const { instanceId, startedAtMs, failingSinceMs } = eviction;
   const keptMs = Math.max(policy.seatBudgetWindowMs, policy.fleetBudgetWindowMs, policy.cooldownMs);
   const kill = rungOf(eviction, 'kill');
-  // An older kill was counted, and may have been forgotten since.
+  // A kill older than the history was already counted, and may have expired from it.
   if (kill === undefined || nowMs - kill.startedAtMs >= keptMs) return state;
   if (state.kills.some((each) => isSame(eviction)(each) && each.atMs >= startedAtMs)) return state;
   const seat = activeSide(state).seats.find(isSame(eviction))?.seat ?? null;

@@ -1,8 +1,8 @@
 /**
- * What a tick finds a fleet's nodes and clusters to be, and what is remembered of everything that was begun. What is remembered of the
- * members is in side.ts. What is stored is inferred from the schema that reads it.
+ * The diagnosis of members and clusters, and the stored state of everything that Quorate has started. The state of the
+ * members is in side.ts. Stored types are inferred from the schemas that parse them.
  *
- * Times are milliseconds since the epoch on the controller's clock. Observers' clocks are never used.
+ * Times are milliseconds since the epoch on the controller's clock. The probers' clocks are never used.
  */
 
 import * as v from 'valibot';
@@ -27,22 +27,21 @@ import {
 
 const Ms = v.number();
 const MsOrNull = v.nullable(Ms);
-const Whole = v.pipe(v.number(), v.integer());
-/** Absent, or true. */
-const True = v.exactOptional(v.literal(true));
+const Integer = v.pipe(v.number(), v.integer());
+const OptionalTrue = v.exactOptional(v.literal(true));
 
 export interface Diagnosis {
   readonly instanceId: InstanceId;
   readonly address: Address;
   readonly condition: NodeCondition;
-  /** Present while the node misbehaves, acted on or not. */
+  /** Present while the member is failing, whether or not Quorate acts on it. */
   readonly suspicion: Suspicion | null;
-  /** One clause for people: which evidence, from which source. */
+  /** The evidence and its source, as one clause for display. */
   readonly because: string;
-  /** Its host runs no commands: it is unreachable, or its SSM agent is lost. Then only its peers can shut it out. */
+  /** The host is unreachable or its SSM agent is offline, so only fencing by its peers can isolate the member. */
   readonly hostSilent: boolean;
   readonly shortage?: Shortage;
-  /** The others wait for it, and people have taken it out of the group's service: they decide. */
+  /** The cluster waits for this member, but an operator has taken it out of service, so the operator decides. */
   readonly isLeftToPeople?: true;
   /** The member gives Hazelcast-level answers, even if it is stalled or an island. The gate protects its data. */
   readonly isResponsive?: true;
@@ -50,7 +49,7 @@ export interface Diagnosis {
   readonly slow?: { readonly sinceMs: number; readonly tookMs: number };
 }
 
-/** Conditions in which a member is taken out. */
+/** The conditions for which a member is evicted. */
 export const EVICTABLE: readonly Diagnosis['condition'][] = [
   'Zombie',
   'Stuck',
@@ -61,19 +60,19 @@ export const EVICTABLE: readonly Diagnosis['condition'][] = [
 export const isEvictable = ({ condition, suspicion }: Diagnosis, nowMs: number): boolean =>
   EVICTABLE.includes(condition) && suspicion !== null && nowMs >= suspicion.ripeAtMs;
 
-/** The others list such a member, and wait for it. */
+/** The conditions in which a failed member is still in the cluster, so that requests wait for it. */
 export const HURTING: readonly Diagnosis['condition'][] = ['Zombie', 'Stuck', 'Ghost'];
 
-/** A running count of misbehaviour, from the first failed probe. */
+/** A member's current failure, timed from the first failed probe. */
 export interface Suspicion {
   readonly evidence: Evidence;
   readonly sinceMs: number;
-  /** When the tolerance for this evidence runs out. */
+  /** When the tolerance for this evidence ends. */
   readonly ripeAtMs: number;
   readonly cause: string;
 }
 
-/** A suspicion whose tolerance still runs; `null`: there is none. While a member boots, silence is what is expected of it. */
+/** The suspicion, if its tolerance has not ended; otherwise `null`. A booting member is expected not to respond. */
 export const toleratedSuspicion = (
   { suspicion, condition }: Pick<Diagnosis, 'suspicion' | 'condition'>,
   nowMs: number,
@@ -83,32 +82,32 @@ export const toleratedSuspicion = (
 export interface ClusterDiagnosis {
   readonly condition: ClusterCondition;
   readonly because: string;
-  /** The largest set whose members work and list each other, by instance id. */
+  /** The majority partition: the largest set of healthy members that list each other. It may be short of quorum. */
   readonly core: readonly InstanceId[];
   /** Quorum is lost only because responsive members that list each other are stalled. */
   readonly isStalled?: true;
 }
 
-/** It has its majority, so a sick member can be evicted. */
+/** The cluster has quorum, so an unhealthy member can be evicted. */
 export const isCurable = ({ condition }: Pick<ClusterDiagnosis, 'condition'>): boolean =>
   condition === 'Quorate' || condition === 'Degraded';
 
-/** Which memory a member runs out of, and in how many ms. */
+/** Which memory pool a member will exhaust, and in how many ms. */
 export interface Shortage {
   readonly of: 'Metaspace' | 'heap';
   readonly inMs: number;
-  /** Most members fill: then it is no member's own fault, but that of what all of them run. */
+  /** Memory is filling on most members, so the cause is the software that all of them run. */
   readonly isShared?: boolean;
 }
 
-/** What one look says of one side, with what is remembered of it from now on. */
+/** The diagnosis of one group, with its updated state. */
 export interface SideDiagnosis {
   readonly nodes: readonly Diagnosis[];
   readonly cluster: ClusterDiagnosis;
   readonly memory: SideMemory;
 }
 
-/** More than half of the seats. 3 -> 2, 4 -> 3, 5 -> 3. */
+/** The quorum for a number of expected members: 3 -> 2, 4 -> 3, 5 -> 3. */
 export const majorityOf = (seats: number): number => Math.floor(seats / 2) + 1;
 
 export const isHeldBy =
@@ -116,13 +115,13 @@ export const isHeldBy =
   ({ instanceId }: Seat): boolean =>
     instanceId !== null && core.includes(instanceId);
 
-/** One host that was asked to refuse a victim's address, or to accept it again. */
+/** One host that was asked to block a victim's address, or to unblock it. */
 const FencedHost = v.looseObject({
   instanceId: InstanceId,
   wanted: v.picklist(['fence', 'lift']),
   status: v.picklist(['asked', 'done', 'failed']),
   askedAtMs: Ms,
-  /** SSM's; `null` while the call's answer is not known. */
+  /** The SSM command id; `null` while the result of SendCommand is unknown. */
   commandId: v.nullable(v.string()),
   detail: v.string(),
 });
@@ -130,12 +129,12 @@ export type FencedHost = DataOf<typeof FencedHost>;
 
 /** The firewall rules on peers' hosts against one victim. The record stays until every host has removed its rule (I8). */
 const Fence = v.looseObject({
-  fence: Whole,
+  fence: Integer,
   instanceId: InstanceId,
   address: Address,
-  /** Of its instance, as EC2 gave them: its peers may know it by one of them. */
+  /** The victim's other EC2 addresses. Its peers may know it by one of them. */
   otherAddresses: v.exactOptional(v.array(Address)),
-  /** The victim was the master: all of its peers or none (fence.ts). */
+  /** The victim was the master, so either all of its peers fence it or none (evict/fence.ts). */
   isMaster: v.boolean(),
   /** When the hosts remove the rule by themselves. */
   untilMs: Ms,
@@ -143,32 +142,32 @@ const Fence = v.looseObject({
 });
 export type Fence = DataOf<typeof Fence>;
 
-/** A member that still works is replaced in good order: a spare first, then it goes. */
+/** The graceful replacement of a member that still serves: a spare joins first, and then the member leaves. */
 const Retirement = v.looseObject({
-  fence: Whole,
+  fence: Integer,
   instanceId: InstanceId,
   address: Address,
   because: v.string(),
   orderId: v.nullable(v.string()),
   startedAtMs: Ms,
-  /** The group's desired capacity while the member is in standby: the undo restores it. */
+  /** The group's desired capacity while the member is in Standby. A rollback restores it. */
   desired: v.number(),
-  /** Instances that were there before the spare. */
+  /** The instances that existed before the spare was launched. */
   veterans: v.array(InstanceId),
   phase: v.picklist(['spare', 'safe', 'drain', 'stop', 'undo']),
   phaseSinceMs: Ms,
-  /** Whether the act of this phase was accepted; of `undo`: whether the way back into service may have been. */
+  /** Whether this phase's action was accepted. In `undo`: whether the return to service may have been accepted. */
   isAsked: v.boolean(),
   commandId: v.nullable(v.string()),
 });
 export type Retirement = DataOf<typeof Retirement>;
 
-/** A past kill, for the budget (I9). */
+/** A past kill, for the rate limit (I9). `seat` is the victim's member slot. */
 const Kill = v.looseObject({
   atMs: Ms,
   seat: v.nullable(v.number()),
   instanceId: InstanceId,
-  /** Since when the victim had failed; absent in rows of earlier versions. */
+  /** When the victim began to fail; absent in rows of earlier versions. */
   failingSinceMs: v.exactOptional(Ms),
 });
 export type Kill = DataOf<typeof Kill>;
@@ -179,68 +178,68 @@ const Rung = v.looseObject({
   deadlineMs: Ms,
   outcome: v.picklist(['pending', 'done', 'failed', 'unknown', 'skipped']),
   detail: v.string(),
-  /** SSM command id of a kill. */
+  /** The SSM command id of a kill. */
   commandId: v.nullable(v.string()),
 });
 export type Rung = DataOf<typeof Rung>;
 export type RungName = Rung['rung'];
 
-/** An eviction, as a state machine that any later invocation can pick up (I6). */
+/** An eviction, as a state machine that any later invocation can resume (I6). `rungs` are its steps so far. */
 export const Eviction = v.looseObject({
-  /** Fence number: hosts refuse a lower one for the same victim. */
-  fence: Whole,
+  /** The fence number (fencing token). Hosts refuse a lower one for the same victim. */
+  fence: Integer,
   instanceId: InstanceId,
   address: Address,
   condition: NodeCondition,
   failingSinceMs: Ms,
   startedAtMs: Ms,
-  /** When the last look confirmed the verdict; from here only forward, as long as the look is fresh. */
+  /** When the final check confirmed the diagnosis. The eviction then proceeds for as long as that check is recent. */
   confirmedAtMs: MsOrNull,
-  /** Gone from every core member's list. */
+  /** When the victim had left the view of every cluster member. */
   evictedAtMs: MsOrNull,
-  /** `order`, `retirement`: no look stands it down. */
+  /** `order` (an operator's command) and `retirement` (a graceful replacement) are not cancelled by a final check. */
   begunBy: v.optional(v.picklist(['tolerance', 'order', 'retirement']), 'tolerance'),
   orderId: v.optional(v.nullable(v.string()), null),
   /** What is wrong with a responsive victim (safety/remedy.ts). Absent: the victim was not responsive. */
   symptom: v.exactOptional(v.string()),
   /** The next eviction no longer waits for this one (evict/finishing.ts). At most one eviction lacks this (I1). */
-  isFinishing: True,
+  isFinishing: OptionalTrue,
   rungs: v.array(Rung),
 });
 export type Eviction = DataOf<typeof Eviction>;
 
 /** The last kill of a responsive member, remembered until its symptom has gone (safety/remedy.ts). */
 const Remedy = v.looseObject({
-  fence: Whole,
+  fence: Integer,
   instanceId: InstanceId,
   symptom: v.string(),
   /** The kill, or the last time that another member had the symptom past its tolerance. */
   seenAtMs: Ms,
 });
 
-/** Auto Scaling's own health checks, held still while users fail on several members (auto-scaling.ts). */
+/** Quorate's suspension of Auto Scaling's health checks (auto-scaling.ts), stored as `still`. */
 const Still = v.looseObject({
   side: SideName,
-  /** Those that Quorate has suspended; empty: a first bad round was seen, and nothing is held yet. */
+  /** The processes that Quorate has suspended. Empty: none is suspended, as after the first failed round. */
   processes: v.array(v.string()),
-  /** The last round in which users failed on several members. */
+  /** The last round that called for the suspension, for example because requests failed on several members. */
   badAtMs: Ms,
   /** When Quorate was last evicting or protecting a member; absent in rows of earlier versions. */
   curingAtMs: v.exactOptional(Ms),
-  /** When a schedule of AWS lets them go, if no watcher does before. */
+  /** When an EventBridge schedule resumes the processes, unless Quorate does so earlier. */
   untilMs: Ms,
-  /** How often in a row the call that makes this schedule timed out or was throttled. */
-  scheduleMisses: v.exactOptional(Whole),
+  /** How many consecutive calls to create that schedule timed out or were throttled. */
+  scheduleMisses: v.exactOptional(Integer),
 });
 export type Still = DataOf<typeof Still>;
 
-/** What a host said about the member's service, in the words of infra/documents/ask-host.sh. */
+/** A host's report on the member's service, with the values of infra/documents/ask-host.sh. */
 const HostReport = v.looseObject({
   askedAtMs: Ms,
   service: v.string(),
   /** When the running process started; `null`: no process runs, or the host did not say. */
   startedAtMs: MsOrNull,
-  isStopping: True,
+  isStopping: OptionalTrue,
 });
 export type HostReport = DataOf<typeof HostReport>;
 
@@ -251,7 +250,7 @@ const Outage = v.looseObject({
   port: v.string(),
   /** The process that failed is gone or may be, and another one may be starting. */
   mayRestart: v.boolean(),
-  /** The host could not be reached at some time. */
+  /** The host was unreachable at some time during the outage. */
   wasUnreachable: v.boolean(),
   /** Quorate has asked the host to kill the member, so a stopped service is not an operator's doing. */
   wasKilled: v.boolean(),
@@ -262,12 +261,12 @@ const Outage = v.looseObject({
 });
 export type Outage = DataOf<typeof Outage>;
 
-/** The one record of a host: the open question, its last report, and the outage of its member (judge/host-reports.ts). */
+/** One host's pending query, its last report, and the outage of its member (judge/host-reports.ts). */
 const AskedHost = v.looseObject({
   instanceId: InstanceId,
   address: Address,
   askedAtMs: v.number(),
-  /** SSM's, while there is no answer yet. */
+  /** The SSM command id, while the query is pending. */
   commandId: v.nullable(v.string()),
   /** The member's JVM has no memory left. */
   isExhausted: v.boolean(),
@@ -277,8 +276,8 @@ const AskedHost = v.looseObject({
 export type AskedHost = DataOf<typeof AskedHost>;
 
 /**
- * A member outside the cluster that is deregistered until it recovers or is evicted (evict/aside.ts). `untilMs`, `askedAtMs`, `service`
- * and `isStartedAgain` are copies from the host's record, for status and for earlier versions; nothing is decided by them.
+ * A member outside the cluster that is deregistered until it recovers or is evicted (evict/aside.ts). `untilMs`,
+ * `askedAtMs`, `service` and `isStartedAgain` mirror the host's record for status and earlier versions only.
  */
 const Aside = v.looseObject({
   instanceId: InstanceId,
@@ -289,43 +288,43 @@ const Aside = v.looseObject({
   /** The load balancer has confirmed the deregistration. */
   isOut: v.boolean(),
   askedAtMs: v.number(),
-  /** Always `null`; earlier versions keep their question to the host here. */
+  /** Always `null`. Earlier versions store their pending host query here. */
   commandId: v.nullable(v.string()),
   service: v.nullable(v.string()),
   isStartedAgain: v.optional(v.boolean(), false),
-  /** How often the load balancer was to leave it out. */
+  /** How many times the deregistration was requested. */
   deregistrations: v.exactOptional(v.number()),
-  /** Others had taken it out of the load balancer before, and it is theirs to put back. */
+  /** Somebody else had already deregistered the member, so Quorate does not register it again. */
   wasOut: v.exactOptional(v.boolean()),
 });
 export type Aside = DataOf<typeof Aside>;
 
-/** The result of a person's order, kept under its request id. */
+/** The result of an operator's command, stored under its request id. */
 const OrderRecord = v.looseObject({
   id: v.string(),
   kind: OrderKind,
-  /** `null`: it is about the whole fleet. */
+  /** `null`: the command applies to the whole fleet. */
   instanceId: v.nullable(InstanceId),
   by: v.string(),
-  /** `accepted`: begun, and what follows is told like any other eviction. */
+  /** `accepted`: the action has started, and its progress is reported like that of an automatic one. */
   status: v.picklist(['accepted', 'refused', 'done']),
-  /** For people: why not, or how it ended. */
+  /** Why the command was refused, or how it ended, for display. */
   detail: v.string(),
   atMs: Ms,
 });
 export type OrderRecord = DataOf<typeof OrderRecord>;
 
-/** The new side has its instances, and users are still on the old one. */
+/** The phases in which the new group has its instances and the old group still has the traffic. */
 export const PREPARING_PHASES = ['form', 'copy', 'isolate', 'level', 'restore', 'verify'] as const;
 
 /**
- * In order. `launch`: the new side gets its instances. `form`: they find each other, and no other member. `copy`: the courier
- * carries all sessions once. `isolate`: sick members of the old side are killed, so that their copies become readable.
- * `level`: both sides are kept level. `restore`: instead of these three, the vault's last generation is put into the new side.
- * `verify`: a call through the load balancer reaches the new side and is answered. `switch`: users go there. `drain`: calls of
- * the old side end. `retire`: the old side goes. `undo`: from any of them back.
+ * The phases in order. `launch`: the new group gets instances. `form`: they form their own cluster. `copy`: all
+ * sessions are replicated once. `isolate`: unhealthy old members are killed, so that their backups become readable.
+ * `level`: replication catches up. `restore`: replaces the last three by restoring a snapshot. `verify`: the new group
+ * answers a test request. `switch`: traffic moves. `drain`: the old group finishes its requests. `retire`: the old
+ * group is shut down. `settle`: temporary changes are reverted. `undo` is the rollback.
  *
- * A rebuilding in place knows `replace`, `form` and `settle` only.
+ * A rebuild in place uses only `replace`, `form` and `settle`.
  */
 const FORWARD_PHASES = [
   'launch',
@@ -340,7 +339,7 @@ export type ForwardPhase = (typeof FORWARD_PHASES)[number];
 export const FAILOVER_PHASES = [...FORWARD_PHASES, 'undo'] as const;
 export type FailoverPhase = (typeof FAILOVER_PHASES)[number];
 
-/** One thing that was changed, as it was before; struck out once the world shows it again. */
+/** One change that a failover made, with the earlier value. It is removed once the revert has been observed. */
 const Changed = v.variant('what', [
   v.looseObject({ what: v.literal('processes'), side: SideName, processes: v.array(v.string()) }),
   v.looseObject({
@@ -348,65 +347,65 @@ const Changed = v.variant('what', [
     side: SideName,
     min: v.number(),
     desired: v.number(),
-    /** Its members hold sessions that have since changed elsewhere: all of them are replaced by new ones. */
-    isStale: True,
+    /** The group's members hold outdated sessions, so all of them are replaced. */
+    isStale: OptionalTrue,
   }),
-  /** It was in standby when users left its side (rung 0), so the group's size does not remove it. */
+  /** The instance was in Standby for a graceful replacement when traffic left, so scaling down does not remove it. */
   v.looseObject({ what: v.literal('standby'), side: SideName, node: Target }),
   v.looseObject({ what: v.literal('preview'), side: SideName }),
   v.looseObject({
     what: v.literal('courier'),
     job: v.number(),
-    /** It restores the vault: no member could be read on the side that users left. */
-    isRestoring: True,
-    /** Its row tells the job to end: a courier that has not begun yet never will. */
-    isToldToEnd: True,
+    /** The job restores a snapshot, because no member of the old group was readable. */
+    isRestoring: OptionalTrue,
+    /** The job's row says to end, so a job that has not started yet never will. */
+    isToldToEnd: OptionalTrue,
   }),
 ]);
 export type Changed = DataOf<typeof Changed>;
 
 const inEveryPhase = {
-  /** Also the courier's job number. */
-  fence: Whole,
-  /** The job that is undone: what users have done on the new side since is carried back. */
+  /** The fence number, which is also the id of the session replication job. */
+  fence: Integer,
+  /** In a failback, the replication job to reverse: changes made in the new group since are copied back. */
   undoes: v.optional(v.nullable(v.number()), null),
   path: v.picklist(['move', 'rebuild']),
   because: v.string(),
-  /** For people, told before anything is done: what is expected to be lost. */
+  /** The expected session loss, reported before any action. */
   expected: v.string(),
   begunBy: v.picklist(['loss', 'order']),
-  /** Asked for of a cluster that works, and only for as long as it does. */
+  /** A planned switchover. It becomes a failover if the cluster loses quorum. */
   isPlanned: v.optional(v.boolean(), false),
   orderId: v.nullable(v.string()),
   /** An operator gave the command `failover`, which overrides the gate. */
   isForced: v.exactOptional(v.boolean()),
-  /** Present in a move back after an `abort`: whether the way there had copied every session. */
+  /** Present in a failback after an `abort`: whether the original failover had copied every session. */
   wasCopied: v.exactOptional(v.boolean()),
   from: SideName,
-  /** The same in a rebuilding. */
+  /** Equal to `from` in a rebuild. */
   to: SideName,
-  /** How many members the new cluster shall have. */
+  /** The number of members of the new cluster. */
   size: v.number(),
   startedAtMs: Ms,
   phaseSinceMs: Ms,
-  /** Oldest first; undone from the end. */
+  /** Oldest first, and reverted in reverse order. */
   changed: v.array(Changed),
-  /** The courier's last new report, and when it came. */
+  /** The last new heartbeat of the session replication job, and when it was seen. */
   courier: v.nullable(
     v.looseObject({
       beat: v.number(),
       heardAtMs: Ms,
-      /** The courier was started then and has not reported yet: the report in its row is an earlier courier's. */
-      isAwaited: True,
+      /** The job was started at `heardAtMs` and has not reported yet. The report in its row is from an earlier run. */
+      isAwaited: OptionalTrue,
     }),
   ),
-  /** When the sick members of the old side were last asked to be killed; 0: never. */
+  /** When the kill of the old group's unhealthy members was last requested; 0: never. */
   isolatedAtMs: v.optional(Ms, 0),
 };
 
 /**
- * The state machine of a move to the other side, or of a rebuild in place. It is in the row, so that any later invocation resumes it
- * where the last one crashed (I6), and everything that was changed is changed back (I8).
+ * The state machine of a failover to the other group (path `move`) or of a rebuild in place. It is stored in the row,
+ * so that a later invocation can resume it after a crash (I6) and every change is reverted (I8).
  */
 export const Failover = v.variant('phase', [
   v.looseObject({ ...inEveryPhase, phase: v.picklist(FORWARD_PHASES) }),
@@ -414,22 +413,22 @@ export const Failover = v.variant('phase', [
     ...inEveryPhase,
     phase: v.literal('undo'),
     undoneFor: v.nullable(v.string(), 'the reason was not kept'),
-    /** It is undone for another reason than the standby: that one is tried again. */
-    isStandbyFit: True,
-    /** A person's `abort` before users were known to have moved: should they have, they move back. `null`: none. */
+    /** The standby did not cause the rollback, so it may be tried again. */
+    isStandbyFit: OptionalTrue,
+    /** An operator's `abort` before the switch was confirmed. If traffic did move, Quorate fails back. `null`: none. */
     abortedFor: v.optional(v.nullable(v.string()), null),
-    /** The load balancer was asked to switch before: only its own state tells where users are. */
+    /** The switch was already requested, so only the load balancer's state shows where the traffic goes. */
     isSwitchAsked: v.optional(v.boolean(), false),
   }),
 ]);
 export type Failover = DataOf<typeof Failover>;
 type Undoing = Extract<Failover, { phase: 'undo' }>;
 
-/** Why it is undone; `null` while it goes forward. */
+/** Why the failover is being rolled back; `null` if it is not. */
 export const reasonToUndo = (failover: Failover): string | null =>
   failover.phase === 'undo' ? failover.undoneFor : null;
 
-/** Into a phase that goes forward, without what only an undoing has. */
+/** Moves a failover into a forward phase, and drops the fields of a rollback. */
 export const onward = (
   failover: Omit<Failover, 'phase'> & Partial<Omit<Undoing, 'phase'>>,
   phase: ForwardPhase,
@@ -445,7 +444,7 @@ export const onward = (
 };
 
 const VaultMemory = v.looseObject({
-  /** When a generation was last asked for; 0: never. */
+  /** When a snapshot was last requested; 0: never. `word` is the last snapshot report. */
   askedAtMs: Ms,
   word: v.nullable(VaultReport),
 });
@@ -466,52 +465,52 @@ const Retained = v.looseObject({
 });
 export type Retained = DataOf<typeof Retained>;
 
-/** What is remembered of a fleet beside its sides: everything that was begun. */
+/** The stored state of a fleet, apart from its groups: everything that Quorate has started. */
 export const FleetMemory = v.looseObject({
-  /** The side that carries the traffic. */
+  /** The group that serves the traffic. */
   active: v.optional(SideName, 'blue'),
-  fence: Whole,
-  /** Members that may come back by themselves. */
+  fence: Integer,
+  /** Deregistered members that may recover by themselves. */
   aside: v.optional(v.array(Aside), []),
   still: v.optional(v.nullable(Still), null),
   asked: v.exactOptional(v.array(AskedHost)),
   kills: v.array(Kill),
   remedy: v.exactOptional(Remedy),
   retirement: v.optional(v.nullable(Retirement), null),
-  /** No retirement before this time: the last one could not get a spare. */
+  /** No graceful replacement starts before this time, because the last one could not get a spare. */
   retireAfterMs: v.optional(Ms, 0),
   fences: v.optional(v.array(Fence), []),
   failover: v.optional(v.nullable(Failover), null),
   retained: v.exactOptional(Retained),
-  /** No automatic failover before this time: the last one failed, or a person aborted it. */
+  /** No automatic failover starts before this time, because the last one failed or an operator aborted it. */
   failoverAfterMs: v.optional(Ms, 0),
-  /** No automatic move to the standby before this time: the last one failed, and the fleet is rebuilt in place. */
+  /** Until this time the fleet is rebuilt in place, because the last failover to the standby failed. */
   standbyAfterMs: v.optional(Ms, 0),
-  /** `null`: nothing of a vault is known. */
+  /** The status of session snapshots; `null`: unknown. */
   vault: v.optional(v.nullable(VaultMemory), null),
   /** Newest last. */
   orders: v.optional(v.array(OrderRecord), []),
   /** Absent in rows of versions that did not write it. */
   summary: v.exactOptional(Summary),
-  /** Under way, or ended in the last tick. Absent: none. */
+  /** The incident that is open, or that ended in the last tick. Absent: none. */
   incident: v.exactOptional(Incident),
-  /** Absent while nothing is wrong. */
+  /** The notifications sent. Absent while nothing is wrong. */
   told: v.exactOptional(Told),
   /** When each standing reminder is due next (report/reminders.ts). Absent: there is none. */
   reminders: v.exactOptional(v.record(v.string(), Ms)),
 });
 
 export interface State extends DataOf<typeof FleetMemory> {
-  /** The one without traffic is remembered only while a move is under way. */
+  /** The state of the group without traffic is kept only during a failover. */
   readonly sides: Readonly<Record<SideName, SideMemory>>;
-  /** All evictions that are not over, oldest first. The one in flight is the last. */
+  /** All unfinished evictions, oldest first. The one in flight is the last. */
   readonly evictions: readonly Eviction[];
 }
 
 export const evictionsOf = ({ evictions }: Pick<State, 'evictions'>): readonly Eviction[] =>
   evictions;
 
-/** An eviction, a replacement in good order or a failover has begun, and is not over. */
+/** An eviction, a graceful replacement or a failover is in progress. */
 export const isUnderWay = (state: State): boolean =>
   state.evictions.length > 0 || state.retirement !== null || state.failover !== null;
 
@@ -536,13 +535,13 @@ export const INITIAL_STATE: State = {
 export const rungOf = (eviction: Eviction, name: RungName): Rung | undefined =>
   eviction.rungs.find(({ rung }) => rung === name);
 
-/** The command whose fate is wanted this tick. */
+/** The id of the kill's SSM command, while its result is pending. */
 export const commandInFlight = (eviction: Eviction): string | null => {
   const kill = rungOf(eviction, 'kill');
   return kill?.outcome === 'pending' ? kill.commandId : null;
 };
 
-/** Keeps only the fact that the eviction was begun: it is judged from the start, and then resumed or undone. */
+/** Resets an eviction to unconfirmed, so that it is diagnosed again and then resumed or rolled back. */
 export const asUnconfirmed = (eviction: Eviction): Eviction => ({
   ...eviction,
   confirmedAtMs: null,
@@ -550,7 +549,7 @@ export const asUnconfirmed = (eviction: Eviction): Eviction => ({
   rungs: [],
 });
 
-/** Records how an accepted order ended. */
+/** Records how an accepted command ended. */
 export const withEnd = (
   orders: State['orders'],
   orderId: string | null,
@@ -566,7 +565,7 @@ export const hostOf = ({ asked = [] }: State, instanceId: InstanceId): AskedHost
 export const activeSide = ({ active, sides }: Pick<State, 'active' | 'sides'>): SideMemory =>
   sides[active];
 
-/** The first of these addresses that a member of the side lists; `undefined`: none does. */
+/** The first of the targets' addresses that a member of the group lists; `undefined`: none is listed. */
 export const listedOn = (
   { nodes }: Pick<SideMemory, 'nodes'>,
   targets: readonly { readonly address: string }[],
@@ -575,7 +574,7 @@ export const listedOn = (
     .flatMap(({ view }) => view ?? [])
     .find((each) => targets.some(({ address }) => address === each));
 
-/** With something else remembered of one member of the active side, if it is known at all. */
+/** Updates the stored state of one member of the active group. An unknown member is ignored. */
 export const withNode = (
   state: State,
   instanceId: InstanceId,

@@ -48,9 +48,10 @@ export const mayBeSplit = ({ condition }: ClusterDiagnosis): boolean =>
   condition === 'Split' || condition === 'Unknown';
 
 /**
- * The partitions of a split can all wait for one unhealthy member, and do not merge before it is gone. That member is identified beyond
- * doubt when all others are healthy, list it, and have quorum between them. A partition still lists the other one until it has given up
- * the master, which needs an answer from the unhealthy member; until then the cluster is `Unknown`, not `Split`.
+ * The partitions of a split can all wait for one unhealthy member, and do not merge before it is gone. That member is
+ * identified beyond doubt when all others are healthy, list it, and have quorum between them. A partition still lists
+ * the other one until it has given up the master, which needs an answer from the unhealthy member; until then the
+ * cluster is `Unknown`, not `Split`.
  */
 export const isSplitWaitingFor = (
   { policy, state, cluster, observation: { nowMs } }: Situation,

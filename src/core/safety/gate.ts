@@ -39,7 +39,10 @@ const isOverridden = (state: State, instanceId: InstanceId): boolean =>
   isForcedFailover(state) ||
   evictionsOf(state).some((each) => each.instanceId === instanceId && each.begunBy === 'order');
 
-/** An operator's failover overrides the gate in the group that it leaves, and only until it has switched, ended or is rolled back. */
+/**
+ * An operator's failover overrides the gate in the group that it leaves, and only until it has switched, ended or is
+ * rolled back.
+ */
 export const isForcedFailover = ({ failover, active }: State): boolean =>
   failover?.isForced === true &&
   failover.from === active &&
@@ -75,15 +78,16 @@ const victimOf = ({ state, nodes }: Situation, act: Act): InstanceId | null => {
     case 'fence':
       // A fence that has begun is completed and renewed: half of one would split the cluster (docs/adr/0006).
       return state.fences.some(({ fence }) => fence === act.fence) ? null : act.target.instanceId;
-    // A graceful stop hands the data over. `scale` and `dismiss` roll back a standby, or retire a group that `mayRetireGroup` released.
+    // A graceful stop hands the data over. `scale` and `dismiss` roll back a standby, or retire a group that
+    // `mayRetireGroup` released.
     default:
       return null;
   }
 };
 
 /**
- * Whether the old group may be retired after a failover: its sessions were copied and verified, or none of the members that held them
- * responds. Where the fleets file names no maps, only a stalled group is kept.
+ * Whether the old group may be retired after a failover: its sessions were copied and verified, or none of the members
+ * that held them responds. Where the fleets file names no maps, only a stalled group is kept.
  *
  * @param old the old group; `null` while it cannot be read
  */

@@ -1,6 +1,7 @@
 /**
- * I13, last copy: a responsive member is not destroyed while it may hold the only copy of some data. It may be destroyed only if backups
- * were in sync before its fault, and every other member of that time is still there and healthy. No deadline overrides this.
+ * I13, last copy: a responsive member is not destroyed while it may hold the only copy of some data. It may be
+ * destroyed only if backups were in sync before its fault, and every other member of that time is still there and
+ * healthy. No deadline overrides this.
  */
 import type { Situation } from '../acts.ts';
 import { backupsOf, nodeAt } from '../judge/backups.ts';

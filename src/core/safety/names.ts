@@ -1,4 +1,4 @@
-/** The names of the safety rules. People read the name; the number after it leads to the rule's entry in docs/runbook.md. */
+/** The names of the safety rules. Messages show the name, and the number after it leads to docs/runbook.md. */
 import type { Hold } from '../acts.ts';
 
 const NAMES: Readonly<Record<Hold['rail'], string>> = {

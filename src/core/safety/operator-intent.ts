@@ -1,4 +1,7 @@
-/** I5, operator intent: shadow mode, a pause, a chosen cluster state, a kept instance and other people's changes take precedence. */
+/**
+ * I5, operator intent: shadow mode, a pause, a chosen cluster state, a kept instance and other people's changes take
+ * precedence.
+ */
 import { type Hold, heldBy, type Situation } from '../acts.ts';
 import { chosenState } from '../judge/cluster.ts';
 import { ONE_EACH } from '../judge/neighbour.ts';

@@ -1,4 +1,7 @@
-/** I11 and I12, ownership: Quorate acts only on instances that AWS reports as the fleet's, under an address that is their own. */
+/**
+ * I11 and I12, ownership: Quorate acts only on instances that AWS reports as the fleet's, under an address that is
+ * their own.
+ */
 import { type Hold, heldBy, type Situation } from '../acts.ts';
 import { type InstanceId, type Inventory, isLeaving, isReused } from '../observation.ts';
 import { activeSide } from '../state.ts';
@@ -55,7 +58,10 @@ export const ownershipProblems = (
   return holds;
 };
 
-/** Lists what Quorate may not touch. It is reported while the fleet is healthy, because an incident is too late to learn of it. */
+/**
+ * Lists what Quorate may not touch. It is reported while the fleet is healthy, because an incident is too late to learn
+ * of it.
+ */
 export const notOptedIn = (inventory: Inventory): readonly string[] => {
   if (!inventory.groupTagged) return [untagged('the group')];
   return inventory.instances

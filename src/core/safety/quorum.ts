@@ -16,7 +16,10 @@ import { isOneOfTwo, twoMemberBlockReason } from './two-members.ts';
 
 /** The circumstances of a member's removal. */
 export interface Removal {
-  /** An operator's command. The operator may know why a fourth member fails within the hour, and is a third source in a fleet of two. */
+  /**
+   * An operator's command. The operator may know why a fourth member fails within the hour, and is a third source in a
+   * fleet of two.
+   */
   readonly isOrdered?: boolean;
   /** The member leaves only after a spare has joined; quorum is checked again then. */
   readonly hasSpare?: boolean;

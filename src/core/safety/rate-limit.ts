@@ -1,10 +1,13 @@
 /**
- * I9, rate limit: when one member after another fails, the cause is what all of them run, and more kills fix nothing. Every block ends
- * by time.
+ * I9, rate limit: when one member after another fails, the cause is the software that all of them run, and more kills
+ * fix nothing. Every block expires, unless the limit is 0.
  *
- * - The fleet's limit and the cooldown count incidents. Members that were already failing at the last kill belong to its incident.
- * - The cooldown applies to members that only our probers find unhealthy: while backups re-replicate, a member may be slow for us alone.
- * - The limit per seat stops one newcomer after another from being killed. Resuming the eviction of the same instance does not count.
+ * - The fleet's limit and the cooldown count incidents. Members already failing at the last kill belong to its
+ *   incident.
+ * - The cooldown applies to members that only Quorate's probers find unhealthy: while backups re-replicate, a member
+ *   may be slow for the probers alone.
+ * - The limit per member slot (`seat`) stops one replacement after another from being killed. Resuming the eviction of
+ *   the same instance does not count.
  */
 import { type Hold, heldBy, type Situation } from '../acts.ts';
 import { isIndependentlyConfirmed } from '../judge/witnesses.ts';
@@ -24,13 +27,13 @@ export const blocksOverRateLimit = (
   const node = nodes.find((each) => each.instanceId === instanceId);
   const sinceMs = node?.suspicion?.sinceMs;
   const isSame = isSameIncident(incidents.at(-1), sinceMs);
-  const isSure = isSame || (node !== undefined && isIndependentlyConfirmed(situation, node));
+  const skipsCooldown = isSame || (node !== undefined && isIndependentlyConfirmed(situation, node));
   const others = isSame ? incidents.slice(0, -1) : incidents;
   const seat = activeSide(state).seats.find((each) => each.instanceId === instanceId)?.seat ?? null;
   const bySeat = state.kills.filter(
     (kill) => seat !== null && kill.seat === seat && kill.instanceId !== instanceId,
   );
-  const used = (
+  const blocksAtLimit = (
     kills: readonly Kill[],
     max: number,
     windowMs: number,
@@ -41,23 +44,28 @@ export const blocksOverRateLimit = (
       .filter((atMs) => nowMs - atMs < windowMs)
       .sort((a, b) => a - b);
     if (recent.length < max) return [];
-    const lastInWay = recent[recent.length - max];
-    const untilMs = lastInWay === undefined ? null : lastInWay + windowMs;
+    const nextToExpireMs = recent[recent.length - max];
+    const untilMs = nextToExpireMs === undefined ? null : nextToExpireMs + windowMs;
     const killed = recent.length === 1 ? '1 kill' : `${recent.length} kills`;
     const reason = `${killed} in the last ${seconds(windowMs)}: ${why}`;
     return [heldBy('I9', reason, instanceId, untilMs)];
   };
   const ofSeat = `the limit for member slot ${seat} is reached`;
-  // Without any budget Quorate is to kill nothing at all.
+  // A limit of 0 forbids all kills, including those that an operator commands.
   const mayOrder = policy.fleetKillsMax > 0;
   const order = `${sinceMs === undefined ? 'replace' : 'evict'} ${instanceId} --reason "..."`;
   const ofFleet = `the limit for the fleet is reached${mayOrder ? `: npx quorate ${order}` : ''}`;
   return [
-    ...used(bySeat, policy.seatKillsMax, policy.seatBudgetWindowMs, ofSeat),
+    ...blocksAtLimit(bySeat, policy.seatKillsMax, policy.seatBudgetWindowMs, ofSeat),
     ...(isOrdered && mayOrder
       ? []
-      : used(others, policy.fleetKillsMax, policy.fleetBudgetWindowMs, ofFleet)),
-    ...used(isSure ? [] : incidents, 1, policy.cooldownMs, 'the cooldown is running'),
+      : blocksAtLimit(others, policy.fleetKillsMax, policy.fleetBudgetWindowMs, ofFleet)),
+    ...blocksAtLimit(
+      skipsCooldown ? [] : incidents,
+      1,
+      policy.cooldownMs,
+      'the cooldown is running',
+    ),
   ];
 };
 

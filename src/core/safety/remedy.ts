@@ -1,6 +1,7 @@
 /**
- * I14, remedy check: when the symptom of a killed member appears on another responsive member, the kill did not help, and another one
- * will not either. Hazelcast retries a call that never returns on the partition's next owner, for example.
+ * I14, remedy check: when the symptom of a killed member appears on another responsive member, the kill did not help,
+ * and another one will not either. Hazelcast retries a call that never returns on the partition's next owner, for
+ * example.
  */
 import type { Situation } from '../acts.ts';
 import { isSame } from '../observation.ts';

@@ -1,7 +1,7 @@
 /**
- * I4, replication: after the loss of a member, the next kill waits until backups are in sync again. With `prefer: mitigation` the wait
- * has a deadline, and is skipped for a member that cannot hand its data over. For responsive members last-copy.ts applies as well, and
- * has no deadline.
+ * I4, replication: after the loss of a member, the next kill waits until backups are in sync again. With `prefer:
+ * mitigation` the wait has a deadline, and is skipped for a member that cannot hand its data over. For responsive
+ * members last-copy.ts applies as well, and has no deadline.
  */
 import { type Hold, heldBy, type Situation } from '../acts.ts';
 import { isCutOff } from '../judge/witnesses.ts';

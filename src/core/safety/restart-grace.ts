@@ -1,6 +1,7 @@
 /**
- * I15, restart grace: a member whose process is gone may be restarting, after a crash, a deployment or a reboot. It costs the cluster
- * nothing meanwhile. Its instance is terminated only on a current report from its host, or after its startup grace.
+ * I15, restart grace: a member whose process is gone may be restarting, after a crash, a deployment or a reboot. It
+ * costs the cluster nothing meanwhile. Its instance is terminated only on a current report from its host, or after its
+ * startup grace.
  */
 import { type Hold, heldBy, overrideFor, type Situation } from '../acts.ts';
 import { isNewProcess, reportCountsFromMs, restartGraceOf } from '../judge/host-reports.ts';
@@ -53,7 +54,10 @@ const canComeBack = ({ observation }: Situation, { instanceId }: Diagnosis): boo
   );
 };
 
-/** Quorate is replacing the member gracefully, has fenced it, or has killed it since the last change and the host did not refuse in time. */
+/**
+ * Quorate is replacing the member gracefully, has fenced it, or has killed it since the last change and the host did
+ * not refuse in time.
+ */
 const isRemovedByQuorate = (
   { state, observation: { nowMs, commands } }: Situation,
   node: Diagnosis,

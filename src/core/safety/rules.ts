@@ -55,8 +55,8 @@ export const blocksEviction = (
 ];
 
 /**
- * The rules for the next step of an eviction in progress. A victim that is seen to fail, or that AWS is terminating, no longer counts
- * towards quorum. A victim that has recovered, or that no prober saw, may count.
+ * The rules for the next step of an eviction in progress. A victim that is seen to fail, or that AWS is terminating, no
+ * longer counts towards quorum. A victim that has recovered, or that no prober saw, may count.
  */
 export const blocksNextEvictionStep = (
   situation: Situation,

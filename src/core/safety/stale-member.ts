@@ -1,7 +1,7 @@
 /**
- * A member that hangs until its peers drop it (with a short heartbeat timeout) wakes as an island, and later merges stale data: users
- * are logged out, and logged-out sessions come back. So it is killed without the startup grace, unless there is doubt. In doubt it is
- * deregistered, and evicted after the grace.
+ * A member that hangs until its peers drop it (with a short heartbeat timeout) wakes as an island, and later merges
+ * stale data: users are logged out, and logged-out sessions come back. So it is killed without the startup grace,
+ * unless there is doubt. In doubt it is deregistered, and evicted after the grace.
  */
 import { type Hold, heldBy, overrideFor, type Situation } from '../acts.ts';
 import { backupsOf } from '../judge/backups.ts';

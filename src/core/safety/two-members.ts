@@ -10,8 +10,8 @@ import { type InstanceId, isSame } from '../observation.ts';
 import { activeSide } from '../state.ts';
 
 /**
- * Whether the cluster consists of this member and one healthy other: in a fleet of two, or in a fleet of three whose third member has
- * left and whose backups were in sync without it.
+ * Whether the cluster consists of this member and one healthy other: in a fleet of two, or in a fleet of three whose
+ * third member has left and whose backups were in sync without it.
  */
 export const isOneOfTwo = ({ state, cluster }: Situation, instanceId: InstanceId): boolean => {
   const { seats, nodes, backups } = activeSide(state);
