@@ -19,7 +19,7 @@ export class Guarantee {
   readonly #truth: Truth;
   /** The responsive member that each cause has cost. */
   readonly #victims = new Map<object, Node>();
-  /** When Quorate first ordered the end of a process that was running. */
+  /** When Quorate first ordered the end of a process that was running, as far as could be seen. */
   readonly #orderedAtMs = new Map<Node, number>();
   /** Instances that Quorate is terminating. */
   readonly #terminated = new Set<Node>();
@@ -40,7 +40,8 @@ export class Guarantee {
       ...doomed.map((node) => (isRetired(node) ? null : this.#restartGrace(node))),
     ];
     for (const node of doomed) {
-      const isFirst = node.process !== 'dead' && !this.#orderedAtMs.has(node);
+      const isFirst =
+        (node.process !== 'dead' || this.#wasUnhealthy(node)) && !this.#orderedAtMs.has(node);
       if (isFirst) this.#orderedAtMs.set(node, this.#truth.nowMs);
     }
     return broken.filter((each) => each !== null);
@@ -99,6 +100,12 @@ export class Guarantee {
       : `one kill: ${node.instanceId} is responsive, and its cause has cost ${earlier.instanceId} already`;
   }
 
+  /** The previous process was unhealthy, and its restart is too recent to have been seen. */
+  #wasUnhealthy({ returnsFromMs, badSinceMs }: Node): boolean {
+    const sinceMs = this.#truth.nowMs - returnsFromMs;
+    return sinceMs >= 0 && sinceMs < UNSEEN_MS && (badSinceMs ?? Infinity) < returnsFromMs;
+  }
+
   #restartGrace(node: Node): string | null {
     const truth = this.#truth;
     const { nowMs } = truth;
@@ -113,8 +120,7 @@ export class Guarantee {
       nowMs - node.failedAtMs < REPORT_AGE_MS + truth.policy.suspectTickEveryMs ||
       // The eviction of the previous process was under way, and no host has reported the new one.
       (orderedAtMs >= node.goodSinceMs && !isRefused) ||
-      // The previous process was unhealthy until a moment ago.
-      (sinceMs < UNSEEN_MS && (node.badSinceMs ?? nowMs) < node.returnsFromMs) ||
+      this.#wasUnhealthy(node) ||
       // Peers beyond a network partition still wait for the previous process.
       truth.isListed(node);
     return isExcused

@@ -1,15 +1,17 @@
-/** SSM and the hosts behind it, which behave as infra/documents/ask-host.sh and kill-member.sh do. */
+/** SSM and the hosts behind it, which behave as infra/documents/ask-host.sh, kill-member.sh and stop-member.sh do. */
 import type { Act, NodeAct, Question } from '../../src/core/acts.ts';
 import type { CommandStatus } from '../../src/core/observation.ts';
 import { isHostUp, NEVER, type Node, SSM_MS } from './node.ts';
+import type { Nodes } from './nodes.ts';
 
 /** From the end of a document until SSM reports its result. */
 const REPORT_MS = 1_500;
 /** SSM gives a command up that it could not deliver for this long. */
 const DELIVERY_MS = 60_000;
-/** The exit codes of order.sh and kill-member.sh. */
+/** The exit codes of the documents. */
 const LATE = 11;
 const NEWER_PROCESS = 14;
+const STILL_RUNNING = 20;
 
 type HostAct = Question | Extract<NodeAct, { kind: 'kill' | 'stop' | 'fence' | 'lift' }>;
 
@@ -38,10 +40,10 @@ export class Hosts {
   readonly #results = new Map<string, { readonly atMs: number; readonly status: CommandStatus }>();
   /** When the controller was first told that a host had refused to kill a newer process. */
   readonly refusals = new Map<Node, number>();
-  readonly #kill: (node: Node) => void;
+  readonly #groupOf: (node: Node) => Nodes;
 
-  constructor(kill: (node: Node) => void) {
-    this.#kill = kill;
+  constructor(groupOf: (node: Node) => Nodes) {
+    this.#groupOf = groupOf;
   }
 
   send(commandId: string, node: Node, act: HostAct, nowMs: number): void {
@@ -86,7 +88,11 @@ export class Hosts {
       const detail = `refused: pid 7 started ${node.spawnedAtMs - act.startedBeforeMs} ms after the member misbehaved, it is another process`;
       return { status: 'failed', detail, exitCode: NEWER_PROCESS };
     }
-    this.#kill(node);
+    const group = this.#groupOf(node);
+    if (act.kind === 'stop' && isRunning && !group.data.handOver(node)) {
+      return { status: 'failed', detail: 'failed: pid 7 still runs', exitCode: STILL_RUNNING };
+    }
+    group.kill(node, nowMs);
     return succeeded(isRunning ? 'killed pid 7' : 'already gone');
   }
 

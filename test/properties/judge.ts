@@ -35,9 +35,11 @@ export const judge = (truth: Truth, act: Act, record: State | null): string | nu
   if (isAside === true && act.kind === 'deregister' && target.badSinceMs !== null) return null;
   const eviction =
     record && evictionsOf(record).find(({ instanceId }) => instanceId === target.instanceId);
-  if (!record || !(eviction || record.failover)) return 'has no record (I6)';
+  if (!record || !(eviction || record.failover || record.retirement)) return 'has no record (I6)';
   if (truth.lasting('pause').some(({ at }) => at < truth.nowMs - TICK_MS)) return 'is paused (I5)';
   if (act.kind === 'register') return null;
+  // A graceful replacement is meant for a member that serves, and guarantee.ts judges its data.
+  if (!eviction && !record.failover) return null;
   // A failover has no final check, so it acts on the last round.
   if (!eviction) return servesFor(truth, target) > UNSEEN_MS ? 'is healthy' : null;
   if (eviction.confirmedAtMs === null) {
@@ -91,7 +93,7 @@ const TOO_SLOW_FOR_MS = 60_000;
 
 const toleranceFor = (strain: Strain, policy: Policy): number => {
   if (!isStall(strain)) return TOO_SLOW_FOR_MS;
-  return strain.isPartial ? PARTIAL_STALL_MS : policy.faultToleranceMs;
+  return Math.max(strain.isPartial ? PARTIAL_STALL_MS : 0, policy.faultToleranceMs);
 };
 
 /** How long Quorate must leave an unhealthy member alone. */

@@ -2,14 +2,20 @@
 import { blocksOf } from '../../src/core/acts.ts';
 import type { Report } from '../../src/loop/ports.ts';
 import { toleranceOf } from './judge.ts';
-import type { Node } from './node.ts';
+import { isStall, type Node } from './node.ts';
 import type { Truth } from './truth.ts';
 
 /** After the tolerance: a round, the final check, SSM, and the peers that drop the member. */
 const GOAL_MS = 6_000;
 
 export const IN_TIME = 'in time';
-const NO_RULE = 'no rule';
+
+/** Names a delay that no safety rule caused by the kind of fault. */
+const withoutRule = ({ hostGone, process, strains }: Node): string => {
+  if (hostGone) return 'no rule (lost host)';
+  if (process !== 'up') return `no rule (${process})`;
+  return `no rule (${strains.some(isStall) ? 'stalled' : 'slow'})`;
+};
 
 interface Fault {
   readonly sinceMs: number;
@@ -58,7 +64,7 @@ export class Mitigation {
       if (fault === undefined) {
         if (!isHurting || node.lifecycle !== 'InService') continue;
         const ripeAtMs = sinceMs + toleranceOf(node, truth.policy);
-        this.#faults.set(node, { sinceMs, ripeAtMs, rules: NO_RULE, isCounted: false });
+        this.#faults.set(node, { sinceMs, ripeAtMs, rules: withoutRule(node), isCounted: false });
         continue;
       }
       const isLate = nowMs > fault.ripeAtMs + GOAL_MS;

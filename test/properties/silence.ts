@@ -56,8 +56,11 @@ export class Silence {
     const { nowMs } = truth;
     const { desired, data } = truth.groups[truth.active];
     const staying = truth.staying();
+    const ticksRarely = truth.policy.tickEveryMs > NOTIFY_MS;
     const hurting = staying.filter(
       (node) =>
+        // Two ticks may see nothing but the good answers of a zombie.
+        !(ticksRarely && node.process === 'zombie' && node.goodIn10 > 0) &&
         nowMs - (node.badSinceMs ?? nowMs) >= toleranceOf(node, truth.policy) &&
         (node.process === 'island' || truth.isListed(node)),
     );

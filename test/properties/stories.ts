@@ -57,13 +57,18 @@ export const playHealed = async (
   const { truth, reports, wrongs } = played;
   const last = reports.at(-1);
   const isCalm = last?.plan.kind === 'watch' && last.inFlight === null && !last.finishing.length;
-  const left = truth.staying().filter(({ deregisteredAtMs }) => deregisteredAtMs !== NEVER);
+  // Quorate does not repeat a registration that AWS has refused for good.
+  const isRefused = troubles.some(
+    (each) => each.what === 'answer' && each.act === 'register' && each.as === 'failed',
+  );
+  const left = truth.staying().filter((node) => node.deregisteredAtMs !== NEVER && !isRefused);
   const flaws = [
     ...wrongs,
     ...(isCalm && last.cluster.condition === 'Quorate' ? [] : [`it ends with: ${last?.sentence}`]),
     ...left.map(({ instanceId }) => `${instanceId} is left out of the load balancer`),
     ...truth.fenced().map((fence) => `a fence is left: ${fence}`),
     ...untold(played),
+    ...played.silence.flaws,
   ];
   return { played, flaws };
 };
@@ -91,6 +96,7 @@ export const playCured = async ([base, fault, others]: Cured): Promise<Ended> =>
     ...(goneMs < cureMs ? [] : ['the sick member was not replaced in time']),
     ...(last?.cluster.condition === 'Quorate' ? [] : [`it ends with: ${last?.sentence}`]),
     ...untold(played),
+    ...played.silence.flaws,
   ];
   return { played, flaws };
 };

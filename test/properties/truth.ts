@@ -77,7 +77,7 @@ export class Truth {
   readonly policy: Policy;
   readonly groups: Readonly<Record<SideName, Nodes>>;
   readonly balancer = new Balancer();
-  readonly hosts = new Hosts((node) => this.groups[node.side].kill(node, this.nowMs));
+  readonly hosts = new Hosts((node) => this.groups[node.side]);
   /** Called whenever time has passed. */
   onPass: (() => void) | null = null;
   readonly #canaries = new Canaries();
