@@ -1,4 +1,4 @@
-/** When a failover begins, and which way it goes: the cheapest one that cures a lost majority. */
+/** Decides when a failover begins, and chooses the least costly recovery from a loss of quorum. */
 
 import {
   type Hold,
@@ -43,7 +43,7 @@ import {
 import { EVERY_SESSION, totalLoss } from './sessions.ts';
 import { withChange } from './undo.ts';
 
-/** Begins an automatic failover when the majority is lost and evictions cannot restore it; `null`: not now. */
+/** Begins an automatic failover when quorum is lost and evictions cannot restore it; `null`: no failover is needed. */
 export const planLoss = (tick: Tick): Planned | null => {
   const { policy, state, observation } = tick;
   const sinceMs = lostSinceMs(tick);
@@ -52,26 +52,27 @@ export const planLoss = (tick: Tick): Planned | null => {
   const stall = blocksWhileStalled(tick, way);
   if (stall.length > 0) return holding(tick, state, stall);
   const { servedAtMs = -Infinity } = activeSide(state).loss ?? {};
-  // When the last serving member fails, it has its tolerance like the ones before it.
+  // The last serving member gets the same failure tolerance as the members that failed before it.
   const fromMs =
     way.path === 'repair' ? sinceMs : Math.max(sinceMs, servedAtMs + policy.silenceToleranceMs);
   const confirmedAtMs = fromMs + policy.confirmMs;
   if (observation.nowMs < confirmedAtMs) {
-    return holding(tick, state, [mayReturn(way, confirmedAtMs)]);
+    return holding(tick, state, [awaitingConfirmationBlock(way, confirmedAtMs)]);
   }
   // A deadlocked member may pass the load balancer's check for ever. Minutes of agreement between the probers replace that source.
-  if (tick.cluster.isStalled !== true && !isSeenByAws(tick)) return holding(tick, state, [UNSEEN]);
+  if (tick.cluster.isStalled !== true && !isConfirmedByAws(tick))
+    return holding(tick, state, [UNCONFIRMED_BLOCK]);
   const zone = onlyZoneSeen(state, observation);
-  if (zone !== null) return holding(tick, state, [cutOff(zone)]);
+  if (zone !== null) return holding(tick, state, [isolatedZoneBlock(zone)]);
   if (way.path === 'repair') return null;
   const holds = [
     ...tick.holds,
-    ...holdsAgain(state, observation),
+    ...blocksDuringBackoff(state, observation),
     ...blocksWhileRestarting(tick),
-    ...(policy.failover === 'act' ? [] : [toldOnly(way)]),
+    ...(policy.failover === 'act' ? [] : [approvalRequiredBlock(way)]),
   ];
   const isUnread = way.against.some(({ rail }) => rail === 'I2');
-  const waits = isUnread && observation.nowMs < confirmedAtMs + READ_AGAIN_MS;
+  const waits = isUnread && observation.nowMs < confirmedAtMs + STANDBY_READ_RETRY_MS;
   if (holds.length > 0 || waits) return holding(tick, state, [...holds, ...way.against]);
   return begin(tick, way, { begunBy: 'loss', isPlanned: false, orderId: null });
 };
@@ -113,22 +114,25 @@ const blocksWhileStalled = (tick: Tick, way: Way): readonly Hold[] => {
     : [];
 };
 
-/** A standby that cannot be read is waited for this long: it may be one call that failed. */
-const READ_AGAIN_MS = 30_000;
+/** How long an unreadable standby is waited for before a rebuild begins, because a single API call may have failed. */
+const STANDBY_READ_RETRY_MS = 30_000;
 
 /**
- * The second kind of witness: AWS or the load balancer finds one of the missing members gone or sick, too. An empty seat is
- * such a one only while no newcomer shows a sign of life: a deploy empties all seats, and what it brings may serve users unread.
- * The effects of Quorate's own actions are no evidence: neither a target that it deregistered, nor a seat that it emptied.
+ * Whether a second source, EC2 or the load balancer, also reports one of the missing members as gone or unhealthy. An
+ * empty member slot counts only while no new instance shows a sign of life: a deployment empties all slots, and its new
+ * members may serve requests although the probers cannot read them. The effects of Quorate's own actions are not
+ * evidence: neither a target that it deregistered, nor a slot that it emptied.
  */
-const isSeenByAws = ({ nodes, state, cluster: { core }, observation }: Tick): boolean => {
+const isConfirmedByAws = ({ nodes, state, cluster: { core }, observation }: Tick): boolean => {
   const { inventory } = observation;
   if (!inventory.ok) return false;
   const { seats } = activeSide(state);
   const { instances, unread = [] } = inventory.value;
   const isAlive = ({ instanceId, target }: Instance): boolean =>
     target === 'healthy' ||
-    nodes.some((node) => node.instanceId === instanceId && !LIFELESS.includes(node.condition));
+    nodes.some(
+      (node) => node.instanceId === instanceId && !NOT_SERVING_CONDITIONS.includes(node.condition),
+    );
   const isReplaced = instances.some((each) => !seats.some(isSame(each)) && isAlive(each));
   const deregistered = [
     ...state.aside.filter(({ deregistrations }) => deregistrations),
@@ -140,19 +144,21 @@ const isSeenByAws = ({ nodes, state, cluster: { core }, observation }: Tick): bo
     if ([...core, ...unread].includes(id)) return false;
     const instance = instances.find(({ instanceId }) => instanceId === id);
     if (instance?.ec2State !== 'running') return true;
-    return SICK.includes(instance.target) && !deregistered.some(isSame(instance));
+    return (
+      UNHEALTHY_TARGET_STATES.includes(instance.target) && !deregistered.some(isSame(instance))
+    );
   });
 };
 
-/** Quorate has recently killed the seat's holder. */
+/** Quorate has recently killed the member in this slot. */
 const isEmptiedByQuorate = (state: State, seat: number): boolean => {
   const { seats } = activeSide(state);
   const kill = state.kills.findLast((each) => each.seat === seat);
-  // With every seat empty, others have removed members too.
+  // If every slot is empty, something other than Quorate has removed members too.
   return kill !== undefined && seats.some(({ instanceId }) => instanceId !== null);
 };
 
-const LIFELESS: readonly Diagnosis['condition'][] = [
+const NOT_SERVING_CONDITIONS: readonly Diagnosis['condition'][] = [
   'Dead',
   'Zombie',
   'Stuck',
@@ -160,27 +166,27 @@ const LIFELESS: readonly Diagnosis['condition'][] = [
   'Starting',
 ];
 
-/** Without `unknown`: the load balancer says nothing about targets that it does not know. */
-const SICK: readonly TargetState[] = ['unhealthy', 'draining', 'unused'];
+/** `unknown` is left out: it means that the load balancer has no information about the target. */
+const UNHEALTHY_TARGET_STATES: readonly TargetState[] = ['unhealthy', 'draining', 'unused'];
 
-/** Tells the way out and its cost before an automatic failover begins. */
-const mayReturn = ({ path, expected }: Way, untilMs: number): Hold => {
+/** Announces the recovery path and its expected data loss while the loss of quorum is being confirmed. */
+const awaitingConfirmationBlock = ({ path, expected }: Way, untilMs: number): Hold => {
   const reason = `quorum lost; a ${PATH_NAMES[path]} is needed unless it recovers (expected loss: ${expected})`;
   return heldBy('I2', reason, null, untilMs);
 };
 
-const UNSEEN = heldBy(
+const UNCONFIRMED_BLOCK = heldBy(
   'I2',
   'only the probers see the loss of quorum; EC2 and the load balancer report no failure. Fail over if requests fail: npx quorate failover --reason "..."',
 );
 
-const cutOff = (zone: string): Hold =>
+const isolatedZoneBlock = (zone: string): Hold =>
   heldBy(
     'I2',
     `only one prober reaches the healthy members, all in ${zone}, which may be cut off from the other zones. Fail over if requests fail: npx quorate failover --reason "..."`,
   );
 
-const toldOnly = ({ path, expected }: Way): Hold =>
+const approvalRequiredBlock = ({ path, expected }: Way): Hold =>
   heldBy(
     'I5',
     `a ${PATH_NAMES[path]} needs your approval, because the fleets file says failover: tell (expected loss: ${expected}): npx quorate failover --reason "..."`,
@@ -222,15 +228,18 @@ const expectedBack = (tick: Tick, node: Diagnosis): Pick<Hold, 'untilMs'> | null
   return isAwaited ? { untilMs } : null;
 };
 
-const holdsAgain = ({ failoverAfterMs }: State, { nowMs }: Observation): readonly Hold[] =>
+const blocksDuringBackoff = (
+  { failoverAfterMs }: State,
+  { nowMs }: Observation,
+): readonly Hold[] =>
   nowMs >= failoverAfterMs ? [] : [heldBy('I9', 'the last failover failed', null, failoverAfterMs)];
 
 export interface Way {
   readonly path: 'repair' | 'move' | 'rebuild';
   readonly because: string;
-  /** For people: what is expected to be lost. */
+  /** The expected data loss, as text for operators. */
   readonly expected: string;
-  /** Why the standby cannot be had; empty when it can, or is not the way. */
+  /** Why the standby cannot be used; empty when it can be used or is not needed. */
   readonly against: readonly Hold[];
 }
 
@@ -241,28 +250,28 @@ export const wayOut = (situation: Situation, kind: 'loss' | 'order'): Way => {
   const expected =
     kind === 'loss' || isLost ? expectedLoss(situation, kind) : lossWithQuorum(situation);
   if (kind === 'loss' && isRepairable(situation)) {
-    return { path: 'repair', because: REPAIRABLE, expected: NOTHING, against: [] };
+    return { path: 'repair', because: REPAIRABLE, expected: NO_LOSS, against: [] };
   }
-  const against = againstStandby(situation, kind);
+  const against = blocksUsingStandby(situation, kind);
   const because = kind === 'loss' ? `${cluster.condition}: ${cluster.because}` : 'asked for';
   if (policy.standby && against.length === 0) {
-    return { path: 'move', because, expected: isSeen ? expected : UNTOLD, against };
+    return { path: 'move', because, expected: isSeen ? expected : UNKNOWN_LOSS, against };
   }
-  // The vault is for a move: a rebuilding restores nothing.
+  // Only a failover to the standby restores a snapshot; a rebuild does not.
   const everything = cluster.isStalled === true ? EVERY_STALLED_SESSION : EVERY_SESSION;
   const lostInPlace = cluster.core.length > 0 ? expected : everything;
-  return { path: 'rebuild', because, expected: isSeen ? lostInPlace : UNTOLD, against };
+  return { path: 'rebuild', because, expected: isSeen ? lostInPlace : UNKNOWN_LOSS, against };
 };
 
 const lossWithQuorum = (situation: Situation): string => {
   const { policy, nodes } = situation;
-  if (!policy.standby) return NOTHING;
+  if (!policy.standby) return NO_LOSS;
   if (!policy.sessions) return NO_MAPS;
   const atRisk = nodes.filter(
     (node) => HURTING.includes(node.condition) && lastCopyRisk(situation, node) !== null,
   );
   return atRisk.length === 0
-    ? NOTHING
+    ? NO_LOSS
     : `the sessions that only ${atRisk.map(({ instanceId }) => instanceId).join(' and ')} hold: a failover kills unhealthy members`;
 };
 
@@ -273,13 +282,13 @@ const PATH_NAMES: Readonly<Record<Way['path'], string>> = {
   rebuild: 'rebuild',
 };
 
-const NOTHING = 'no sessions';
+const NO_LOSS = 'no sessions';
 const EVERY_STALLED_SESSION = 'every session: the stalled members that hold them are killed';
-const UNTOLD = 'unknown: the nodes could not be read';
+const UNKNOWN_LOSS = 'unknown: the nodes could not be read';
 const REPAIRABLE =
   'the remaining members are healthy and nothing blocks them: the missing members are replaced';
 
-const againstStandby = (
+const blocksUsingStandby = (
   { policy, state, observation }: Situation,
   kind: 'loss' | 'order',
 ): readonly Hold[] => {
@@ -305,7 +314,7 @@ const againstStandby = (
   const { inventory } = move.other;
   if (!inventory.ok) hold('I2', `the standby cannot be read: ${inventory.error}`);
   else {
-    const size = sizeOf(state, observation);
+    const size = requiredSize(state, observation);
     if (!inventory.value.groupTagged) hold('I11', untagged('the standby group'));
     if (inventory.value.max < size) {
       hold('I3', `the standby's maximum size is ${inventory.value.max}, it needs ${size}`);
@@ -322,7 +331,7 @@ const againstStandby = (
   return holds;
 };
 
-/** With one backup a partition is lost when both of its members are: the share of pairs among the members that are gone. */
+/** With one backup, a partition is lost when its owner and its backup both fail: the loss is the share of such pairs. */
 const expectedLoss = (situation: Situation, kind: 'loss' | 'order'): string => {
   const { policy, state, cluster } = situation;
   const { seats } = activeSide(state);
@@ -338,7 +347,7 @@ const expectedLoss = (situation: Situation, kind: 'loss' | 'order'): string => {
   return policy.standby && !policy.sessions ? NO_MAPS : unread;
 };
 
-/** A number, a record, and what will have to be changed back; plan.ts goes on from there. */
+/** Creates the failover record, with a new fence number and the changes to roll back later. plan.ts continues from it. */
 export const begin = (
   tick: Tick,
   way: Way,
@@ -357,7 +366,7 @@ export const begin = (
     ...asked,
     from: state.active,
     to,
-    size: sizeOf(state, observation),
+    size: requiredSize(state, observation),
     startedAtMs: nowMs,
     phase: path === 'move' ? 'launch' : 'replace',
     phaseSinceMs: nowMs,
@@ -380,8 +389,8 @@ export const begin = (
   return watching(tick, { ...state, fence: failover.fence, failover, evictions, orders });
 };
 
-/** As many members as there were, or should be. A fleet with a standby has a spare. */
-const sizeOf = (state: State, { inventory }: Observation): number => {
+/** The size of the new cluster: the member slots without instances in Standby, or the desired capacity if larger. */
+const requiredSize = (state: State, { inventory }: Observation): number => {
   const { length } = activeSide(state).seats;
   if (!inventory.ok) return length;
   const { desired, instances } = inventory.value;

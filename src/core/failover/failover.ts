@@ -1,4 +1,4 @@
-/** A failover from one phase to the next: on, back, and to its end. */
+/** The phase transitions of a failover: advance, roll back, fail back and finish. */
 
 import { type Act, acting, type Hold, heldBy, type Planned, type Tick, watching } from '../acts.ts';
 import { interrupted } from '../evictions.ts';
@@ -18,9 +18,9 @@ import {
 import { isCarried, isRestoring, jobToUndo, reportOf } from './sessions.ts';
 import { restore, shrinkOneByOne, withRetainedGroup, withStale } from './undo.ts';
 
-const enter = (tick: Tick, state: State, failover: Failover): Planned => {
+const enterPhase = (tick: Tick, state: State, failover: Failover): Planned => {
   const phaseSinceMs = tick.observation.nowMs;
-  // Nothing is waited for between two steps.
+  // The next phase is checked immediately.
   return watching(
     { ...tick, nextCheckAtMs: phaseSinceMs },
     { ...state, failover: { ...failover, phaseSinceMs } },
@@ -32,7 +32,7 @@ export const nextPhase = (
   failover: Failover,
   phase: ForwardPhase,
   state: State = tick.state,
-): Planned => enter(tick, state, onward(failover, phase));
+): Planned => enterPhase(tick, state, onward(failover, phase));
 
 export const beginUndo = (
   tick: Tick,
@@ -40,12 +40,12 @@ export const beginUndo = (
   undoneFor: string,
   more: { readonly abortedFor?: string; readonly isStandbyFit?: true } = {},
 ): Planned => {
-  // A move back that fails leaves the original group as the only holder of the sessions that were never copied.
+  // After a failed failback, the original group holds the only copy of the sessions that were never replicated.
   const isRetained = given.wasCopied === false && given.phase !== 'undo';
   const { state, failover } = isRetained
     ? withRetainedGroup(tick, given, given.to)
     : { state: tick.state, failover: given };
-  return enter(tick, state, {
+  return enterPhase(tick, state, {
     abortedFor: null,
     isSwitchAsked: failover.phase === 'switch',
     ...failover,
@@ -79,7 +79,7 @@ export const blocksInFailover = (
     : blocks;
 };
 
-/** A sick member's host is asked to kill it. */
+/** The action that asks an unhealthy member's host to kill the process. */
 export const killing = (
   { policy, observation: { nowMs } }: Tick,
   node: Diagnosis,
@@ -92,7 +92,7 @@ export const killing = (
   startedBeforeMs: node.suspicion?.sinceMs ?? nowMs,
 });
 
-/** Everything that was changed is changed back, over and over until the world shows it; then it is over. */
+/** Rolls back every recorded change, retrying until AWS shows the earlier state, and then ends the failover. */
 export const planUndo = (tick: Tick, failover: Failover): Planned => {
   const { policy, state, observation } = tick;
   const { left, acts } = restore(tick, failover);
@@ -111,8 +111,9 @@ export const planUndo = (tick: Tick, failover: Failover): Planned => {
   const ended: State = {
     ...withSide(state, other, INITIAL_STATE.sides[other]),
     failover: null,
-    // People may ask again at once. After a failed automatic failover the other way is tried, then the same one later. After a person
-    // aborted one, none begins automatically for a while. An undone planned move does not delay an automatic failover.
+    // An operator may retry at once. After a failed automatic failover, the other path is tried first, and the same path
+    // after a backoff. After an operator aborted one, none begins automatically during the backoff. A planned switchover
+    // that was rolled back does not delay an automatic failover.
     standbyAfterMs:
       undone?.path === 'move' && undone.isStandbyFit !== true ? againMs : state.standbyAfterMs,
     failoverAfterMs:
@@ -128,18 +129,21 @@ export const planUndo = (tick: Tick, failover: Failover): Planned => {
   return watching(tick, ended);
 };
 
-/** One look to act and one to see the result, also for a fleet that is looked at once a minute. */
-const LOOKS_MIN = 2;
+/** A phase gets at least one tick to act and one to see the result, even in a fleet that is probed once a minute. */
+const MIN_TICKS_PER_PHASE = 2;
 
 export const isLate = (
   { policy: { suspectTickEveryMs }, observation: { nowMs } }: Tick,
   { phaseSinceMs }: Failover,
   deadlineMs: number,
-): boolean => nowMs - phaseSinceMs >= Math.max(deadlineMs, LOOKS_MIN * suspectTickEveryMs);
+): boolean =>
+  nowMs - phaseSinceMs >= Math.max(deadlineMs, MIN_TICKS_PER_PHASE * suspectTickEveryMs);
 
 /**
- * Before users have moved, an `abort` changes everything back. Afterwards it moves users back. Once the load balancer was asked to
- * switch, its own state tells which of the two applies.
+ * Before the traffic switch, `abort` rolls everything back; after the switch, it fails back. Once the switch was
+ * requested, the load balancer's state decides which of the two applies.
+ *
+ * @returns the plan, or the reason why the abort is refused
  */
 export const abort = (tick: Tick, failover: Failover, by: string): Planned | string => {
   const why = `aborted by ${by}`;
@@ -154,7 +158,8 @@ export const abort = (tick: Tick, failover: Failover, by: string): Planned | str
 };
 
 /**
- * The old cluster exists until it is retired, so the way back is a move like any other: the new side's writes are carried to it first.
+ * Begins a failback. The old cluster runs until it is retired, so a failback is an ordinary failover in the opposite
+ * direction, which first replicates the new group's writes.
  */
 export const moveBack = (
   tick: Tick,
@@ -180,7 +185,8 @@ export const moveBack = (
     from: failover.to,
     to: failover.from,
     courier: null,
-    // The new job ends the old one. If this move fails, the side that users have left is removed, unless it was never copied.
+    // The new replication job supersedes the old one. If the failback fails, the original group is removed, unless its
+    // sessions were never copied.
     changed: [
       ...failover.changed.filter(({ what }) => what !== 'courier'),
       ...(wasCopied ? [{ what: 'size', side: failover.from, min: 0, desired: 0 } as const] : []),
@@ -193,7 +199,7 @@ export const moveBack = (
     atMs: nowMs,
   } as const;
   const orders = withEnd(state.orders, failover.orderId, end);
-  // Also when no session was carried on the way there: users have logged in since.
+  // Sessions are copied back even if none was copied forward, because users have logged in since.
   const phase = tick.policy.sessions || isCarried(failover) ? 'copy' : 'verify';
   return nextPhase(tick, back, phase, { ...state, fence, evictions: interrupted(state), orders });
 };

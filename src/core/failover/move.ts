@@ -1,13 +1,13 @@
 /**
- * A move to the other side, step by step.
+ * The phases of a failover or planned switchover to the standby group.
  *
  *   launch -> form -> copy -> isolate -> level -> verify -> switch -> drain -> retire
  *      |        |       |        |         |        |         |         |
- *      '--------+-------+--------+---------+--------+---------'         '--> back by another move
- *                         undo: everything as it was
+ *      '--------+-------+--------+---------+--------+---------'         '--> failback
+ *                         undo: roll back every change
  *
- * Until the switch users stay where they are, and everything is changed back when a step misses its deadline. The switch is one change
- * of the load balancer, because a session lives on one cluster only. Quorate never moves back by itself afterwards (I10).
+ * Until the switch, traffic stays on the old group, and a missed deadline can roll everything back. All traffic is
+ * switched at once, because a session lives on one cluster only. Quorate never fails back automatically (I10).
  */
 import { type Act, holding, type MoveAct, type Planned, type Tick } from '../acts.ts';
 import { diagnoseOtherSide } from '../judge/diagnose.ts';
@@ -68,58 +68,63 @@ export const planMove = (given: Tick, known: Failover): Planned => {
   const { holds } = tick;
   if (holds.length > 0) {
     const { lastTickMs } = before.sides[other];
-    return holding(tick, { ...state, failover: withoutHeldTime(tick, current, lastTickMs) }, holds);
+    return holding(
+      tick,
+      { ...state, failover: withoutBlockedTime(tick, current, lastTickMs) },
+      holds,
+    );
   }
   const routed = afterSwitch(tick, current);
   if ('plan' in routed) return routed;
-  const kept = RESTORING.includes(routed.phase) ? dropUnreachableUndo(tick, routed) : routed;
-  return kept === routed ? walk(tick, kept, seen) : carryOut(tick, kept, [], '');
+  const kept = CLEANUP_PHASES.includes(routed.phase) ? dropUnreachableUndo(tick, routed) : routed;
+  return kept === routed ? advancePhases(tick, kept, seen) : carryOut(tick, kept, [], '');
 };
 
-const RESTORING: readonly FailoverPhase[] = ['retire', 'settle', 'undo'];
+const CLEANUP_PHASES: readonly FailoverPhase[] = ['retire', 'settle', 'undo'];
 
-/** Events announce these phases before any of their acts is done. */
-const TOLD_FIRST: readonly FailoverPhase[] = ['switch', 'undo'];
+/** Events announce these phases before any of their actions runs. */
+const ANNOUNCED_PHASES: readonly FailoverPhase[] = ['switch', 'undo'];
 
 /**
- * Takes as many steps as this tick's observation allows: a step whose proof is there leads to the next one at once, and the first one
- * that acts or has to wait ends the tick. All of them are committed before any act.
+ * Advances through as many phases as this tick's observation allows. A completed phase leads to the next one at once; the
+ * first phase that acts or has to wait ends the tick. All transitions are committed before any action runs.
  */
-const walk = (tick: Tick, failover: Failover, seen: SideDiagnosis | null): Planned => {
+const advancePhases = (tick: Tick, failover: Failover, seen: SideDiagnosis | null): Planned => {
   const needless = reasonToStay(tick, failover);
   const why = needless ?? reasonAgainstNewSide(tick, failover, seen);
   const planned =
     why === null
-      ? STEPS[failover.phase](tick, failover, seen)
+      ? PHASE_PLANNERS[failover.phase](tick, failover, seen)
       : beginUndo(tick, failover, why, needless === null ? {} : { isStandbyFit: true });
   const { plan, state } = planned;
   const next = state.failover;
   const isOn = plan.kind === 'watch' && next !== null && next.phase !== failover.phase;
-  return isOn && !TOLD_FIRST.includes(next.phase)
-    ? checkAgainNow(tick, walk({ ...tick, state }, next, seen))
+  return isOn && !ANNOUNCED_PHASES.includes(next.phase)
+    ? checkAgainNow(tick, advancePhases({ ...tick, state }, next, seen))
     : planned;
 };
 
-/** After a step was completed, the next look comes at once. */
+/** After a completed phase, the next tick runs immediately. */
 const checkAgainNow = ({ observation: { nowMs } }: Tick, planned: Planned): Planned =>
   planned.plan.kind === 'watch'
     ? { ...planned, plan: { ...planned.plan, nextCheckAtMs: nowMs } }
     : planned;
 
-/** Time in which a rail holds the failover counts for no deadline. */
-const withoutHeldTime = (
+/** Time during which a safety rule blocks the failover does not count toward any deadline. */
+const withoutBlockedTime = (
   { observation: { nowMs } }: Tick,
   failover: Failover,
   seenAtMs: number,
 ): Failover => ({
   ...failover,
-  // The other side may not have been read for longer than this has been held.
+  // The other group's last reading may predate the block, so the result is capped at the current time.
   phaseSinceMs: Math.min(nowMs, failover.phaseSinceMs + nowMs - (seenAtMs || nowMs)),
 });
 
 /**
- * Once the switch was asked for, only the load balancer's state tells where users are. When they are on the new side the move goes on,
- * unless that side is being removed already. While the load balancer cannot be read, nothing is done.
+ * Once the switch was requested, only the load balancer's state shows which group has the traffic. If the new group has
+ * it, the failover continues, unless that group is already being scaled in. No action is taken while the load balancer
+ * cannot be read.
  */
 const afterSwitch = (tick: Tick, failover: Failover): Failover | Planned => {
   const { state, observation } = tick;
@@ -132,7 +137,7 @@ const afterSwitch = (tick: Tick, failover: Failover): Failover | Planned => {
   const there = inventoryOf(tick, to);
   const isGoing = phase === 'undo' && there.ok && there.value.desired < size;
   const isSeen = state.sides[to].lastTickMs > 0;
-  if (isThere && isSeen && !isGoing) return onNewSide(tick, failover);
+  if (isThere && isSeen && !isGoing) return completeSwitch(tick, failover);
   if (phase === 'undo' && (isThere || routing.value.isHalf === true)) {
     const back = { kind: 'switch', side: failover.from } as const;
     return carryOut(tick, failover, [back], 'routing traffic back to the old group');
@@ -140,19 +145,19 @@ const afterSwitch = (tick: Tick, failover: Failover): Failover | Planned => {
   return failover;
 };
 
-const onNewSide = (tick: Tick, failover: Failover): Planned => {
+const completeSwitch = (tick: Tick, failover: Failover): Planned => {
   const { state } = tick;
-  // The new size is the fleet's from now on, and users are where they belong.
+  // The new group has the traffic, so its size is no longer a change to roll back.
   const changed = failover.changed.filter(({ what }) => what !== 'size');
   const { retirement, retained } = state;
   const next = withChange({ ...failover, changed }, [
-    // An undo had begun to retain the group that has the traffic after all.
+    // A rollback had begun to retain the group that has the traffic after all.
     retained === undefined
       ? null
       : { what: 'processes', side: retained.side, processes: retained.processes },
     retirement && { what: 'standby', side: failover.from, node: targetOf(retirement) },
   ]);
-  const there = swapped(state);
+  const there = withGroupsSwapped(state);
   const abortedFor = failover.phase === 'undo' ? failover.abortedFor : null;
   return abortedFor === null
     ? nextPhase(tick, next, 'drain', there)
@@ -160,19 +165,19 @@ const onNewSide = (tick: Tick, failover: Failover): Planned => {
 };
 
 /**
- * Users go to the other side from now on. Its members take their seats at once: they are the majority that was verified, and its
- * loss must be noticed.
+ * Makes the other group the active one. Its members get their slots at once: they are the verified quorum, and a loss of
+ * that quorum must be detected.
  */
-const swapped = (state: State): State => {
+const withGroupsSwapped = (state: State): State => {
   const active = otherSide(state.active);
   const seats = state.sides[active].core.map((instanceId, at) => ({ seat: at + 1, instanceId }));
-  // All of them were about members of the old side.
+  // These records all refer to members of the old group.
   const ended = { evictions: [], aside: [], retirement: null };
   const { remedy: _remedy, retained: _retained, ...rest } = withSide(state, active, { seats });
   return { ...rest, active, ...ended };
 };
 
-/** The other side gets its instances. */
+/** Launches the standby group's instances. */
 const launch = (tick: Tick, failover: Failover): Planned => {
   const { policy, observation } = tick;
   const { size, to } = failover;
@@ -183,7 +188,7 @@ const launch = (tick: Tick, failover: Failover): Planned => {
       : carryOut(tick, failover, [], '');
   }
   const { instances } = standby.value;
-  // Instances of an earlier move hold old sessions, which would override the ones that are carried now.
+  // Instances from an earlier failover hold stale sessions, which would override the ones replicated now.
   const leaving = instances.filter(
     (each) =>
       isLeaving(each) &&
@@ -192,17 +197,17 @@ const launch = (tick: Tick, failover: Failover): Planned => {
       each.launchedAtMs < failover.phaseSinceMs,
   );
   const staying = instances.filter((each) => !isLeaving(each));
-  // More than the group shall have, and it has kept them: they are of an earlier move as well.
+  // Instances above the desired capacity that the group has kept are also left from an earlier failover.
   if (staying.length > standby.value.desired) {
     const kept = dismissAll(to, standby.value, failover.phaseSinceMs);
-    if (kept.length > 0) return carryOut(...isolateSickEarly(tick, failover, kept), LEFT_OVER);
+    if (kept.length > 0) return carryOut(...killUnhealthyEarly(tick, failover, kept), LEFT_OVER);
   }
   const running = staying.filter(({ ec2State }) => ec2State === 'running').length;
   if ((running < size || leaving.length > 0) && isLate(tick, failover, policy.launchDeadlineMs)) {
     const count = `${running} of ${size} instances run after ${seconds(policy.launchDeadlineMs)}`;
     return beginUndo(tick, failover, `${count}: ${shortageOf(leaving)}`);
   }
-  // A refused act is repeated, but does not delay a side that has all its instances.
+  // A rejected action is retried, but does not delay a group that has all its instances.
   if (running >= size && leaving.length === 0) return nextPhase(tick, failover, 'form');
   const acts: MoveAct[] = [...suspendAgain(tick, failover)];
   if (standby.value.desired < size && leaving.length === 0) {
@@ -211,7 +216,7 @@ const launch = (tick: Tick, failover: Failover): Planned => {
     acts.push({ kind: 'scale', side: to, min, desired: size });
   }
   return carryOut(
-    ...isolateSickEarly(tick, failover, acts),
+    ...killUnhealthyEarly(tick, failover, acts),
     `launching ${size} instances in the standby group`,
   );
 };
@@ -223,7 +228,9 @@ const shortageOf = ([first]: readonly Instance[]): string =>
     ? 'is there capacity?'
     : `${first.instanceId} from an earlier failover has not terminated yet`;
 
-/** All new members must list each other and no other member. At the deadline a majority is enough; the ladder replaces the rest. */
+/**
+ * All new members must list each other and no other member. At the deadline quorum is enough; the rest are evicted later.
+ */
 const form = (tick: Tick, failover: Failover, seen: SideDiagnosis | null): Planned => {
   const { policy } = tick;
   const standby = inventoryOf(tick, failover.to);
@@ -246,10 +253,10 @@ const form = (tick: Tick, failover: Failover, seen: SideDiagnosis | null): Plann
         failover,
         `the standby cluster does not form: ${done} after ${seconds(policy.startupGraceMs)}${unjudgedWords(seen)}`,
       )
-    : carryOut(...isolateSickEarly(tick, failover, acts), done);
+    : carryOut(...killUnhealthyEarly(tick, failover, acts), done);
 };
 
-/** Sessions come from members that can be read; when there is none, from the vault. */
+/** Sessions are copied from readable members, or restored from a snapshot if there is none. */
 const afterForm = (tick: Tick): ForwardPhase => {
   const { policy } = tick;
   if (isAllGone(tick)) return policy.vault === null ? 'verify' : 'restore';
@@ -267,11 +274,11 @@ const copy = (tick: Tick, failover: Failover): Planned => {
       ? nextPhase(tick, failover, 'verify')
       : beginUndo(tick, failover, why);
   }
-  return carryOut(...carryingOn(tick, failover), 'copying the sessions');
+  return carryOut(...continueReplication(tick, failover), 'copying the sessions');
 };
 
-/** While the courier works, the load balancer finds out that the new side's targets are well. */
-const carryingOn = (tick: Tick, before: Failover): ReturnType<typeof withCourier> => {
+/** Keeps session replication running while the load balancer checks the new group's targets. */
+const continueReplication = (tick: Tick, before: Failover): ReturnType<typeof withCourier> => {
   const [, failover, acts] = withCourier(tick, before);
   return [tick, failover, [...prepareForUsers(tick, failover), ...acts]];
 };
@@ -279,51 +286,54 @@ const carryingOn = (tick: Tick, before: Failover): ReturnType<typeof withCourier
 const isolate = (tick: Tick, failover: Failover): Planned => {
   const { policy } = tick;
   if (failover.isPlanned) return nextPhase(tick, failover, 'level');
-  const isolated = isolateSick(tick, failover);
+  const isolated = killUnhealthy(tick, failover);
   if (isolated.acts.length > 0) {
     return carryOut(tick, isolated.failover, isolated.acts, 'killing the unhealthy members');
   }
-  return toIsolate(tick).length === 0 || isLate(tick, failover, 2 * policy.killDeadlineMs)
+  return membersToKill(tick).length === 0 || isLate(tick, failover, 2 * policy.killDeadlineMs)
     ? nextPhase(tick, failover, 'level')
-    : carryOut(...carryingOn(tick, failover), 'copying the sessions');
+    : carryOut(...continueReplication(tick, failover), 'copying the sessions');
 };
 
-/** With `prefer: mitigation` sick members are killed at once: users' calls count for more than sessions that only the sick members hold. */
-const isolateSickEarly = (
+/**
+ * With `prefer: mitigation`, unhealthy members are killed at once: serving requests takes priority over the sessions that
+ * only those members hold.
+ */
+const killUnhealthyEarly = (
   tick: Tick,
   failover: Failover,
   acts: readonly Act[],
 ): [tick: Tick, failover: Failover, acts: readonly Act[]] => {
   const isUrgent = failover.begunBy === 'loss' && tick.policy.prefer === 'mitigation';
   if (!isUrgent) return [tick, failover, acts];
-  const isolated = isolateSick(tick, failover);
+  const isolated = killUnhealthy(tick, failover);
   return [tick, isolated.failover, [...acts, ...isolated.acts]];
 };
 
 /**
- * Kills the unhealthy members of the old group, as far as the gate allows. The healthy ones then promote their backups, and requests
- * stop waiting.
+ * Kills the unhealthy members of the old group, as far as the gate allows. The healthy members then promote their
+ * backups, and requests stop waiting.
  *
- * @returns the acts that are due, and the record that they were asked for
+ * @returns the actions that are due, and the failover with the time of the request
  */
-const isolateSick = (
+const killUnhealthy = (
   tick: Tick,
   failover: Failover,
 ): { readonly failover: Failover; readonly acts: readonly Act[] } => {
   const { inventory, nowMs } = tick.observation;
-  if (!inventory.ok || nowMs - failover.isolatedAtMs < AGAIN_MS) return { failover, acts: [] };
-  // They stay registered: the load balancer checks them itself, and a member that recovers gets calls again.
-  const acts = toIsolate(tick)
+  if (!inventory.ok || nowMs - failover.isolatedAtMs < KILL_RETRY_MS) return { failover, acts: [] };
+  // The members stay registered: the load balancer checks them itself, and one that recovers gets requests again.
+  const acts = membersToKill(tick)
     .filter((each) => harmProblems(inventory.value, each.instanceId).length === 0)
     .map((each) => killing(tick, each, failover));
   return { failover: acts.length === 0 ? failover : { ...failover, isolatedAtMs: nowMs }, acts };
 };
 
-/** Asked again after this long: SSM dispatches and reports in 3 s, and two rounds show whether members still list the victim. */
-const AGAIN_MS = 8_000;
+/** SSM dispatches and reports in 3 s, and two probe rounds then show whether members still list the killed one. */
+const KILL_RETRY_MS = 8_000;
 
-/** Unhealthy members that healthy ones wait for. */
-const toIsolate = (tick: Tick): readonly Diagnosis[] =>
+/** The unhealthy members that healthy members wait for, and that the gate allows to be killed. */
+const membersToKill = (tick: Tick): readonly Diagnosis[] =>
   tick.nodes.filter(
     (node) =>
       (node.condition === 'Zombie' || node.condition === 'Stuck') &&
@@ -331,7 +341,7 @@ const toIsolate = (tick: Tick): readonly Diagnosis[] =>
       blocksInFailover(tick, node).length === 0,
   );
 
-const level = (tick: Tick, failover: Failover): Planned => {
+const catchUp = (tick: Tick, failover: Failover): Planned => {
   const { policy } = tick;
   if (isAllGone(tick)) return nextPhase(tick, failover, 'verify');
   if (isLevel(tick, failover)) return nextPhase(tick, failover, 'verify');
@@ -341,17 +351,17 @@ const level = (tick: Tick, failover: Failover): Planned => {
     }
     if (policy.prefer === 'mitigation') return nextPhase(tick, failover, 'verify');
   }
-  return carryOut(...carryingOn(tick, failover), 'copying the sessions');
+  return carryOut(...continueReplication(tick, failover), 'copying the sessions');
 };
 
 /**
- * When no member of the old side can be read: the vault's last generation is restored on the new side. It never stops
- * the move, because a cluster without sessions is better than none.
+ * Restores the latest snapshot into the new group when no member of the old group can be read. A failed restore never
+ * stops the failover, because a cluster without sessions is better than no cluster.
  */
-const restoreVault = (tick: Tick, failover: Failover): Planned => {
+const restoreSnapshot = (tick: Tick, failover: Failover): Planned => {
   const { policy, observation } = tick;
   const report = reportOf(observation, failover);
-  const isFailing = report?.phase === 'failed' && isLate(tick, failover, FAILING_MS);
+  const isFailing = report?.phase === 'failed' && isLate(tick, failover, RESTORE_RETRY_MS);
   const limitMs = policy.prefer === 'data' ? policy.copyDeadlineMs : policy.levelDeadlineMs;
   const isOver = report?.phase === 'ended' || isLevel(tick, failover);
   if (isOver || isFailing || isLate(tick, failover, limitMs)) {
@@ -363,40 +373,41 @@ const restoreVault = (tick: Tick, failover: Failover): Planned => {
   return carryOut(tick, asked, all, 'restoring the latest session snapshot');
 };
 
-/** What is refused or cannot be read now may be read in a moment, not in minutes. */
-const FAILING_MS = 15_000;
+/** How long a failing restore is retried. A transient error clears within seconds, not minutes. */
+const RESTORE_RETRY_MS = 15_000;
 
-/** What was restored and how old it is, for all later sentences about this failover. */
+/** Describes what was restored and its age, for all later messages about this failover. */
 const describeRestored = (report: CourierReport | null): string =>
   report === null
     ? 'the snapshot was not restored in time: session replication did not report'
     : `snapshot: ${report.moved} sessions restored, ${report.detail}`;
 
-/** Users go where a call was answered, where the load balancer finds all well, and which is not behind. */
+/** Proceeds to the switch once the new group passes `isVerified` and the load balancer still routes to the old group. */
 const verify = (tick: Tick, failover: Failover): Planned => {
   const { policy, observation } = tick;
   const { routing } = observation.move ?? {};
-  if (policy.sessions && isLeft(tick, failover)) return nextPhase(tick, failover, 'copy');
+  if (policy.sessions && canStartReplicationLate(tick, failover))
+    return nextPhase(tick, failover, 'copy');
   if (isVerified(tick, failover) && routing?.ok === true && routing.value.side === failover.from) {
     return nextPhase(tick, failover, 'switch');
   }
   if (isLate(tick, failover, policy.verifyDeadlineMs)) {
     return beginUndo(tick, failover, missingProof(tick, failover));
   }
-  const carried = isCarried(failover) ? carryingOn(tick, failover) : null;
+  const carried = isCarried(failover) ? continueReplication(tick, failover) : null;
   return carryOut(
     ...(carried ?? [tick, failover, prepareForUsers(tick, failover)]),
     'verifying the new group',
   );
 };
 
-/** No member could be read before, and now one can. */
-const isLeft = (tick: Tick, failover: Failover): boolean => {
+/** No member of the old group could be read before, and now one can. */
+const canStartReplicationLate = (tick: Tick, failover: Failover): boolean => {
   const [, , acts] = withCourier(tick, failover);
   return !isCarried(failover) && !isAllGone(tick) && acts.length > 0;
 };
 
-/** Asked for only while all of it is still verified, whenever that was found first. */
+/** The switch is requested only while the new group still passes verification. */
 const switchOver = (tick: Tick, failover: Failover): Planned => {
   if (isLate(tick, failover, tick.policy.switchDeadlineMs)) {
     return beginUndo(tick, failover, 'the load balancer did not apply the change');
@@ -405,21 +416,21 @@ const switchOver = (tick: Tick, failover: Failover): Planned => {
   return carryOut(tick, failover, acts, 'routing all traffic to the new group');
 };
 
-type Take = (tick: Tick, failover: Failover, seen: SideDiagnosis | null) => Planned;
+type PhasePlanner = (tick: Tick, failover: Failover, seen: SideDiagnosis | null) => Planned;
 
-const STEPS: Readonly<Record<FailoverPhase, Take>> = {
+const PHASE_PLANNERS: Readonly<Record<FailoverPhase, PhasePlanner>> = {
   launch,
   form,
   copy,
   isolate,
-  level,
-  restore: restoreVault,
+  level: catchUp,
+  restore: restoreSnapshot,
   verify,
   switch: switchOver,
   drain,
   retire,
   undo: planUndo,
   settle: planUndo,
-  // A rebuilding's alone.
+  // Only a rebuild has this phase.
   replace: planUndo,
 };

@@ -1,6 +1,6 @@
 /**
- * The end of a move, with users on the new side: the last writes on the old side are carried, and then it is removed. Until then users
- * can be led back, so the old side stays while it is the one that works.
+ * The last phases of a failover, after the traffic switch: the old group's last writes are replicated, and then the group
+ * is removed. A failback is possible until then, so the old group is kept while only it has quorum.
  */
 import { heldBy, holding, type MoveAct, type Planned, type Tick } from '../acts.ts';
 import {
@@ -20,23 +20,23 @@ import { carryOut, isLate, nextPhase, planUndo } from './failover.ts';
 import { isCarried, isLevel, reportOf, withCourier } from './sessions.ts';
 import { isCourierOver, restore, withRetainedGroup } from './undo.ts';
 
-const KEPT = heldBy(
+const OLD_GROUP_KEPT_BLOCK = heldBy(
   'I10',
   'the new group has lost quorum, so the old group, which has quorum, is kept. Abort to switch back: npx quorate abort --reason "..."',
 );
 
-/** The old side has its majority and the new one does not. @param seen the old side; `null`: no observer sees it */
-const isKept = ({ cluster }: Tick, seen: SideDiagnosis | null): boolean =>
+/** @param seen the old group; `null`: no prober can see it */
+const hasOnlyOldGroupQuorum = ({ cluster }: Tick, seen: SideDiagnosis | null): boolean =>
   seen !== null && isCurable(seen.cluster) && !isCurable(cluster);
 
-/** The old side finishes its open calls, and the courier carries what they wrote; a new courier does if this one has died. */
+/** The old group finishes its open requests and their writes are replicated. A replication worker that died is restarted. */
 export const drain = (tick: Tick, failover: Failover, seen: SideDiagnosis | null): Planned => {
   const { policy, observation } = tick;
   const isBehind =
-    isCarried(failover) && !isLevel(tick, failover) && !isEnding(observation, failover);
+    isCarried(failover) && !isLevel(tick, failover) && !hasReplicationEnded(observation, failover);
   const isOver = isLate(tick, failover, policy.drainMs + (isBehind ? policy.levelDeadlineMs : 0));
-  if (isOver && isKept(tick, seen)) {
-    return holding(tick, { ...tick.state, failover }, [KEPT]);
+  if (isOver && hasOnlyOldGroupQuorum(tick, seen)) {
+    return holding(tick, { ...tick.state, failover }, [OLD_GROUP_KEPT_BLOCK]);
   }
   if (!isOver) {
     return isCarried(failover)
@@ -60,13 +60,13 @@ const retain = (tick: Tick, failover: Failover): Planned => {
   return nextPhase(tick, kept.failover, 'settle', kept.state);
 };
 
-const isEnding = (observation: Observation, failover: Failover): boolean =>
+const hasReplicationEnded = (observation: Observation, failover: Failover): boolean =>
   reportOf(observation, failover)?.phase === 'ended';
 
-/** Its group may list it for an hour: no process is left on it to end a lifecycle hook. */
+/** Auto Scaling may list a terminated instance for an hour, because no process is left to complete a lifecycle hook. */
 export const isEnded = ({ ec2State }: Instance): boolean => ec2State === 'terminated';
 
-/** The old side is removed, and suspended Auto Scaling processes are resumed. It stays for as long as one of its instances is kept. */
+/** Removes the old group and resumes Auto Scaling processes. The group stays while any instance is tagged to be kept. */
 export const retire = (tick: Tick, failover: Failover): Planned => {
   const { policy, state, observation } = tick;
   const old = inventoryOf(tick, failover.from);
@@ -75,7 +75,7 @@ export const retire = (tick: Tick, failover: Failover): Planned => {
     ? old.value.instances.flatMap((each) => blocksKept(old, each.instanceId))
     : [];
   if (holds.length > 0) {
-    // The time for removing it begins when it may go.
+    // The removal deadline does not run out while the removal is blocked.
     const isHeld = isLate(tick, failover, LINGERING_MS);
     const phaseSinceMs = isHeld ? observation.nowMs : failover.phaseSinceMs;
     const waiting = { ...failover, changed: left, phaseSinceMs };
@@ -102,14 +102,14 @@ export const retire = (tick: Tick, failover: Failover): Planned => {
   );
 };
 
-/** Auto Scaling takes 12 to 15 s until it acts on a size. */
+/** How long a scale-in may take before instances are terminated by id. Auto Scaling takes 12 to 15 s to act on a size. */
 export const LINGERING_MS = 60_000;
 
 /**
- * Instances that a group keeps although its size says otherwise: scale-in protection holds against the size, and not against their
- * names (Auto Scaling User Guide, "Use instance scale-in protection").
+ * Terminates the instances that a group keeps above its desired capacity. Scale-in protection does not prevent
+ * termination by instance id (Auto Scaling User Guide, "Use instance scale-in protection").
  *
- * @param untilMs instances launched later belong there
+ * @param untilMs instances launched at or after this time are left alone
  */
 export const dismissAll = (
   side: SideName,

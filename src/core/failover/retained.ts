@@ -18,9 +18,9 @@ import { untagged } from '../safety/ownership.ts';
 import { type Retained, type State, withEnd } from '../state.ts';
 import { dismissAll, isEnded, LINGERING_MS } from './old-side.ts';
 
-type Kept = Upkeep & Pick<Planned, 'state'>;
+type RetainedUpkeep = Upkeep & Pick<Planned, 'state'>;
 
-/** What speaks against the command `retire`. */
+/** Why the `retire` command cannot run now. */
 export const blocksRetiringGroup = (tick: Tick): readonly Hold[] => {
   const { retained } = tick.state;
   if (retained === undefined) return [heldBy('I1', 'no group was kept running after a failover')];
@@ -44,24 +44,29 @@ export const beginRetiringGroup = (tick: Tick, orderId: string): Planned => {
   });
 };
 
-/** @param state with what this tick has planned so far */
-export const keepRetained = (tick: Tick, state: State): Kept => {
+/** Renews the retained group's suspension, or retires the group. @param state includes what this tick has planned so far */
+export const keepRetained = (tick: Tick, state: State): RetainedUpkeep => {
   const { retained } = state;
   const idle = { state, acts: [], reason: '' };
   if (retained === undefined || tick.policy.mode === 'shadow') return idle;
   const group = inventoryOf(tick, retained.side);
-  if (!group.ok) return group.isGone === true ? { ...idle, state: ended(tick, state) } : idle;
+  if (!group.ok)
+    return group.isGone === true ? { ...idle, state: withoutRetainedGroup(tick, state) } : idle;
   if (!group.value.groupTagged) return idle;
   const { side, processes, untilMs } = retained;
   const { nowMs } = tick.observation;
-  // A pause keeps things as they are, so the suspension is renewed during one too.
+  // A pause preserves the current state, so the suspension is renewed during a pause too.
   const mayChange = tick.holds.length === 0;
   if (mayChange && isEmpty(group.value, retained)) {
     const acts =
       processes.length === 0
         ? []
         : [{ kind: 'unsuspend', side, processes, isScheduled: true } as const];
-    return { state: ended(tick, state), acts, reason: 'the retained group is empty' };
+    return {
+      state: withoutRetainedGroup(tick, state),
+      acts,
+      reason: 'the retained group is empty',
+    };
   }
   if (processes.length > 0 && untilMs - nowMs <= SUSPENDED_MS / 2) {
     const renewed = { ...retained, untilMs: nowMs + SUSPENDED_MS };
@@ -74,7 +79,7 @@ export const keepRetained = (tick: Tick, state: State): Kept => {
   if (!mayChange || retained.retiring === undefined) return idle;
   const holds = blocksChange(tick, retained);
   const isLingering = nowMs - retained.retiring.sinceMs >= LINGERING_MS;
-  const acts = holds.length > 0 ? [] : retiring(group.value, retained, isLingering);
+  const acts = holds.length > 0 ? [] : scaleInActions(group.value, retained, isLingering);
   return { state, acts, holds, reason: 'retires the retained group' };
 };
 
@@ -88,7 +93,7 @@ const isEmpty = ({ desired, instances }: Inventory, { standingBy }: Retained): b
   );
 
 /** @param isLingering instances that are still there have scale-in protection */
-const retiring = (
+const scaleInActions = (
   group: Inventory,
   { side, standingBy }: Retained,
   isLingering: boolean,
@@ -103,7 +108,10 @@ const retiring = (
   ];
 };
 
-const ended = ({ observation: { nowMs } }: Tick, { retained, ...state }: State): State => {
+const withoutRetainedGroup = (
+  { observation: { nowMs } }: Tick,
+  { retained, ...state }: State,
+): State => {
   const end = { status: 'done', detail: 'the group is retired', atMs: nowMs } as const;
   return { ...state, orders: withEnd(state.orders, retained?.retiring?.orderId ?? null, end) };
 };

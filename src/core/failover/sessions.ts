@@ -1,9 +1,10 @@
 /**
- * Sessions that go along: what the courier is asked and says, of which only the job that it was given counts, and the vault.
+ * Session replication and session snapshots. The replication worker (`courier`) is given a job number, and only its
+ * reports for the current job count.
  *
- * The vault: copies of the sessions outside the cluster, for the case that no member can be read. It promises less than a courier:
- * writes since the last generation are lost, and users who logged out since then are logged in again. So it is used only after a total
- * loss, its age is told before it is used, and a generation that is too old is not used.
+ * A snapshot (`vault`) is a copy of the sessions outside the cluster, for the case that no member can be read. It
+ * guarantees less than replication: writes since the snapshot are lost, and users who logged out since then are logged in
+ * again. So a snapshot is used only after a total loss, its age is reported first, and one that is too old is not used.
  */
 import {
   type Act,
@@ -22,15 +23,15 @@ export const reportOf = ({ move }: Observation, { fence }: Failover): CourierRep
   return report?.job === fence ? report : null;
 };
 
-/** A courier was ever asked for. */
+/** Replication, or a snapshot restore, was requested at some point in this failover. */
 export const isCarried = ({ changed }: Failover): boolean =>
   changed.some(({ what }) => what === 'courier');
 
-/** The job to undo when users move back; `null`: none. */
+/** The replication job that a failback reverses; `null` if there is none. */
 export const jobToUndo = ({ changed }: Failover): number | null =>
   changed.find((entry) => entry.what === 'courier')?.job ?? null;
 
-/** Records when the last report came, by our own clock. */
+/** Records when the latest report arrived, by the controller's clock. */
 export const withReport = (failover: Failover, observation: Observation): Failover => {
   const report = reportOf(observation, failover);
   return report === null || report.beat === failover.courier?.beat
@@ -38,14 +39,14 @@ export const withReport = (failover: Failover, observation: Observation): Failov
     : { ...failover, courier: { beat: report.beat, heardAtMs: observation.nowMs } };
 };
 
-/** A courier reports once a second. An older report says nothing about now. */
-const FRESH_MS = 5_000;
-/** A failed courier is not restarted at once: the cause may pass. */
-const FAILED_REST_MS = 5_000;
+/** The replication worker reports once a second, so a report older than this is stale. */
+const REPORT_MAX_AGE_MS = 5_000;
+/** A failed worker is restarted only after this delay, because the cause may be transient. */
+const RESTART_DELAY_MS = 5_000;
 
 /**
- * The new side is not behind. Partitions that could not be read were tried twice; in a planned move all of them must have been read,
- * because the cluster works.
+ * Replication has caught up. Unreadable partitions must have been tried twice; in a planned switchover every partition
+ * must have been read, because the old cluster is healthy.
  */
 export const isLevel = (
   { policy, observation }: Pick<Tick, 'policy' | 'observation'>,
@@ -57,14 +58,14 @@ export const isLevel = (
     report.phase === 'level' &&
     failover.courier !== null &&
     failover.courier.isAwaited !== true &&
-    observation.nowMs - failover.courier.heardAtMs <= FRESH_MS &&
+    observation.nowMs - failover.courier.heardAtMs <= REPORT_MAX_AGE_MS &&
     report.lagMs !== null &&
     report.lagMs < policy.lagMaxMs &&
     (report.unreachable === 0 || (report.passes >= 2 && !failover.isPlanned))
   );
 };
 
-/** The courier read every partition of the old group, had caught up, and ended when it was told to. */
+/** Replication read every partition of the old group, caught up, and ended when it was told to. */
 export const isCopyVerified = (
   { policy, observation }: Pick<Situation, 'policy' | 'observation'>,
   failover: Failover,
@@ -80,16 +81,16 @@ export const isCopyVerified = (
   );
 };
 
-/** No courier is at work: none was started, or it stopped reporting, or it failed a while ago. A courier whose job has ended is done. */
-const isSilent = ({ policy, observation }: Tick, failover: Failover): boolean => {
+/** No worker was started, or it stopped reporting, or it failed a while ago. A job that has ended needs no worker. */
+const needsNewWorker = ({ policy, observation }: Tick, failover: Failover): boolean => {
   const silentMs =
     failover.courier === null ? Infinity : observation.nowMs - failover.courier.heardAtMs;
   const phase = reportOf(observation, failover)?.phase;
   if (phase === 'ended') return false;
-  return silentMs >= (phase === 'failed' ? FAILED_REST_MS : policy.courierSilenceMs);
+  return silentMs >= (phase === 'failed' ? RESTART_DELAY_MS : policy.courierSilenceMs);
 };
 
-/** With the record that a courier is asked for in this tick. */
+/** Records that a replication worker is requested in this tick. */
 export const withCourierAsked = (
   { observation }: Pick<Tick, 'observation'>,
   failover: Failover,
@@ -106,22 +107,25 @@ export const withCourierAsked = (
   },
 });
 
-/** The entries come from the vault. */
+/** The sessions come from a snapshot. */
 export const isRestoring = ({ changed }: Failover): boolean =>
   changed.some((entry) => entry.what === 'courier' && entry.isRestoring === true);
 
 /**
- * Starts a courier when none is at work. It continues where the last one stopped.
+ * Starts a replication worker when none is running. The new worker continues where the last one stopped.
  *
- * @param isFromVault because no member of the other side can be read
+ * @param isFromVault restore a snapshot, because no member of the old group can be read
  */
 export const withCourier = (
   tick: Tick,
   before: Failover,
   isFromVault: boolean = isRestoring(before),
 ): [tick: Tick, failover: Failover, acts: readonly Act[]] => {
-  const [from, to] = [membersOf(tick.state, before.from), membersOf(tick.state, before.to)];
-  if (!isSilent(tick, before) || to.length === 0) return [tick, before, []];
+  const [from, to] = [
+    readableMembersOf(tick.state, before.from),
+    readableMembersOf(tick.state, before.to),
+  ];
+  if (!needsNewWorker(tick, before) || to.length === 0) return [tick, before, []];
   const { to: side, fence: job, undoes } = before;
   if (isFromVault) {
     const asked = withCourierAsked(tick, before, { isRestoring: true });
@@ -132,24 +136,24 @@ export const withCourier = (
   return [tick, withCourierAsked(tick, before), [act]];
 };
 
-/** Records what a call about the courier answered. */
+/** Records the outcome of an action that starts or ends replication. */
 export const withCourierOutcome = (failover: Failover, { kind, outcome }: ActOutcome): Failover => {
   const { changed, courier } = failover;
   const isRefused = outcome !== 'done' && outcome !== 'unknown';
-  // No courier was started: the next tick starts one at once.
+  // No worker was started, so the next tick starts one immediately.
   if ((kind === 'carry' || kind === 'restore') && isRefused && courier !== null) {
     return { ...failover, courier: { ...courier, heardAtMs: 0 } };
   }
   if (kind !== 'endCarry' || outcome !== 'done') return failover;
-  // The courier's row says that the job has ended, so no courier begins it any more.
+  // The replication row now marks the job as ended, so no worker can start it any more.
   const told = changed.map((entry) =>
     entry.what === 'courier' ? { ...entry, isToldToEnd: true as const } : entry,
   );
   return { ...failover, changed: told };
 };
 
-/** The healthy members of a side, and its stalled ones: some of their partitions may still answer. */
-const membersOf = ({ sides }: State, side: SideName): readonly Target[] => {
+/** The healthy members of a group, and its stalled members, some of whose partitions may still respond. */
+const readableMembersOf = ({ sides }: State, side: SideName): readonly Target[] => {
   const { core, nodes } = sides[side];
   const stalled = Object.keys(nodes).filter((id) => nodes[id]?.condition === 'Stuck');
   return [...new Set([...core, ...stalled])].flatMap((instanceId) => {
@@ -158,7 +162,7 @@ const membersOf = ({ sides }: State, side: SideName): readonly Target[] => {
   });
 };
 
-/** Takes over the vault's report; an unreadable one changes nothing. `null`: the fleet has no vault. */
+/** Stores the latest snapshot report; an unreadable report changes nothing. `null`: the fleet takes no snapshots. */
 export const withVaultReport = (
   before: VaultMemory | null,
   { vault }: Observation,
@@ -168,7 +172,7 @@ export const withVaultReport = (
   return { askedAtMs: before?.askedAtMs ?? 0, word: vault.value };
 };
 
-/** `null`: there is no generation, as far as is known. */
+/** The age of the latest snapshot; `null` if none is known. */
 export const vaultAgeMs = (vault: VaultMemory | null, nowMs: number): number | null => {
   const takenAtMs = vault?.word?.takenAtMs ?? null;
   return takenAtMs === null ? null : Math.max(0, nowMs - takenAtMs);
@@ -176,7 +180,7 @@ export const vaultAgeMs = (vault: VaultMemory | null, nowMs: number): number | n
 
 export const EVERY_SESSION = 'every session: no member that holds one is left';
 
-/** What is expected to be lost when no member is left, and what the vault brings back that should not be. */
+/** Describes the expected data loss when no member is left, including the logouts that a snapshot would undo. */
 export const totalLoss = ({ policy: { vault }, state, observation }: Situation): string => {
   if (vault === null) return EVERY_SESSION;
   const ageMs = vaultAgeMs(state.vault, observation.nowMs);
@@ -187,12 +191,12 @@ export const totalLoss = ({ policy: { vault }, state, observation }: Situation):
     : `writes since the latest snapshot, which is ${seconds(ageMs)} old; users who logged out since then are logged in again`;
 };
 
-/** Pause between two requests. A generation that takes longer refuses a second one by itself. */
-const AGAIN_MS = 60_000;
+/** The interval between snapshot requests. A snapshot that is still running rejects a second request itself. */
+const SNAPSHOT_RETRY_MS = 60_000;
 
 /**
- * A generation of the vault is taken from a cluster that is whole, in mode `act`, instead of a plan to watch. Every other plan stays as
- * it is.
+ * Replaces an idle plan with a snapshot when one is due, the cluster is fully healthy and no safety rule blocks actions.
+ * Every other plan is returned unchanged.
  */
 export const planGeneration = (tick: Tick, planned: Planned): Planned => {
   const { policy, cluster, observation } = tick;
@@ -200,8 +204,8 @@ export const planGeneration = (tick: Tick, planned: Planned): Planned => {
   const { state, plan } = planned;
   const isIdle = plan.kind === 'watch' && !isUnderWay(state);
   const isWhole = cluster.condition === 'Quorate';
-  if (!isIdle || !isWhole || !isDue(policy.vault, state, nowMs)) return planned;
-  const nodes = membersOf(state, state.active);
+  if (!isIdle || !isWhole || !isSnapshotDue(policy.vault, state, nowMs)) return planned;
+  const nodes = readableMembersOf(state, state.active);
   const { holds } = tick;
   if (nodes.length === 0 || holds.length > 0) return planned;
   const next = { ...state, vault: { word: state.vault?.word ?? null, askedAtMs: nowMs } };
@@ -209,10 +213,10 @@ export const planGeneration = (tick: Tick, planned: Planned): Planned => {
   return acting(plan, next, [act], 'a session snapshot is due');
 };
 
-const isDue = (vault: Tick['policy']['vault'], state: State, nowMs: number): boolean => {
+const isSnapshotDue = (vault: Tick['policy']['vault'], state: State, nowMs: number): boolean => {
   if (vault === null) return false;
   const ageMs = vaultAgeMs(state.vault, nowMs);
-  const restMs = Math.min(vault.everyMs, AGAIN_MS);
+  const restMs = Math.min(vault.everyMs, SNAPSHOT_RETRY_MS);
   return (
     (ageMs === null || ageMs >= vault.everyMs) && nowMs - (state.vault?.askedAtMs ?? 0) >= restMs
   );

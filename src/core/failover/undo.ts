@@ -21,14 +21,14 @@ import {
   withSide,
 } from '../state.ts';
 
-/** What still has to be held still, over and over until the world shows it. */
+/** Suspends the recorded Auto Scaling processes, on every tick until AWS shows them as suspended. */
 export const suspendAgain = (tick: Tick, { changed }: Failover): readonly MoveAct[] =>
   changed.flatMap((entry): MoveAct[] => {
     if (entry.what !== 'processes') return [];
     const inventory = inventoryOf(tick, entry.side);
-    const isStill =
+    const isSuspended =
       !inventory.ok || entry.processes.every((each) => inventory.value.suspended.includes(each));
-    return isStill ? [] : [{ kind: 'suspend', side: entry.side, processes: entry.processes }];
+    return isSuspended ? [] : [{ kind: 'suspend', side: entry.side, processes: entry.processes }];
   });
 
 /**
@@ -73,8 +73,8 @@ const isAsBefore = (
 };
 
 /**
- * The courier reported its end, or has not reported for long; or none is at work, and a late one will find the end of the job in the
- * row. A courier takes seconds to start, so a missing report does not prove that it will never begin.
+ * Replication is over: the worker reported its end or has long been silent, or no worker is running and a late one will
+ * find the job marked as ended. A worker takes seconds to start, so a missing report does not prove that it never will.
  */
 export const isCourierOver = ({ move, nowMs }: Observation, failover: Failover): boolean => {
   if (move === null || !move.courier.ok) return false;
@@ -83,18 +83,18 @@ export const isCourierOver = ({ move, nowMs }: Observation, failover: Failover):
   const isAtWork = report !== null && report.phase !== 'failed';
   if (!isAtWork && isToldToEnd(failover)) return true;
   const heardAtMs = failover.courier?.heardAtMs ?? 0;
-  // A silent courier may still live, so it must be told to end before the failover ends.
+  // A silent worker may still be running, so it must be told to end before the failover ends.
   const sinceMs = isToldToEnd(failover) ? heardAtMs : Math.max(heardAtMs, failover.phaseSinceMs);
-  return nowMs - sinceMs >= GONE_MS;
+  return nowMs - sinceMs >= WORKER_GONE_MS;
 };
 
 const isToldToEnd = ({ changed }: Failover): boolean =>
   changed.some((entry) => entry.what === 'courier' && entry.isToldToEnd === true);
 
-/** A courier reports every second. After a minute of silence it is gone. */
-const GONE_MS = 60_000;
+/** The replication worker reports every second, so after a minute of silence it is considered gone. */
+const WORKER_GONE_MS = 60_000;
 
-const undoing = (entry: Exclude<Changed, Processes>, { to }: Failover): MoveAct => {
+const rollbackAction = (entry: Exclude<Changed, Processes>, { to }: Failover): MoveAct => {
   switch (entry.what) {
     case 'size': {
       const { min, desired } = entry.isStale === true ? { min: 0, desired: 0 } : entry;
@@ -109,33 +109,35 @@ const undoing = (entry: Exclude<Changed, Processes>, { to }: Failover): MoveAct 
   }
 };
 
-/** The remaining changes and the acts that undo them, the last change first. */
+/** The remaining changes and the actions that undo them, the last change first. */
 export const restore = (
   tick: Tick,
   failover: Failover,
 ): { readonly left: readonly Changed[]; readonly acts: readonly MoveAct[] } => {
   const left = failover.changed.flatMap((entry) =>
-    isRestored(tick, failover, entry) ? after(entry) : [entry],
+    isRestored(tick, failover, entry) ? followUpChanges(entry) : [entry],
   );
   const acts = left
     .toReversed()
     .flatMap((entry) =>
       entry.what === 'processes'
         ? resuming(tick, entry, failover.phaseSinceMs)
-        : [undoing(entry, failover)],
+        : [rollbackAction(entry, failover)],
     );
   return { left, acts };
 };
 
-/** What still has to be undone after this entry. */
-const after = (entry: Changed): readonly Changed[] => {
+/** A stale standby is first scaled to zero; its original size then remains to be restored. */
+const followUpChanges = (entry: Changed): readonly Changed[] => {
   if (entry.what !== 'size' || entry.isStale !== true) return [];
   const { what, side, min, desired } = entry;
   return [{ what, side, min, desired }];
 };
 
-/** Members of a standby that was running before the move keep the sessions that were carried to them. They are replaced, so that a later
- * move does not find old sessions there. */
+/**
+ * Marks a standby that was already running before the failover as stale. Its members keep the replicated sessions, so
+ * they are replaced; otherwise a later failover would find outdated sessions there.
+ */
 export const withStale = ({ changed, to }: Failover, isCarried: boolean): Failover['changed'] =>
   changed.map((entry) =>
     isCarried && entry.what === 'size' && entry.side === to && entry.desired > 0
@@ -143,7 +145,7 @@ export const withStale = ({ changed, to }: Failover, isCarried: boolean): Failov
       : entry,
   );
 
-/** A group keeps running after the failover. What was changed there becomes the matter of retained.ts, and is not undone. */
+/** Keeps a group running after the failover. Its recorded changes are handed over to retained.ts instead of being undone. */
 export const withRetainedGroup = (
   { state, observation }: Tick,
   failover: Failover,
@@ -173,22 +175,22 @@ export const withChange = (failover: Failover, more: readonly (Changed | null)[]
   changed: [...failover.changed, ...more.filter((each) => each !== null)],
 });
 
-/** How long AWS must say that there is no such group: one reading may be wrong. */
-const NO_GROUP_MS = 30_000;
-/** Any other error may pass: as long as a side may take to be removed. */
-const UNREAD_MS = 900_000;
+/** How long AWS must report that the group does not exist, because a single reading may be wrong. */
+const MISSING_GROUP_TIMEOUT_MS = 30_000;
+/** Any other error may be transient, so it is tolerated for as long as the removal of a group may take. */
+const ROLLBACK_TIMEOUT_MS = 900_000;
 
 /**
- * What was changed on a side that is gone, that cannot be read, or where Auto Scaling would replace members that work, is given up
- * in the end: while it is tried, no incident is handled.
+ * Eventually abandons the rollback of changes in a group that is deleted or unreadable, or in which Auto Scaling would
+ * replace healthy members. No other incident is handled while a rollback is being retried.
  *
- * @returns the failover itself while nothing is given up
+ * @returns the same object while nothing is abandoned
  */
 export const dropUnreachableUndo = (tick: Tick, failover: Failover): Failover => {
-  const isLost = (entry: Changed): boolean => unreachableBecause(tick, failover, entry) !== null;
+  const isLost = (entry: Changed): boolean => reasonToAbandon(tick, failover, entry) !== null;
   const [lost] = failover.changed.filter(isLost);
   if (lost === undefined || !('side' in lost)) return failover;
-  const why = unreachableBecause(tick, failover, lost) ?? '';
+  const why = reasonToAbandon(tick, failover, lost) ?? '';
   const words = `what was changed on ${lost.side} is left as it is: ${why}`;
   const changed = failover.changed.filter((entry) => !isLost(entry));
   return failover.phase === 'undo'
@@ -196,14 +198,14 @@ export const dropUnreachableUndo = (tick: Tick, failover: Failover): Failover =>
     : { ...failover, changed, because: `${failover.because}; ${words}` };
 };
 
-/** The side that users are on is never given up: without its inventory nothing is done at all (I2). */
-const unreachableBecause = (tick: Tick, failover: Failover, entry: Changed): string | null => {
+/** The active group is never abandoned for being unreadable: without its inventory no action is taken at all (I2). */
+const reasonToAbandon = (tick: Tick, failover: Failover, entry: Changed): string | null => {
   if (entry.what === 'preview' || entry.what === 'courier') return null;
   const { state, observation } = tick;
   const { phaseSinceMs } = failover;
   const { side } = entry;
   const inventory = inventoryOf(tick, side);
-  if (entry.what === 'processes' && observation.nowMs - phaseSinceMs >= UNREAD_MS) {
+  if (entry.what === 'processes' && observation.nowMs - phaseSinceMs >= ROLLBACK_TIMEOUT_MS) {
     const [marked] = threatenedOn(tick, entry).marked;
     if (marked !== undefined) {
       return `Auto Scaling would replace ${marked.instanceId}, which is healthy but cannot be marked Healthy`;
@@ -211,15 +213,15 @@ const unreachableBecause = (tick: Tick, failover: Failover, entry: Changed): str
   }
   if (inventory.ok || side === state.active) return null;
   const sinceMs = Math.max(phaseSinceMs, state.sides[side].lastTickMs);
-  const patienceMs = inventory.isGone === true ? NO_GROUP_MS : UNREAD_MS;
+  const patienceMs = inventory.isGone === true ? MISSING_GROUP_TIMEOUT_MS : ROLLBACK_TIMEOUT_MS;
   return observation.nowMs - sinceMs >= patienceMs ? inventory.error : null;
 };
 
 /**
- * Members of the standby that joined the old cluster hold copies of its data. They leave one by one, each after the others have made all
- * copies again. If all left at once, data would be lost.
+ * Standby members that joined the old cluster hold some of its data. They are removed one at a time, each after the
+ * backups are in sync again, because removing all at once would lose data.
  *
- * @returns the acts of an undo, and the state that waits for the copies
+ * @returns the rollback actions, and the state that waits for the backups
  */
 export const shrinkOneByOne = (
   tick: Tick,

@@ -1,4 +1,4 @@
-/** The last check before users are sent to another side (I10): it answers calls as users make them, and its sessions are up to date. */
+/** Verifies the new group before traffic is switched to it (I10): it serves requests, and its sessions are up to date. */
 
 import type { MoveAct, Situation, Tick } from '../acts.ts';
 import { lostSinceMs } from '../judge/quorum-loss.ts';
@@ -25,51 +25,51 @@ import {
 } from '../state.ts';
 import { isCarried, isLevel } from './sessions.ts';
 
-const USERS_ARE_STILL_THERE: readonly FailoverPhase[] = ['launch', ...PREPARING_PHASES];
+const PHASES_BEFORE_SWITCH: readonly FailoverPhase[] = ['launch', ...PREPARING_PHASES];
 
-/** A planned move becomes a rescue when the cluster loses its majority meanwhile: the move is the cure. */
+/** A planned switchover becomes an emergency failover if the cluster loses quorum in the meantime. */
 export const asRescue = (tick: Tick, failover: Failover): Failover => {
   const { nowMs } = tick.observation;
   const { condition, because: how } = tick.cluster;
-  if (!failover.isPlanned || !USERS_ARE_STILL_THERE.includes(failover.phase)) return failover;
+  if (!failover.isPlanned || !PHASES_BEFORE_SWITCH.includes(failover.phase)) return failover;
   const sinceMs = lostSinceMs(tick);
   if (sinceMs === null || nowMs < sinceMs + tick.policy.confirmMs) return failover;
   const because = `${failover.because}; since then ${condition}: ${how}`;
   const rescue = { because, begunBy: 'loss', isPlanned: false } as const;
-  // A planned move has isolated no sick members.
+  // A planned switchover skipped the killing of unhealthy members, so it returns to that phase.
   return failover.phase === 'level' || failover.phase === 'verify'
     ? { ...failover, ...rescue, phase: 'isolate', phaseSinceMs: nowMs }
     : { ...failover, ...rescue };
 };
 
-/** Why a move is no longer needed, before users have moved. This is no evidence against the standby. */
+/** Why the failover should be cancelled before the switch, for a reason that is not the standby's fault. */
 export const reasonToStay = (
   tick: Tick,
   { begunBy, isPlanned, phase }: Failover,
 ): string | null => {
-  if (!USERS_ARE_STILL_THERE.includes(phase)) return null;
+  if (!PHASES_BEFORE_SWITCH.includes(phase)) return null;
   const { condition } = tick.cluster;
   if (begunBy === 'loss' && condition === 'Quorate') return 'the old cluster has recovered';
-  return isPlanned ? sickMember(tick) : null;
+  return isPlanned ? pendingEvictionReason(tick) : null;
 };
 
-/** Why users must not move: the new side is not as it should be. */
+/** Why the new group must not get the traffic; `null` if no problem is known. */
 export const reasonAgainstNewSide = (
   tick: Tick,
   { phase, size }: Failover,
   seen: SideDiagnosis | null,
 ): string | null => {
-  if (!USERS_ARE_STILL_THERE.includes(phase) || seen === null) return null;
+  if (!PHASES_BEFORE_SWITCH.includes(phase) || seen === null) return null;
   return (
     mixedWithOldCluster(tick, seen) ?? (phase === 'form' ? failsToForm(tick, seen, size) : null)
   );
 };
 
 /**
- * There are no evictions while users may be moved at any moment, but a sick member hurts them now. Without a majority no member can be
- * evicted: then the move is the cure.
+ * Evictions are suspended before the switch, but an unhealthy member makes requests fail now, so the switchover gives
+ * way. Without quorum no member can be evicted, and the switchover continues as the remediation.
  */
-const sickMember = ({ nodes, cluster, observation }: Tick): string | null => {
+const pendingEvictionReason = ({ nodes, cluster, observation }: Tick): string | null => {
   const sick = nodes.find((node) => isEvictable(node, observation.nowMs));
   return sick === undefined || !isCurable(cluster)
     ? null
@@ -87,15 +87,15 @@ const mixedWithOldCluster = ({ state, observation }: Tick, seen: SideDiagnosis):
     : `the standby joined the old cluster (${address} is a member of both): give its members another cluster name, and let them find only each other`;
 };
 
-const DISCOVERY = ': look at their discovery, their cluster name, and what lies between them';
+const DISCOVERY_HINT = ': look at their discovery, their cluster name, and what lies between them';
 
 /**
  * Members that start together form one cluster within seconds. A member that has found no other by then looks again only after minutes
  * (Hazelcast's `merge.first.run.delay` is 300 s), so a longer wait does not help.
  */
-const APART_MS = 30_000;
+const JOIN_TIMEOUT_MS = 30_000;
 
-/** Why it may have formed all the same: members that cannot be judged, in the words of the first; empty when there are none. */
+/** A message suffix that names the first member of unknown health, since the cluster may have formed unseen; else empty. */
 export const unjudgedWords = (seen: SideDiagnosis | null): string => {
   const node = seen?.nodes.find(({ condition }) => condition === 'Unknown');
   return node === undefined ? '' : `: ${node.instanceId} ${node.because}`;
@@ -108,16 +108,17 @@ const failsToForm = (
 ): string | null => {
   const { memory, cluster } = seen;
   const working = Object.values(memory.nodes).filter(
-    ({ worksSinceMs }) => worksSinceMs !== null && nowMs - worksSinceMs >= APART_MS,
+    ({ worksSinceMs }) => worksSinceMs !== null && nowMs - worksSinceMs >= JOIN_TIMEOUT_MS,
   );
   return working.length < size || cluster.core.length >= majorityOf(size)
     ? null
-    : `the standby cluster does not form: its ${size} members respond, but do not find each other${unjudgedWords(seen) || DISCOVERY}`;
+    : `the standby cluster does not form: its ${size} members respond, but do not find each other${unjudgedWords(seen) || DISCOVERY_HINT}`;
 };
 
 /**
- * Members of the new side that work apart from the others. Users sent to them would be in another cluster. They hold no sessions
- * yet, so they are replaced before users come, while the others have a majority. Otherwise the whole move is undone.
+ * Replaces running members of the new group that have not joined its cluster, because requests routed to them would reach
+ * a different cluster. They hold no sessions yet. This requires that the others have quorum; otherwise the failover is
+ * rolled back.
  */
 const dismissIslands = (
   { state, observation }: Tick,
@@ -132,9 +133,9 @@ const dismissIslands = (
       const { worksSinceMs = null, view = null } = side.nodes[instanceId] ?? {};
       return (
         worksSinceMs !== null &&
-        // Its list could not be read: it may well be with the others.
+        // A member whose member list is unreadable may well have joined.
         view !== null &&
-        observation.nowMs - worksSinceMs >= APART_MS &&
+        observation.nowMs - worksSinceMs >= JOIN_TIMEOUT_MS &&
         !side.core.includes(instanceId) &&
         !isLeaving(instance) &&
         ownershipProblems(standby.value, instanceId).length === 0
@@ -144,9 +145,9 @@ const dismissIslands = (
 };
 
 /**
- * The rule for verifying makes the load balancer check the targets. Not before they can be well: one that was never checked is
- * healthy after a single good answer, one that failed while it booted only after as many as its group asks for, five of them
- * 30 s apart by default.
+ * Adds the verification rule, which makes the load balancer check the new targets. Callers wait until the targets can
+ * pass: a target that was never checked is healthy after one successful check, but one that failed while booting must
+ * reach the healthy threshold, by default five checks 30 s apart.
  */
 export const addPreviewRule = (
   { policy, observation: { move } }: Tick,
@@ -156,13 +157,13 @@ export const addPreviewRule = (
     ? [{ kind: 'preview', side: to }]
     : [];
 
-/** Prepares the new side while it is waited for: the load balancer begins its checks, and members apart from the others are replaced. */
+/** Prepares the new group for traffic: starts the load balancer's checks, and replaces members that have not joined. */
 export const prepareForUsers = (tick: Tick, failover: Failover): readonly MoveAct[] => [
   ...addPreviewRule(tick, failover),
   ...dismissIslands(tick, failover),
 ];
 
-/** All members of the new side work, and the application answers on each. */
+/** All members of the new group are healthy, and the application check fails on none of them. */
 export const areUp = (
   { observation: { move } }: Tick,
   { size }: Failover,
@@ -176,26 +177,28 @@ export const areUp = (
 };
 
 /**
- * The new side answers, a majority of it is healthy, all healthy members are one cluster, and its sessions are up to date where required.
+ * The new group responds, a majority of its members is healthy, all healthy members form one cluster, and its sessions
+ * are up to date where required.
  */
 export const isVerified = (tick: Tick, failover: Failover): boolean => {
   const { policy, state } = tick;
-  const isAnswering = policy.verifyBy === 'balancer' ? isAnswered(tick, failover) : true;
-  // Users count for more than the last sessions when the majority is lost, and what cannot be read any more is not waited for.
+  const isAnswering =
+    policy.verifyBy === 'balancer' ? respondsThroughBalancer(tick, failover) : true;
+  // With `prefer: mitigation` after a loss of quorum, or with no readable member left, replication is not awaited.
   const mayLag = (failover.begunBy === 'loss' && policy.prefer === 'mitigation') || isAllGone(tick);
   const isUpToDate = mayLag || !isCarried(failover) || isLevel(tick, failover);
-  const well = wellOf(tick, failover);
-  // Every healthy target gets users, so a healthy member outside the core would be a second cluster for them.
+  const well = healthyNewMembers(tick, failover);
+  // Every healthy target gets traffic, so a healthy member outside the majority partition would be a second cluster.
   const { core } = state.sides[failover.to];
   const isOneCluster = well.every((id) => core.includes(id));
   const isEnough = isOneCluster && well.length >= majorityOf(failover.size);
   return isAnswering && isEnough && isUpToDate;
 };
 
-/** For people. */
+/** Describes for operators why verification failed. */
 export const missingProof = (tick: Tick, failover: Failover): string => {
   if (tick.policy.verifyBy === 'nodes') {
-    const count = `${wellOf(tick, failover).length} of ${failover.size} nodes answer well`;
+    const count = `${healthyNewMembers(tick, failover).length} of ${failover.size} nodes answer well`;
     return `the nodes of the new group do not answer, or session replication is behind: ${count}`;
   }
   const [bad] = (tick.observation.move?.previews ?? []).filter(({ answer }) => answer !== 'ok');
@@ -205,31 +208,36 @@ export const missingProof = (tick: Tick, failover: Failover): string => {
   return `the new group does not answer through the load balancer: ${why}`;
 };
 
-/** An observer that cannot see does not count. */
-const isAnswered = ({ observation: { move } }: Tick, { to }: Failover): boolean => {
+/** The new group responds through the load balancer. A prober that gets no response does not count. */
+const respondsThroughBalancer = ({ observation: { move } }: Tick, { to }: Failover): boolean => {
   const { previews = [], routing } = move ?? {};
-  // Without the rule it was the old side that answered.
-  const isLedThere = routing?.ok === true && routing.value.preview === to;
+  // Without the verification rule, the response came from the old group.
+  const hasVerificationRule = routing?.ok === true && routing.value.preview === to;
   return (
-    isLedThere &&
+    hasVerificationRule &&
     previews.some(({ answer }) => answer === 'ok') &&
     previews.every(({ answer }) => answer !== 'wrong')
   );
 };
 
-/** Healthy members of the new side: by the load balancer's checks, or by the application's answers to observers. */
-const wellOf = ({ policy, state, observation }: Tick, { to }: Failover): readonly InstanceId[] => {
+/** The healthy members of the new group, according to the load balancer or to the probers' application checks. */
+const healthyNewMembers = (
+  { policy, state, observation }: Tick,
+  { to }: Failover,
+): readonly InstanceId[] => {
   const standby = inventoryOf({ state, observation }, to);
   const rounds = observation.move?.other?.rounds ?? [];
   return (standby.ok ? standby.value.instances : [])
     .filter(({ target, instanceId }) =>
-      policy.verifyBy === 'balancer' ? target === 'healthy' : answersWell(rounds, instanceId),
+      policy.verifyBy === 'balancer'
+        ? target === 'healthy'
+        : passesApplicationCheck(rounds, instanceId),
     )
     .map(({ instanceId }) => instanceId);
 };
 
-/** One good answer and no bad one. */
-const answersWell = (rounds: readonly Round[], instanceId: string): boolean => {
+/** At least one application check succeeded, and none got a wrong response. */
+const passesApplicationCheck = (rounds: readonly Round[], instanceId: string): boolean => {
   const answers = rounds.flatMap((round): readonly Probe<null>['answer'][] => {
     const finding = 'failed' in round ? undefined : round.findings[instanceId];
     return finding === undefined ? [] : [finding.application.answer];
@@ -237,7 +245,7 @@ const answersWell = (rounds: readonly Round[], instanceId: string): boolean => {
   return answers.includes('ok') && !answers.includes('wrong');
 };
 
-/** It is certain that no member of the old side can be read any more. One bad round is not enough for that. */
+/** No member of the old group can be read any more, for certain. A single failed probe round is not enough. */
 export const isAllGone = ({ cluster, state }: Situation): boolean => {
   const { loss, nodes } = activeSide(state);
   const isPartlyStalled = Object.values(nodes).some(({ streaks }) =>
