@@ -175,7 +175,8 @@ export const withReading = (
 ): readonly Fullness[] => {
   const atS = Math.round(nowMs / 1000);
   const [last] = before;
-  if (full === null || (last !== undefined && atS - last.atS < READING_INTERVAL_S)) return before;
+  if (full === null || (last !== undefined && Math.abs(atS - last.atS) < READING_INTERVAL_S))
+    return before;
   // After a drop in usage (such as class unloading) or a clock change, earlier readings predict nothing.
   const isOther = last !== undefined && (full < 0.9 * last.full || atS < last.atS);
   const kept: Fullness[] = [{ atS, full }];
