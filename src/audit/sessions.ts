@@ -27,7 +27,10 @@ export const lossesOf = (chain: Chain): readonly Loss[] => {
   return [
     { when: 'a member is lost', share: lost(1) },
     { when: 'a zone is lost', share: isSpread ? 0 : lost(zoneMembers) },
-    { when: 'Auto Scaling takes healthy members beside a sick one', share: isCulled ? lost(2) : 0 },
+    {
+      when: 'Auto Scaling replaces healthy members along with an unhealthy one',
+      share: isCulled ? lost(2) : 0,
+    },
     { when: 'the group is scaled in', share: chain.stopsGracefully ? 0 : lost(surplus) },
     {
       when: 'a split heals',

@@ -103,7 +103,7 @@ const answerTo = (
   const { state } = step(policy, before, { ...observation, orders: [order] });
   const record = state.orders.find(({ id }) => id === order.id);
   if (record === undefined) {
-    return { status: 'unknown', detail: 'not decided: what it needs to see was not seen' };
+    return { status: 'unknown', detail: 'not decided: the cluster could not be read' };
   }
   const { status, detail } = record;
   return { status: status === 'refused' ? 'refused' : 'accepted', detail };
@@ -120,27 +120,31 @@ const moveSteps = (
   const size = activeSide(state).seats.length;
   const isolates = kind === 'failover' && activeSide(state).loss !== null;
   return [
-    `launch: ${size} instances on the ${new_} side; Auto Scaling's hasty checks are held still on both sides`,
-    'form: its members find each other, and no member of the old side',
-    ...(isCarried ? [`copy: the sessions are carried from ${old} to ${new_} once`] : []),
-    ...(isolates ? [`isolate: sick members of the ${old} side are killed`] : []),
-    ...(isCarried ? ['level: both sides are kept level'] : []),
+    `launch: ${size} instances start in the ${new_} group; Auto Scaling health checks are suspended in both groups`,
+    'form: the new members form a separate cluster',
+    ...(isCarried ? [`copy: all sessions are copied from ${old} to ${new_}`] : []),
+    ...(isolates
+      ? [
+          `isolate: unhealthy members of the ${old} group are killed, unless a safety rule protects them`,
+        ]
+      : []),
+    ...(isCarried ? ['level: session replication catches up'] : []),
     ...(vault !== null && activeSide(state).cluster === 'Down'
-      ? [`restore: the vault's last generation is put into the ${new_} side`]
+      ? [`restore: the latest session snapshot is restored to the ${new_} group`]
       : []),
     verifyBy === 'balancer'
-      ? `verify: a call through the load balancer reaches the ${new_} side and is answered`
-      : `verify: most nodes of the ${new_} side answer a call well`,
-    `switch: all users go to the ${new_} side`,
-    `drain: calls on the ${old} side end`,
-    `retire: the ${old} side goes; everything that was held still is let go`,
+      ? `verify: a request through the load balancer succeeds on the ${new_} group`
+      : `verify: requests succeed on most nodes of the ${new_} group`,
+    `switch: all traffic is routed to the ${new_} group`,
+    `drain: requests on the ${old} group finish`,
+    `retire: the ${old} group is terminated, unless it holds sessions that were not copied; health checks resume`,
   ];
 };
 
 const REBUILD_STEPS: readonly string[] = [
-  "replace: broken members are replaced at once; Auto Scaling's hasty checks are held still",
-  'form: the newcomers find each other and the remaining members',
-  'settle: everything that was held still is let go',
+  'replace: failed members are replaced; Auto Scaling health checks are suspended',
+  'form: the new members join the remaining ones',
+  'settle: Auto Scaling health checks resume',
 ];
 
 /** What is in memory and stays behind. */

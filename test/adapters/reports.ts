@@ -8,7 +8,11 @@ export const QUIET: Report = {
   atMs: 1_795_000_000_000,
   tookMs: 40,
   mode: 'act',
-  cluster: { condition: 'Quorate', because: 'all seats are held', core: ['i-a', 'i-b', 'i-c'] },
+  cluster: {
+    condition: 'Quorate',
+    because: 'all member slots are filled',
+    core: ['i-a', 'i-b', 'i-c'],
+  },
   seats: 3,
   nodes: ['i-a', 'i-b', 'i-c'].map((instanceId, index) => ({
     instanceId,

@@ -23,7 +23,7 @@ describe('quorate check', () => {
         '  sessions     not carried: there is no standby',
         '  vault        none',
         '  webhook      none',
-        '  at most      1 per seat in 10m, 3 in 1h',
+        '  at most      1 per member slot in 10m, 3 in 1h',
         '',
         'deploy  stage prod, eu-central-1',
         '  network      missing: set subnets and securityGroup before you deploy',

@@ -50,13 +50,16 @@ const REPORT = {
   atMs: NOW_MS,
   mode: 'act',
   verdict: 'fine',
-  cluster: { condition: 'Quorate', meaning: 'all is well', because: 'all seats are held' },
+  cluster: { condition: 'Quorate', meaning: 'all is well', because: 'all member slots are filled' },
   kind: 'failover',
   path: 'move',
   because: 'asked for',
   expected: 'no sessions',
   vault: null,
-  steps: ['launch: 3 instances on the green side', 'switch: all users go to the green side'],
+  steps: [
+    'launch: 3 instances on the green side',
+    'switch: all traffic is routed to the green group',
+  ],
   notCarried: ['every map but sessions'],
   against: [],
   answer: { status: 'accepted', detail: 'move begun' },
@@ -79,14 +82,14 @@ describe('quorate failover --dry-run', () => {
     ]);
     expect(exit).toBe(0);
     expect(out.split('\n')).toEqual([
-      'api  Quorate: all seats are held',
+      'api  Quorate: all member slots are filled',
       'command    would be accepted:',
       '           npx quorate failover --fleet api \\',
       `           --fleets ${FLEETS} --reason "..."`,
       '',
       'way        failover to the standby group',
       'would do   launch: 3 instances on the green side',
-      '           switch: all users go to the green side',
+      '           switch: all traffic is routed to the green group',
       'lost       no sessions',
       'not copied every map but sessions',
     ]);

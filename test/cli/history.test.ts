@@ -42,7 +42,7 @@ const summary = (mode: string) => ({
   atMs: NOW_MS - 2_000,
   mode,
   failover: 'tell',
-  because: 'all seats are held',
+  because: 'all member slots are filled',
   holds: [],
   suspects: [],
 });

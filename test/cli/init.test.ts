@@ -66,8 +66,8 @@ describe('quorate init', () => {
     const { exit, asked } = await init(folder, STANDBY);
 
     expect(exit).toBe(0);
-    expect(asked.find((question) => question.includes('by itself'))).toMatch(
-      /may Quorate move there by itself\?.* \[yes, recommended\]: $/,
+    expect(asked.find((question) => question.includes('may Quorate'))).toMatch(
+      /may Quorate fail over automatically\?.* \[yes, recommended\]: $/,
     );
     expect(readFleetsFile(join(folder, 'fleets.yml'))).toMatchObject([
       {

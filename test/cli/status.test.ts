@@ -47,7 +47,7 @@ describe('quorate status', () => {
         'api  Quorate for 2h 00m',
         'now        monitoring',
         'you        nothing to do',
-        'because    2 of 2 seats are held',
+        'because    2 of 2 member slots are filled',
         '',
         'node                 address          condition    since',
         'i-0a1b2c3d4e5f60001  10.77.1.4        Healthy      2h 00m',

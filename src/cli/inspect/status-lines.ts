@@ -111,7 +111,10 @@ const reasonLines = (state: State, nowMs: number): readonly string[] => {
   const { seats } = activeSide(state);
   const held = seats.filter(({ instanceId }) => instanceId !== null).length;
   return [
-    ...labelled('because', summary?.because ?? `${held} of ${seats.length} seats are held`),
+    ...labelled(
+      'because',
+      summary?.because ?? `${held} of ${seats.length} member slots are filled`,
+    ),
     ...(summary === undefined || summary.holds.length === 0
       ? []
       : heldLines('blocked by', summary.holds, nowMs)),

@@ -58,7 +58,7 @@ const fleetLines = (fleet: Fleet, terminal: Terminal): readonly string[] => {
     `  lost         ${place}, ${how} (failover: ${policy.failover})`,
     ...(routing === null ? [] : [`  led by       ${ledBy(routing)}`]),
     ...besideWords(fleet),
-    `  at most      ${policy.seatKillsMax} per seat in ${formatDuration(policy.seatBudgetWindowMs)}, ${policy.fleetKillsMax} in ${formatDuration(policy.fleetBudgetWindowMs)}`,
+    `  at most      ${policy.seatKillsMax} per member slot in ${formatDuration(policy.seatBudgetWindowMs)}, ${policy.fleetKillsMax} in ${formatDuration(policy.fleetBudgetWindowMs)}`,
   ];
 };
 

@@ -83,21 +83,17 @@ const sideFields = (answers: Answers): readonly Field[] => {
   const begins: Field = [
     'failover',
     failover,
-    'When the majority is lost. act: the failover begins by itself. tell: it waits for a person to order it, also at night.',
+    'When quorum is lost. act: the failover starts automatically. tell: Quorate pages and waits for an operator.',
   ];
   if (standby === '') return [begins];
   const names = namesIn(maps);
-  const sessions: Field = [
-    'sessions',
-    { maps: names },
-    'Maps that are carried to the new cluster.',
-  ];
+  const sessions: Field = ['sessions', { maps: names }, 'Maps that are copied to the new cluster.'];
   return [
     begins,
     [
       'standby',
       { group: standby, cluster: standbyCluster },
-      'Where a new cluster forms then: a group with no instances, whose members have another cluster name.',
+      'The failover target: an empty group whose members use a different cluster name.',
     ],
     ['routing', { listener }, 'The listener that leads users to one of the two groups.'],
     ...(names.length === 0 ? [] : [sessions]),

@@ -88,7 +88,7 @@ const askPerson = async (aws: KnownAws | null, terminal: Session): Promise<Answe
   const version = await ask('The line of Hazelcast: 2.x, 3.x, 4.x or 5.x', '5.x');
   const cluster = await ask("Hazelcast's cluster name", 'dev');
   const standby = await ask(
-    'A second group to move to when the majority is lost, if there is one',
+    'A standby group to fail over to when quorum is lost, if there is one',
     '',
   );
   const side = standby === '' ? NO_SIDE : await askSide(ask, around);
@@ -115,16 +115,16 @@ const NO_SIDE = { standbyCluster: '', listener: '', maps: '' };
 const askSide = async (ask: Ask, around: Surroundings | null): Promise<typeof NO_SIDE> => ({
   standbyCluster: await ask("Hazelcast's cluster name there, another one", 'green'),
   listener: await ask(
-    'The ARN of the listener that leads users to one of the groups',
+    'The ARN of the listener that routes traffic to one of the groups',
     around?.listener ?? '',
   ),
-  maps: await ask('Maps with sessions that go along, with commas between', ''),
+  maps: await ask('Session maps to copy in a failover, separated by commas', ''),
 });
 
 const askFailover = async (ask: Ask, hasStandby: boolean): Promise<Answers['failover']> => {
-  const way = hasStandby ? 'move there' : 'rebuild the cluster in place';
+  const way = hasStandby ? 'fail over' : 'rebuild the cluster in place';
   const begins = await ask(
-    `When the majority is lost, may Quorate ${way} by itself? Else it waits for a person, also at night`,
+    `When quorum is lost, may Quorate ${way} automatically? Otherwise it pages and waits for an operator`,
     hasStandby ? 'yes, recommended' : 'no',
   );
   return /^y/i.test(begins) ? 'act' : 'tell';
