@@ -38,13 +38,16 @@ export const alertsOf = (state: State, told: Told, nowMs: number): Alerts => {
     (failover?.begunBy === 'loss' && impactOf(summary, 'quorum') !== undefined);
   // The page for a lost quorum stands for every symptom of it.
   const rest = isLost ? confirmed.filter(({ kind }) => kind === 'unrouted') : confirmed;
+  const others = rest.flatMap((impact) => concernOf(impact, told, nowMs) ?? []);
+  // That page is seconds away while quorum is in doubt, so notifications about single members wait.
+  const isInDoubt = impactOf(summary, 'quorum') !== undefined;
   return {
     urgent: [
       ...(isLost ? [lostQuorum(state)] : []),
       ...rollback(state),
       ...lostSessions(state, told, nowMs),
     ],
-    others: rest.flatMap((impact) => concernOf(impact, told, nowMs) ?? []),
+    others: others.filter((each) => !isInDoubt || each.topic !== 'member' || each.needsPerson),
   };
 };
 

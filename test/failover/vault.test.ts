@@ -82,7 +82,7 @@ describe('a fleet with a vault', () => {
     expect(expected).toMatch(
       /^writes since the latest snapshot, which is [\d.]+ s old; users who logged out since then are logged in again$/,
     );
-    expect(because).toMatch(/the vault: 100 sessions restored/);
+    expect(because).toMatch(/snapshot: 100 sessions restored/);
     expect(ended(played)).toEqual({ active: 'green', serving: 3, left: [] });
   });
 
@@ -141,8 +141,8 @@ describe('a fleet with a vault', () => {
   });
 
   it.each([
-    ['absent', /the vault: 0 sessions restored, it is absent/, 3_000],
-    ['unreadable', /the vault: 0 sessions restored, it is unreadable/, 20_000],
+    ['absent', /snapshot: 0 sessions restored, it is absent/, 3_000],
+    ['unreadable', /snapshot: 0 sessions restored, it is unreadable/, 20_000],
   ] as const)('goes on without what is %s, and says so', async (vault, told, withinMs) => {
     const played = await play({ vault });
     expect(toldBy(played).because).toMatch(told);
