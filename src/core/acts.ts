@@ -159,7 +159,8 @@ type RailId =
   | 'I12'
   | 'I13'
   | 'I14'
-  | 'I15';
+  | 'I15'
+  | 'I16';
 
 /** A safety rule (`rail`) that blocks an action. `untilMs` is when the block ends; `null`: when the situation changes. */
 export interface Hold {

@@ -25,6 +25,7 @@ import {
   type Situation,
   type Tick,
   type Upkeep,
+  watching,
   withBlocks,
 } from './acts.ts';
 import { holdHealthChecks, withSuspensionTakenOver } from './auto-scaling.ts';
@@ -40,7 +41,14 @@ import { planRebuild } from './failover/rebuild.ts';
 import { keepRetained } from './failover/retained.ts';
 import { planGeneration, withVaultReport } from './failover/sessions.ts';
 import { decideOrder } from './orders.ts';
+import {
+  blocksOfBackOff,
+  withAttemptsOf,
+  withBackOff,
+  withoutOldAttempts,
+} from './safety/back-off.ts';
 import { blocksDestruction, blocksPlan } from './safety/gate.ts';
+import { withJoins } from './safety/rate-limit.ts';
 import { blocksAnyAction, blocksEviction } from './safety/rules.ts';
 import { blocksDroppedMember } from './safety/stale-member.ts';
 import { hasRecentFailures } from './side.ts';
@@ -56,10 +64,15 @@ import {
 
 /** Every plan must pass the gate. A plan that does not is dropped entirely, together with its state changes. */
 export const planNext = (situation: Situation): Planned => {
-  const tick = tickOf(situation);
-  const planned = planAll(tick);
+  const { nowMs } = situation.observation;
+  const tick = tickOf({
+    ...situation,
+    state: withJoins(withoutOldAttempts(situation.state, nowMs)),
+  });
+  const planned = withBackOff(tick, planAll(tick));
   const blocks = blocksPlan(situation, planned);
-  return blocks.length === 0 ? planned : holding(tick, situation.state, blocks);
+  const { plan, state } = blocks.length === 0 ? planned : holding(tick, tick.state, blocks);
+  return { plan: withBlocks(plan, blocksOfBackOff(state, nowMs)), state };
 };
 
 export const tickOf = (situation: Situation): Tick => ({
@@ -72,7 +85,8 @@ const planAll = (seen: Tick): Planned => {
   const { fences, acts: kept } = keepFences(seen);
   const vault = withVaultReport(seen.state.vault, seen.observation);
   const tick = { ...seen, state: { ...seen.state, fences, vault } };
-  const planned = withHealthChecks(tick, planGeneration(tick, withRetained(tick, planFleet(tick))));
+  const fleet = withBackOff(tick, planFleet(tick));
+  const planned = withHealthChecks(tick, planGeneration(tick, withRetained(tick, fleet)));
   // An eviction that ends in this tick no longer needs its fence.
   const evictions = evictionsOf(planned.state);
   const acts = kept.filter(
@@ -146,7 +160,10 @@ const planFailover = (tick: Tick, failover: Failover): Planned => {
   const node = planMembers({ ...tick, state: planned.state });
   if (planned.plan.kind === 'watch') return node;
   if (node.plan.kind !== 'act')
-    return { ...planned, plan: withBlocks(planned.plan, blocksOf(node.plan)) };
+    return {
+      state: withAttemptsOf(node.state, planned.state),
+      plan: withBlocks(planned.plan, blocksOf(node.plan)),
+    };
   // The failover's actions for this tick are dropped, so the state must not record a newly started replication job.
   const { courier } = failover;
   return { ...node, state: { ...node.state, failover: { ...next, courier } } };
@@ -159,10 +176,11 @@ const planMembers = (given: Tick): Planned => {
   if (planned.plan.kind === 'act' && planned.plan.lastLook) return planned;
   const finished = finish(tick, planned.state);
   const kept = keepAsides(tick, finished.state);
-  return {
+  // An action that only waits must not take the tick from a failover's steps.
+  return withBackOff(tick, {
     plan: withUpkeep(withUpkeep(planned.plan, finished), kept),
     state: { ...finished.state, aside: kept.aside },
-  };
+  });
 };
 
 /** Continues the eviction in flight, or starts the next one, or else plans a graceful replacement. */
@@ -184,14 +202,16 @@ const planMember = (tick: Tick): Planned => {
       ...blocksDestruction(tick, node.instanceId),
     ],
   }));
-  const unblocked = judged.find(({ holds }) => holds.length === 0);
-  if (unblocked !== undefined) return startEviction(tick, unblocked.node);
+  // An eviction that backs off is not begun, and the next member has its turn.
+  let waiting = state;
+  for (const { node } of judged.filter(({ holds }) => holds.length === 0)) {
+    const begun = startEviction({ ...tick, state: waiting }, node);
+    if (inFlightOf(begun.state) !== null) return begun;
+    waiting = begun.state;
+  }
+  const blocks = judged.flatMap(({ holds }) => holds);
   if (judged.length > 0)
-    return holding(
-      tick,
-      state,
-      judged.flatMap(({ holds }) => holds),
-    );
+    return { state: waiting, plan: withBlocks(watching(tick, waiting).plan, blocks) };
   const planned = planReplacement(tick);
   const left = nodes.filter(({ isLeftToPeople }) => isLeftToPeople === true);
   return planned.plan.kind === 'watch' && left.length > 0

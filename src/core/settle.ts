@@ -11,7 +11,8 @@ import { withCourierOutcome } from './failover/sessions.ts';
 import { runTimers, STOPPED_TIMERS } from './judge/timers.ts';
 import { isSame } from './observation.ts';
 import type { Policy } from './policy.ts';
-import { activeSide, asUnconfirmed, type Eviction, rungOf, type State, withNode } from './state.ts';
+import { withKill } from './safety/rate-limit.ts';
+import { activeSide, asUnconfirmed, type Eviction, type State, withNode } from './state.ts';
 
 /** @param policy sets how long the kill history is kept for the rate limit */
 export const settle = (policy: Policy, state: State, outcome: Outcome, nowMs: number): State => {
@@ -95,17 +96,4 @@ const withGoodRound = (
   if (node === undefined) return state;
   const { owed } = runTimers(policy, node, { verdict: 'works', byObserver: [] }, nowMs);
   return withNode(state, instanceId, { ...STOPPED_TIMERS, owed });
-};
-
-/** Adds an eviction's kill to the kill history, exactly once. */
-const withKill = (policy: Policy, state: State, eviction: Eviction, nowMs: number): State => {
-  const { instanceId, startedAtMs, failingSinceMs } = eviction;
-  const keptMs = Math.max(policy.seatBudgetWindowMs, policy.fleetBudgetWindowMs, policy.cooldownMs);
-  const kill = rungOf(eviction, 'kill');
-  // A kill older than the history was already counted, and may have expired from it.
-  if (kill === undefined || nowMs - kill.startedAtMs >= keptMs) return state;
-  if (state.kills.some((each) => isSame(eviction)(each) && each.atMs >= startedAtMs)) return state;
-  const seat = activeSide(state).seats.find(isSame(eviction))?.seat ?? null;
-  const kills = state.kills.filter(({ atMs }) => nowMs - atMs < keptMs);
-  return { ...state, kills: [...kills, { atMs: nowMs, seat, instanceId, failingSinceMs }] };
 };

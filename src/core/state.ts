@@ -6,6 +6,7 @@
  */
 
 import * as v from 'valibot';
+import { Attempt, FailedLaunches } from './attempts.ts';
 import { Incident, Summary, Told } from './history.ts';
 import {
   Address,
@@ -169,6 +170,8 @@ const Kill = v.looseObject({
   instanceId: InstanceId,
   /** When the victim began to fail; absent in rows of earlier versions. */
   failingSinceMs: v.exactOptional(Ms),
+  /** The victim had never joined the cluster, so the kill counts against no limit. */
+  isFailedLaunch: OptionalTrue,
 });
 export type Kill = DataOf<typeof Kill>;
 
@@ -475,6 +478,8 @@ export const FleetMemory = v.looseObject({
   still: v.optional(v.nullable(Still), null),
   asked: v.exactOptional(v.array(AskedHost)),
   kills: v.array(Kill),
+  failedLaunches: v.exactOptional(FailedLaunches),
+  attempts: v.exactOptional(v.array(Attempt)),
   remedy: v.exactOptional(Remedy),
   retirement: v.optional(v.nullable(Retirement), null),
   /** No graceful replacement starts before this time, because the last one could not get a spare. */

@@ -25,6 +25,7 @@ import { lastQuestions } from '../core/judge/questions.ts';
 import { usersFailSince } from '../core/judge/users.ts';
 import type { InstanceId, Observation, SideName, Target } from '../core/observation.ts';
 import type { Policy } from '../core/policy.ts';
+import { withAttempts } from '../core/safety/back-off.ts';
 import { settle } from '../core/settle.ts';
 import { activeSide, type State } from '../core/state.ts';
 import { type Stepped, step } from '../core/step.ts';
@@ -110,7 +111,7 @@ export const tick = async (context: TickContext, held: Held): Promise<Ticked> =>
   const outcome = await act(context, isNew, committed, plan);
   const state = withCommands(committed.state, await asking);
   const settled = settle(policy, state, outcome, deps.clock.nowMs());
-  const told = tellPeople(telling, settled);
+  const told = tellPeople(telling, withAttempts(settled, plan, outcome, observation.nowMs));
   const saved = await saveOutcome(context, committed, told.state);
   return { held: saved, report: report(outcome, told.state, saved === null ? null : told.message) };
 };

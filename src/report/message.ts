@@ -446,13 +446,15 @@ const responseWords = ({ atMs, nodes }: Told, { state, holds }: Message): string
   const shown = holds.filter(
     (each) => !isFleetBlocked || each.instanceId === null || protectsData(each),
   );
-  if (shown.length > 0) return holdsStill(shown, atMs);
   const eviction = evictionsOf(state).findLast(({ evictedAtMs }) => evictedAtMs === null);
+  // An eviction goes on while its actions back off.
+  const isRetrying = eviction !== undefined && holds.every(({ rail }) => rail === 'I16');
+  if (shown.length > 0 && !isRetrying) return holdsStill(shown, atMs);
   if (eviction !== undefined) {
     const failed = eviction.rungs
       .filter(({ outcome }) => outcome === 'failed')
       .map(({ rung, detail }) => `${rung} failed${detail === '' ? '' : ` (${detail})`}`);
-    return [describeEviction(eviction), ...failed].join('; ');
+    return [describeEviction(eviction), ...failed, ...heldWords(holds, atMs)].join('; ');
   }
   return nodes.some(({ condition }) => condition === 'Starting')
     ? 'is waiting for new members to start'

@@ -86,12 +86,16 @@ const tellOfIncident = (tick: Tick, { told: before, ...state }: State): Telling 
     planned: planned.state,
     pause,
   };
-  const topics = added(known.topics, [key, ...covers, ...(moment === 'person' ? [PAGED] : [])]);
+  // A page that names an action in back-off stands for the page that this block would cause later.
+  const paged = [PAGED, ...blocks.filter(({ rail }) => rail === 'I16').map(keyOf)];
+  const topics = added(known.topics, [key, ...covers, ...(moment === 'person' ? paged : [])]);
   return {
     state: isOver ? state : { ...state, told: { ...told, sinceMs, atMs: nowMs, topics, victims } },
     message,
   };
 };
+
+const keyOf = ({ rail, instanceId }: Hold): string => `${rail} ${instanceId ?? ''}`;
 
 const isRecovered = (tick: Tick, state: State, { topics }: Told): boolean => {
   const { observation, stepped } = tick;
@@ -222,7 +226,7 @@ const heldBy = (
   const isSure = isLost ? policy.failover === 'tell' && ofFleet.length > 0 : needsPerson;
   if (heldForMs < (isSure ? HELD_MS : SOON_MS)) return null;
   if (isLost) return { ...lostQuorum(state), holds };
-  const key = `${first.rail} ${first.instanceId ?? ''}`;
+  const key = keyOf(first);
   const covers = needsPerson ? memberKeys(summary) : [];
   return { topic: 'held', key, covers, needsPerson, holds };
 };

@@ -17,6 +17,7 @@ import {
   type Target,
   targetOf,
 } from '../observation.ts';
+import { withAttemptsOf, withBackOff, withoutAttempts } from '../safety/back-off.ts';
 import { blocksDestruction } from '../safety/gate.ts';
 import { blocksReplacement } from '../safety/operator-intent.ts';
 import { symptomOf } from '../safety/remedy.ts';
@@ -54,7 +55,8 @@ type Origin = Pick<Eviction, 'begunBy' | 'orderId'>;
 /** Begins an eviction with a new fence number, a record and the first steps. */
 export const beginEviction = (tick: Tick, node: Diagnosis, how: Origin): Planned => {
   const reason = how.begunBy === 'tolerance' ? 'evict' : `evict, by ${how.begunBy}`;
-  return evict(tick, recordOf(tick, node, how), reason);
+  const state = how.begunBy === 'order' ? withoutAttempts(tick.state, node.instanceId) : tick.state;
+  return evict({ ...tick, state }, recordOf(tick, node, how), reason);
 };
 
 /**
@@ -126,10 +128,12 @@ const planOfStep = (tick: Tick, step: Step): Planned => {
   };
   const { acts, lastLook, reason } = step;
   if (acts.length === 0) return watching(tick, next);
-  return {
-    plan: { kind: 'act', acts, lastLook, reason, nextCheckAtMs: tick.nextCheckAtMs },
-    state: next,
-  };
+  const plan = { kind: 'act', acts, lastLook, reason, nextCheckAtMs: tick.nextCheckAtMs } as const;
+  const due = withBackOff(tick, { plan, state: next });
+  if (due.plan.kind === 'act') return due;
+  // Nothing is tried, so neither a new eviction nor a new fence is recorded.
+  const isKnown = state.evictions.some((each) => each.fence === eviction.fence);
+  return watching(tick, withAttemptsOf(due.state, isKnown ? withEviction(state, eviction) : state));
 };
 
 const withFence = (fences: readonly Fence[], fence: Fence | null): readonly Fence[] =>

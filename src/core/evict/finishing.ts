@@ -25,6 +25,7 @@ import {
 import { isRefusal } from '../judge/process.ts';
 import { findingsOf } from '../judge/round.ts';
 import { isIndependentlyConfirmed } from '../judge/witnesses.ts';
+import { isBackingOff } from '../safety/back-off.ts';
 import { blocksKept } from '../safety/operator-intent.ts';
 import { type Diagnosis, type Eviction, isEvictable, rungOf, type State } from '../state.ts';
 import { isWaitedFor } from './aside.ts';
@@ -39,7 +40,10 @@ export const release = (tick: Tick): Tick => {
   const { state } = tick;
   const { retirement } = state;
   const inFlight = inFlightOf(state);
-  if (inFlight === null || inFlight.confirmedAtMs === null) return tick;
+  if (inFlight === null) return tick;
+  // An unconfirmed eviction takes nothing from the cluster. While its undo or its final check backs off, others may go first.
+  const isWaiting = inFlight.confirmedAtMs === null;
+  if (isWaiting && !isBackingOff(state, inFlight.instanceId)) return tick;
   // A graceful replacement counts as one operation, from launching the spare until no member lists the victim.
   if (retirement !== null && !isPermanentlyOut(tick, inFlight)) return tick;
   const { plan } = planEviction(tick, inFlight);
@@ -50,7 +54,7 @@ export const release = (tick: Tick): Tick => {
     blocksKept(tick.observation.inventory, inFlight.instanceId).length > 0 ||
     blocksOf(plan).some(isGateBlock);
   const isNext = isKillSent(inFlight) && isOtherMemberDue(tick, inFlight);
-  if (!isKept && !isPermanentlyOut(tick, inFlight) && !isNext) return tick;
+  if (!isWaiting && !isKept && !isPermanentlyOut(tick, inFlight) && !isNext) return tick;
   return { ...tick, state: withEviction(state, asFinishing(inFlight)) };
 };
 

@@ -277,7 +277,7 @@ const unconfirmedKillReason = (eviction: Eviction): string =>
 /** Waits for a termination in progress, or retries it if the response was lost or throttled. */
 const followTermination = (eviction: Eviction, rung: Rung, context: EvictionContext): Step => {
   const kind = rung.rung === 'terminate' ? 'terminate' : 'replace';
-  if (kind === 'terminate' && context.nowMs >= rung.deadlineMs) {
+  if (kind === 'terminate' && (context.nowMs >= rung.deadlineMs || rung.outcome === 'failed')) {
     return startTermination(eviction, 'terminate', context);
   }
   if (!hasNoAnswer(rung) || isTerminating(context.instance)) return wait(eviction, context);

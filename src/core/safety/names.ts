@@ -15,6 +15,7 @@ const NAMES: Readonly<Record<Hold['rail'], string>> = {
   I13: 'last copy',
   I14: 'remedy check',
   I15: 'restart grace',
+  I16: 'back-off',
 };
 
 /** For example `rate limit (I9)`. A rule that a later version stored is shown by its number. */

@@ -8,12 +8,14 @@
  *   may be slow for the probers alone.
  * - The limit per member slot (`seat`) stops one replacement after another from being killed. Resuming the eviction of
  *   the same instance does not count.
+ * - Only kills of members that had joined count. Failed launches have an exponential back-off, which ends when any member joins.
  */
-import { type Hold, heldBy, type Situation } from '../acts.ts';
+import { type Hold, heldBy, overrideFor, type Situation } from '../acts.ts';
 import { isIndependentlyConfirmed } from '../judge/witnesses.ts';
 import type { InstanceId } from '../observation.ts';
+import type { Policy } from '../policy.ts';
 import { seconds } from '../seconds.ts';
-import { activeSide, type Kill } from '../state.ts';
+import { activeSide, type Eviction, type Kill, rungOf, type State } from '../state.ts';
 import type { Removal } from './quorum.ts';
 
 export const blocksOverRateLimit = (
@@ -23,14 +25,15 @@ export const blocksOverRateLimit = (
 ): readonly Hold[] => {
   const { policy, state, observation, nodes } = situation;
   const { nowMs } = observation;
-  const incidents = incidentsOf(state.kills);
+  const counted = state.kills.filter(({ isFailedLaunch }) => isFailedLaunch !== true);
+  const incidents = incidentsOf(counted);
   const node = nodes.find((each) => each.instanceId === instanceId);
   const sinceMs = node?.suspicion?.sinceMs;
   const isSame = isSameIncident(incidents.at(-1), sinceMs);
   const skipsCooldown = isSame || (node !== undefined && isIndependentlyConfirmed(situation, node));
   const others = isSame ? incidents.slice(0, -1) : incidents;
   const seat = activeSide(state).seats.find((each) => each.instanceId === instanceId)?.seat ?? null;
-  const bySeat = state.kills.filter(
+  const bySeat = counted.filter(
     (kill) => seat !== null && kill.seat === seat && kill.instanceId !== instanceId,
   );
   const blocksAtLimit = (
@@ -66,7 +69,71 @@ export const blocksOverRateLimit = (
       policy.cooldownMs,
       'the cooldown is running',
     ),
+    ...(isOrdered ? [] : blocksFailedLaunch(situation, instanceId)),
   ];
+};
+
+/** The delay after the first failed launch. It doubles with each further one. */
+const LAUNCH_DELAY_MS = 60_000;
+/** After a rollback, the last instance of the bad release is replaced within this time. */
+const LAUNCH_DELAY_MAX_MS = 1_800_000;
+
+const blocksFailedLaunch = (
+  { state, observation: { nowMs } }: Situation,
+  instanceId: InstanceId,
+): readonly Hold[] => {
+  if (state.failedLaunches === undefined || hasJoined(state, instanceId)) return [];
+  // The eviction that was counted last may be resumed.
+  if (state.kills.at(-1)?.instanceId === instanceId) return [];
+  const { count, lastAtMs } = state.failedLaunches;
+  const delayMs = Math.min(LAUNCH_DELAY_MS * 2 ** (count - 1), LAUNCH_DELAY_MAX_MS);
+  if (nowMs >= lastAtMs + delayMs) return [];
+  const failed = count === 1 ? '1 failed launch was' : `${count} failed launches were`;
+  const reason = `${failed} replaced and no member has joined since, so the next replacement waits ${seconds(delayMs)}`;
+  return [heldBy('I9', `${reason}: ${overrideFor(instanceId)}`, instanceId, lastAtMs + delayMs)];
+};
+
+/** In doubt the member has joined: one that works without giving its uuid leaves no trace of having been in the core. */
+const hasJoined = (state: State, instanceId: InstanceId): boolean => {
+  const node = activeSide(state).nodes[instanceId];
+  if (node === undefined) return true;
+  const { coreUuid, listedSinceMs, hasWorked, uuid } = node;
+  return coreUuid !== null || listedSinceMs !== null || (hasWorked && uuid === null);
+};
+
+/** Counts the kill of an eviction once. */
+export const withKill = (
+  policy: Policy,
+  state: State,
+  eviction: Eviction,
+  nowMs: number,
+): State => {
+  const { instanceId, startedAtMs, failingSinceMs } = eviction;
+  const keptMs = Math.max(policy.seatBudgetWindowMs, policy.fleetBudgetWindowMs, policy.cooldownMs);
+  const rung = rungOf(eviction, 'kill');
+  // An older kill was counted, and may have been forgotten since.
+  if (rung === undefined || nowMs - rung.startedAtMs >= keptMs) return state;
+  if (state.kills.some((each) => each.instanceId === instanceId && each.atMs >= startedAtMs))
+    return state;
+  const seat = activeSide(state).seats.find((each) => each.instanceId === instanceId)?.seat ?? null;
+  const kill = { atMs: nowMs, seat, instanceId, failingSinceMs };
+  const recent = state.kills.filter(({ atMs }) => nowMs - atMs < keptMs);
+  if (hasJoined(state, instanceId)) return { ...state, kills: [...recent, kill] };
+  // An eviction that is begun again is not another launch.
+  const isKnown = recent.some((each) => each.instanceId === instanceId);
+  const count = Math.max(1, (state.failedLaunches?.count ?? 0) + (isKnown ? 0 : 1));
+  const kills = [...recent, { ...kill, isFailedLaunch: true as const }];
+  return { ...state, kills, failedLaunches: { count, lastAtMs: nowMs } };
+};
+
+/** A member that joins shows that launches can succeed again. */
+export const withJoins = (state: State): State => {
+  const { failedLaunches, ...reset } = state;
+  if (failedLaunches === undefined) return state;
+  const { core, nodes } = activeSide(state);
+  return core.some((id) => (nodes[id]?.listedSinceMs ?? 0) > failedLaunches.lastAtMs)
+    ? reset
+    : state;
 };
 
 /** The last kill of each incident, oldest first. */

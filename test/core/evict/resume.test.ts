@@ -263,10 +263,7 @@ describe('a rung that AWS refuses', () => {
     return settle(POLICY, forced.state, no('terminate'), proven.nowMs + 1_000);
   };
 
-  it('is tried again when its deadline is over, not every second', () => {
-    const again = until(refused(), [16, 200], gone);
-    // It needs another last look, and takes its place for that.
-    expect(again?.nowMs).toBe(T0 + 16_000 + POLICY.terminateDeadlineMs);
-    expect(again?.plan).toMatchObject({ lastLook: true, acts: [{ kind: 'terminate' }] });
+  it('is planned again, so that the back-off paces and reports it', () => {
+    expect(acts(until(refused(), [16, 18], gone)!.plan)).toEqual(['terminate']);
   });
 });

@@ -1,0 +1,202 @@
+/**
+ * I16, back-off: an action that is planned again and again is tried ever more rarely, and is reported as a block. This holds whether AWS
+ * refuses the action or accepts it without effect. Planners need not know of it: they plan what is due, and treat an action that is
+ * withheld here like one that was never tried.
+ *
+ * Each action has a record of its own, so one that waits delays no other.
+ */
+import {
+  type Act,
+  blocksOf,
+  type Hold,
+  heldBy,
+  type Outcome,
+  type Plan,
+  type Planned,
+  type Tick,
+  withBlocks,
+} from '../acts.ts';
+import type { Attempt } from '../attempts.ts';
+import type { InstanceId } from '../observation.ts';
+import type { State } from '../state.ts';
+
+/** Attempts without any delay. At one tick a second they outlast the deadlines of a kill and of a fence. */
+const FREE_ATTEMPTS = 10;
+const FIRST_DELAY_MS = 2_000;
+/** A refusal may end at any time, and the action is then late by this much at most. */
+const REFUSED_DELAY_MAX_MS = 30_000;
+/** An action that AWS accepted is unlikely to help when repeated. Fences and suspensions are renewed with 300 s to spare. */
+const ACCEPTED_DELAY_MAX_MS = 120_000;
+/** From this attempt on, about 40 s after the first, the block has no end time, so people are notified of it. */
+const LASTING_ATTEMPTS = 14;
+/** An action that has not been planned for this long starts afresh. The slowest retry of a planner is a courier's, after 20 s. */
+const FORGOTTEN_MS = 30_000;
+/** The block outlasts the pauses in which a planner waits for a host's answer, which take up to 8 s. */
+const SHOWN_MS = 12_000;
+/** These two bound the size of the row. */
+const RECORDS_MAX = 128;
+const DETAIL_MAX = 160;
+
+const FINAL_CHECK = 'final check';
+
+type Action = Pick<Attempt, 'kind' | 'subject' | 'variant' | 'instanceId'>;
+
+const actionOf = (act: Act): Action => {
+  const { kind } = act;
+  const variant = variantOf(act);
+  if ('target' in act) return { ...onInstance(kind, act.target.instanceId), variant };
+  if ('node' in act) return onInstance(kind, act.node.instanceId);
+  return { kind, subject: `the ${act.side} group`, variant, instanceId: null };
+};
+
+const onInstance = (kind: string, instanceId: InstanceId): Action => ({
+  kind,
+  subject: instanceId,
+  variant: '',
+  instanceId,
+});
+
+/** What makes an action a new one. A fence has nothing of the sort, because each attempt to fence a ghost has a new number. */
+const variantOf = (act: Act): string => {
+  if (act.kind === 'kill') return `${act.fence} ${act.startedBeforeMs}`;
+  if (act.kind === 'lift') return `${act.fence} ${act.hosts.join(' ')}`;
+  if ('desired' in act) return `${act.desired}`;
+  return 'processes' in act ? act.processes.join(' ') : '';
+};
+
+/** The final check comes before the first action of its plan, and is about that action's target. */
+const finalCheckOf = (plan: Extract<Plan, { kind: 'act' }>): Action | null => {
+  const [first] = plan.acts;
+  return plan.lastLook && first !== undefined && 'target' in first
+    ? onInstance(FINAL_CHECK, first.target.instanceId)
+    : null;
+};
+
+const isOf =
+  (action: Action) =>
+  ({ kind, subject, variant }: Action): boolean =>
+    kind === action.kind && subject === action.subject && variant === action.variant;
+
+const dueAtMs = ({ count, triedAtMs, refusal }: Attempt): number => {
+  if (count < FREE_ATTEMPTS) return 0;
+  const maxMs = refusal === null ? ACCEPTED_DELAY_MAX_MS : REFUSED_DELAY_MAX_MS;
+  return triedAtMs + Math.min(FIRST_DELAY_MS * 2 ** (count - FREE_ATTEMPTS), maxMs);
+};
+
+const withRecords = (state: State, attempts: readonly Attempt[]): State => {
+  const { attempts: _, ...rest } = state;
+  return attempts.length === 0 ? rest : { ...rest, attempts };
+};
+
+/** Keeps the notes of `withBackOff` when the rest of a planned state is dropped. */
+export const withAttemptsOf = ({ attempts = [] }: State, state: State): State =>
+  withRecords(state, attempts);
+
+/** An operator's command is tried at once. */
+export const withoutAttempts = (state: State, instanceId: InstanceId): State =>
+  withRecords(state, state.attempts?.filter((each) => each.instanceId !== instanceId) ?? []);
+
+export const withoutOldAttempts = (state: State, nowMs: number): State =>
+  state.attempts === undefined
+    ? state
+    : withRecords(
+        state,
+        state.attempts.filter(({ plannedAtMs }) => nowMs - plannedAtMs < FORGOTTEN_MS),
+      );
+
+/** Removes the actions that are not due yet, and notes that they are still wanted. A final check that waits removes all of them. */
+export const withBackOff = ({ observation: { nowMs } }: Tick, planned: Planned): Planned => {
+  const { plan, state } = planned;
+  const { attempts } = state;
+  if (plan.kind !== 'act' || attempts === undefined) return planned;
+  const isWaiting = (action: Action): boolean =>
+    attempts.some((each) => isOf(action)(each) && nowMs < dueAtMs(each));
+  const check = finalCheckOf(plan);
+  const acts =
+    check !== null && isWaiting(check) ? [] : plan.acts.filter((act) => !isWaiting(actionOf(act)));
+  const wanted = [...plan.acts.map(actionOf), ...(check === null ? [] : [check])];
+  const noted = attempts.map((each) =>
+    wanted.some(isOf(each)) ? { ...each, plannedAtMs: nowMs } : each,
+  );
+  const idle: Plan = { kind: 'watch', nextCheckAtMs: plan.nextCheckAtMs };
+  return {
+    state: withRecords(state, noted),
+    plan: acts.length > 0 ? { ...plan, acts } : withBlocks(idle, blocksOf(plan)),
+  };
+};
+
+/** Whether an action on this instance has used up its attempts without delay. */
+export const isBackingOff = ({ attempts = [] }: State, instanceId: InstanceId): boolean =>
+  attempts.some((each) => each.instanceId === instanceId && each.count >= FREE_ATTEMPTS);
+
+/** One block for each action that backs off. It stays while the action is retried, so that it lasts long enough to be reported. */
+export const blocksOfBackOff = ({ attempts = [] }: State, nowMs: number): readonly Hold[] =>
+  attempts
+    .filter(({ count, plannedAtMs }) => count >= FREE_ATTEMPTS && nowMs - plannedAtMs < SHOWN_MS)
+    .map((attempt) => {
+      const { kind, subject, instanceId, refusal, count } = attempt;
+      const result = refusal === null ? 'has had no effect' : `keeps failing (${refusal})`;
+      const reason = `${kind} for ${subject} ${result} and is retried with back-off`;
+      const untilMs = count < LASTING_ATTEMPTS ? Math.max(nowMs, dueAtMs(attempt)) : null;
+      return heldBy('I16', reason, instanceId, untilMs);
+    });
+
+/** An action that is undone has had its effect, and may be needed again at once. A lifted fence has not: it did not help. */
+const OPPOSITES: readonly (readonly string[])[] = [
+  ['suspend', 'unsuspend'],
+  ['deregister', 'register'],
+  ['preview', 'endPreview'],
+  ['enterStandby', 'exitStandby'],
+];
+
+const undoes = (action: Action, { kind, subject }: Action): boolean =>
+  subject === action.subject &&
+  kind !== action.kind &&
+  OPPOSITES.some((pair) => pair.includes(kind) && pair.includes(action.kind));
+
+type Tried = Action & Pick<Attempt, 'refusal'>;
+
+const triedIn = (plan: Extract<Plan, { kind: 'act' }>, outcome: Outcome): readonly Tried[] => {
+  if (outcome.kind === 'stoodDown') return [];
+  if (outcome.kind === 'prevented') {
+    if (outcome.rail === 'lease') return [];
+    const check = finalCheckOf(plan);
+    const actions = check === null ? plan.acts.map(actionOf) : [check];
+    return actions.map((action) => ({ ...action, refusal: outcome.reason }));
+  }
+  return plan.acts.flatMap((act, at) => {
+    const result = outcome.outcomes[at];
+    if (result === undefined) return [];
+    const refusal = result.outcome === 'done' ? null : result.detail || result.outcome;
+    return [{ ...actionOf(act), refusal }];
+  });
+};
+
+/** Counts what a plan has tried. Several calls for one action in one tick are one attempt. */
+export const withAttempts = (
+  state: State,
+  plan: Extract<Plan, { kind: 'act' }>,
+  outcome: Outcome,
+  nowMs: number,
+): State => {
+  const { attempts = [] } = state;
+  // A snapshot is periodic by design, at the interval that the fleets file sets.
+  const tried = triedIn(plan, outcome).filter(
+    (each, at, all) => each.kind !== 'keep' && all.findIndex(isOf(each)) === at,
+  );
+  const passed = outcome.kind === 'prevented' ? null : finalCheckOf(plan);
+  const others = attempts.filter(
+    (each) =>
+      !(passed !== null && isOf(passed)(each)) &&
+      !tried.some((one) => isOf(one)(each) || (one.refusal === null && undoes(one, each))),
+  );
+  const counted = tried.map((each) => ({
+    ...each,
+    refusal: each.refusal?.slice(0, DETAIL_MAX) ?? null,
+    count: (attempts.find(isOf(each))?.count ?? 0) + 1,
+    triedAtMs: nowMs,
+    plannedAtMs: nowMs,
+  }));
+  const all = [...others, ...counted].toSorted((a, b) => b.count - a.count);
+  return withRecords(state, all.slice(0, RECORDS_MAX));
+};
