@@ -34,10 +34,10 @@ const STANDBY = {
   'short name': 'shop',
   'Auto Scaling group': 'shop-blue',
   'cluster name [dev]': 'blue',
-  'second group': 'shop-green',
+  'standby group': 'shop-green',
   'cluster name there': 'green',
   'ARN of the listener': LISTENER,
-  'Maps with sessions': 'sessions, carts',
+  'Session maps': 'sessions, carts',
 };
 
 describe('quorate init', () => {
@@ -85,7 +85,7 @@ describe('quorate init', () => {
   it('lets a person begin it when that is the answer', async () => {
     const folder = newFolder();
 
-    await init(folder, { ...STANDBY, 'by itself?': 'no' });
+    await init(folder, { ...STANDBY, 'automatically?': 'no' });
 
     expect(readFleetsFile(join(folder, 'fleets.yml'))).toMatchObject([
       { policy: { failover: 'tell' } },
