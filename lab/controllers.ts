@@ -30,17 +30,17 @@ export const WATCHES: Readonly<Record<Controller, Watch>> = {
   },
   off: {
     heading: 'Without Quorate',
-    note: 'No controller: Auto Scaling and the load balancer are on their own.',
+    note: 'No controller: only Auto Scaling and the load balancer.',
     world: {},
   },
   'aws-only': {
     heading: "With Auto Scaling's health checks alone",
-    note: `Auto Scaling replaces what the load balancer finds unhealthy: GET /health on the application, every 5 s, twice. A newcomer has ${GRACE_PERIOD_S} s to start.`,
+    note: `Auto Scaling replaces instances that fail the ELB health check: GET /health on the application, every 5 s, twice. The grace period is ${GRACE_PERIOD_S} s.`,
     world: ELB_CHECKS,
   },
   'aws-only-deep': {
     heading: "With Auto Scaling's health checks on Hazelcast's own health",
-    note: `Auto Scaling replaces what the load balancer finds unhealthy: GET /hazelcast/health on the member, every 5 s, twice. A newcomer has ${GRACE_PERIOD_S} s to start.`,
+    note: `Auto Scaling replaces instances that fail the ELB health check: GET /hazelcast/health on the member, every 5 s, twice. The grace period is ${GRACE_PERIOD_S} s.`,
     world: {
       ...ELB_CHECKS,
       healthCheck: { port: PLAN.memberPort, path: '/hazelcast/health' },
@@ -48,7 +48,7 @@ export const WATCHES: Readonly<Record<Controller, Watch>> = {
   },
   detach: {
     heading: 'With a function that detaches unhealthy instances',
-    note: "The idea of AWS's sample remediation: once a minute a function detaches what the load balancer finds unhealthy, one instance in ten, at least one; Auto Scaling launches another in its place.",
+    note: "Modeled on AWS's sample remediation: once a minute, a function detaches unhealthy targets (one instance in ten, at least one), and Auto Scaling replaces them.",
     world: {},
   },
 };

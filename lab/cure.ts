@@ -46,12 +46,12 @@ export const watchCure = async (
   const tellGone = once(() =>
     story.note(
       cure.victims.length === 1
-        ? "The victim is out of every survivor's member list."
-        : "The victims are out of every survivor's member list.",
+        ? "The failed member is out of every peer's member list."
+        : "The failed members are out of every peer's member list.",
     ),
   );
   const tellRoute = routeTeller(story, stage);
-  const tellRelief = once(() => story.note("Users' calls have succeeded for three seconds."));
+  const tellRelief = once(() => story.note('Requests have succeeded for three seconds.'));
   let recoveredAtMs: number | null = null;
   while (Date.now() - cure.faultAtMs < cure.capMs) {
     await sleep(LOOK_EVERY_MS);
@@ -64,7 +64,7 @@ export const watchCure = async (
     cure.newcomers.look();
     if (recoveredAtMs === null && isRecovered(stage, cure)) {
       recoveredAtMs = Date.now();
-      story.note(`Recovered: ${cure.size} nodes work together, in service.`);
+      story.note(`Recovered: ${cure.size} members are healthy and in service.`);
     }
     const calmForMs = Date.now() - (recoveredAtMs ?? Infinity);
     const isCalm = calmForMs >= CALM_AFTER_MS && Date.now() - cure.faultAtMs >= cure.watchMs;
@@ -97,7 +97,7 @@ const routeTeller = (story: Story, { routing }: Stage): (() => boolean) => {
   let told = first;
   return () => {
     const now = routing.now();
-    if (now !== told) story.note(`Users are sent to ${now ?? 'more than one side'} now.`);
+    if (now !== told) story.note(`Traffic is now routed to ${now ?? 'more than one group'}.`);
     told = now;
     return now !== first;
   };

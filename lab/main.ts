@@ -82,7 +82,7 @@ const main = async (): Promise<number> => {
   const endings = await playAll(playable, options);
   const surplus = options.scenario === 'all' ? surplusRights(resultsOf(endings)) : [];
   if (endings.length > 1) console.log(`\n${tallyOf(endings).join('\n')}`);
-  for (const problem of surplus) console.error(`rights: ${problem}`);
+  for (const problem of surplus) console.error(`IAM permissions: ${problem}`);
   const isCured = endings.every(({ problems }) => problems.length === 0);
   return isCured && surplus.length === 0 ? 0 : 1;
 };

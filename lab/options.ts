@@ -27,7 +27,7 @@ export interface LabOptions {
   readonly untuned?: boolean;
 }
 
-/** How long a run without Quorate is watched after the fault: what AWS does takes minutes, and the incident's took five. */
+/** How long a run without Quorate continues after the fault: what AWS does takes minutes, and the incident's took five. */
 export const OFF_CAP_S: Readonly<Record<Controller, number>> = {
   on: 0,
   off: 60,
@@ -47,13 +47,10 @@ const LONGEST_CAP_S = OFF_CAP_S['aws-only'];
 /** Prints help or the mistake and ends the process with 0 or 2. */
 export const readLabOptions = (argv: readonly string[]): LabOptions => {
   const program = new Command('npm run lab --')
-    .description('Plays faults on real Hazelcast members behind the AWS wire protocol.')
+    .description('Injects faults into real Hazelcast members behind an emulated AWS endpoint.')
     .argument('<scenario>', 'a scenario, "all", "list", or "cloud": a region to deploy into')
     .addOption(
-      new Option(
-        '--controller <who>',
-        'what watches: Quorate, nothing, or what teams have today (lab/controllers.ts)',
-      )
+      new Option('--controller <who>', 'Quorate, no controller, or a baseline (lab/controllers.ts)')
         .choices([...CONTROLLERS])
         .default('on'),
     )
@@ -62,28 +59,33 @@ export const readLabOptions = (argv: readonly string[]): LabOptions => {
         .choices(['careful', 'balanced', 'eager'])
         .default('balanced'),
     )
-    .option('--runs <n>', 'how often', count, 1)
+    .option('--runs <n>', 'number of runs', count, 1)
     .option(
       '--heartbeat <s>',
-      "Hazelcast's max.no.heartbeat.seconds (default: 300, the incident's, where a scenario has no other)",
+      "Hazelcast's max.no.heartbeat.seconds (default: the scenario's value, or 300 as in the incident)",
       count,
     )
-    .option('--ssm-delay <ms>', 'SSM: to dispatch, and again to report', count, 1_500)
-    .option('--elb', 'Auto Scaling replaces what the load balancer finds unhealthy')
-    .option('--rest-off', "members with their REST API off, as Hazelcast's default is")
+    .option(
+      '--ssm-delay <ms>',
+      'SSM delay, applied to dispatch and again to the result',
+      count,
+      1_500,
+    )
+    .option('--elb', 'Auto Scaling replaces instances that fail the ELB health check')
+    .option('--rest-off', "disable the members' REST API (Hazelcast's default)")
     .option(
       '--tuned',
       'heartbeat every 1 s with a 10 s timeout, ExitOnOutOfMemoryError, and a unit that restarts',
     )
-    .option('--seed <n>', "of the users' choices", count, 1)
+    .option('--seed <n>', 'random seed for simulated users', count, 1)
     .option(
       '--cap <s>',
-      `how long a run without Quorate is watched after the fault (default: ${OFF_CAP_S.off} without a controller, ${LONGEST_CAP_S} with AWS)`,
+      `how long a run without Quorate continues after the fault (default: ${OFF_CAP_S.off} without a controller, ${LONGEST_CAP_S} with AWS)`,
       count,
     )
-    .option('--json <file>', 'write the result, an array for several runs')
-    .option('--port <n>', 'of "cloud": where it answers, at 127.0.0.1', count, PLAN.endpointPort)
-    .option('--untuned', 'of "cloud": settings that nobody has looked at, for quorate audit')
+    .option('--json <file>', 'write the result as JSON (an array for several runs)')
+    .option('--port <n>', 'for "cloud": the endpoint port on 127.0.0.1', count, PLAN.endpointPort)
+    .option('--untuned', 'for "cloud": use untuned settings, to try quorate audit')
     .exitOverride((error) => process.exit(error.exitCode === 0 ? 0 : 2));
   program.parse([...argv], { from: 'user' });
   const [scenario = ''] = program.args;
@@ -116,5 +118,5 @@ const usualCapS = (name: string, controller: Controller): number =>
 /** Why a scenario cannot be played with this controller, in words; `null` when it can. */
 export const refusalOf = (name: string, controller: Controller): string | null =>
   controller === 'aws-only-deep' && lineOf(name) === '2.6'
-    ? `${name}: Hazelcast 2.6 has no health endpoint that a load balancer could ask`
+    ? `${name}: Hazelcast 2.6 has no health endpoint for a load balancer to check`
     : null;

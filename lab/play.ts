@@ -107,9 +107,9 @@ const leadByTwoRules = async ({ region }: Stage): Promise<void> => {
 
 const tellOpening = (story: Story, { scenario, options }: Run, size: number): void => {
   story.phase(`${WATCHES[options.controller].heading} (${scenario.name})`);
-  const software = scenario.line === undefined ? '' : ` of line ${scenario.line}`;
+  const software = scenario.line === undefined ? '' : ` of version ${scenario.line}`;
   story.note(
-    `${size} API servers boot, spread over three zones, each with an embedded Hazelcast member${software}.`,
+    `${size} API servers start in three zones, each with an embedded Hazelcast member${software}.`,
   );
 };
 

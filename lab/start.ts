@@ -17,8 +17,8 @@ import { shortcomings } from './verdict.ts';
 const DEFAULT_SCENARIO = 'hung-member';
 
 const introductionTo = ({ standby }: Scenario): string => `
-The same fault twice: first on its own for 40 s, then with Quorate. Real Hazelcast members, real requests and
-the AWS wire protocol, in namespaces of this machine: nothing here reaches a network or an account.
+The same fault twice: first for 40 s without Quorate, then with it. Real Hazelcast members, real requests and
+the AWS wire protocol, in local namespaces: nothing reaches a network or an AWS account.
 It takes ${standby === undefined ? 'two to three' : 'three to four'} minutes.
 `;
 
@@ -56,7 +56,7 @@ const main = async (): Promise<number> => {
   const on = await rehearseWithFiles(name, { ...options, controller: 'on', build });
   createStory(process.stdout).comparison(off.result, on.result);
   const problems = shortcomings(on.result);
-  for (const problem of problems) console.error(`not cured: ${problem}`);
+  for (const problem of problems) console.error(`not remediated: ${problem}`);
   console.log('\n  Other faults: npm run lab -- list, then npm start -- NAME. Logs: .lab/logs.');
   if (on.report !== null) console.log(`  Report: ${on.report}`);
   return problems.length === 0 ? 0 : 1;

@@ -68,8 +68,8 @@ export const letPass = async (
   await sleep(faultAtMs + scenario.passes.afterMs - Date.now());
   try {
     await scenario.passes.end(stage, cast);
-    story.note('The fault passes by itself.');
+    story.note('The fault clears by itself.');
   } catch {
-    story.note('The fault would have passed by itself now.');
+    story.note('The fault would have cleared by itself now.');
   }
 };

@@ -19,7 +19,7 @@ export const tallyOf = (endings: readonly Ending[]): readonly string[] => {
       const figures = result === null ? 'no result' : figuresOf(result);
       return [`${mark}  ${scenario.padEnd(width)}  ${figures}`, ...problems].join('\n          ');
     }),
-    `${endings.length - failed} of ${endings.length} went as they should`,
+    `${endings.length - failed} of ${endings.length} passed`,
   ];
 };
 
@@ -28,5 +28,5 @@ const figuresOf = ({ faultAtMs, mitigatedAtMs, calls, sessions }: ScenarioResult
     faultAtMs === null || mitigatedAtMs === null
       ? 'never'
       : seconds(Math.max(0, mitigatedAtMs - faultAtMs));
-  return `mitigated ${after.padStart(7)}, ${calls.failed} failed calls, ${sessions.lost} sessions lost`;
+  return `mitigated ${after.padStart(7)}, ${calls.failed} failed requests, ${sessions.lost} sessions lost`;
 };

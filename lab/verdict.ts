@@ -24,23 +24,23 @@ const unmet = (needs: readonly (readonly [boolean, string])[]): readonly string[
 const uncured = (result: ScenarioResult, mayStay: boolean): readonly string[] =>
   unmet([
     [mayStay || result.evictedAtMs !== null, 'the victim is still in the cluster'],
-    [result.mitigatedAtMs !== null, "users' calls still fail"],
+    [result.mitigatedAtMs !== null, 'requests still fail'],
     [mayStay || result.replacedAtMs !== null, 'the instance was not replaced'],
-    [result.recoveredAtMs !== null, 'the fleet is not whole again'],
+    [result.recoveredAtMs !== null, 'the fleet has not recovered'],
   ]);
 
 const meddling = (result: ScenarioResult): readonly string[] =>
   unmet([
-    [result.mitigatedAtMs !== null, "users' calls still fail"],
-    [result.recoveredAtMs !== null, 'the fleet is not whole again'],
+    [result.mitigatedAtMs !== null, 'requests still fail'],
+    [result.recoveredAtMs !== null, 'the fleet has not recovered'],
     [
       result.acts.length === 0,
-      `it should have held still, and did: ${result.acts.map(({ kind }) => kind).join(', ')}`,
+      `expected no action, but Quorate took: ${result.acts.map(({ kind }) => kind).join(', ')}`,
     ],
   ]);
 
 const failing = ({ calls }: ScenarioResult): readonly string[] =>
-  unmet([[calls.failed === 0, `${calls.failed} calls failed, and none may`]]);
+  unmet([[calls.failed === 0, `${calls.failed} requests failed, expected none`]]);
 
 /** @param bringsBack sessions that came back are counted, and expected */
 const harm = (result: ScenarioResult, bringsBack: boolean): readonly string[] =>
@@ -52,5 +52,8 @@ const harm = (result: ScenarioResult, bringsBack: boolean): readonly string[] =>
       bringsBack || result.sessions.resurrected === 0,
       `${result.sessions.resurrected} ended sessions came back`,
     ],
-    [result.railsBroken.length === 0, `rails were broken: ${result.railsBroken.join(', ')}`],
+    [
+      result.railsBroken.length === 0,
+      `safety rules were violated: ${result.railsBroken.join(', ')}`,
+    ],
   ]);

@@ -22,21 +22,21 @@ import { TOGETHER } from './together.ts';
 import { totalLossVault } from './vault.ts';
 
 export const THEMES: readonly Theme[] = [
-  { title: "The incident's own software", scenarios: INCIDENT },
-  { title: 'A member goes bad', scenarios: SINGLE_NODE },
-  { title: 'Several members go bad', scenarios: TOGETHER },
-  { title: 'A member is started again', scenarios: RESTARTS },
-  { title: 'A person takes a member out of the group', scenarios: TAKEN_OUT },
-  { title: 'A host goes bad or away', scenarios: HOST },
-  { title: 'Links are cut between members, or to probers', scenarios: CUT_OFF },
-  { title: 'SSM does not do its part', scenarios: SSM },
+  { title: 'The original incident (Hazelcast 2.6)', scenarios: INCIDENT },
+  { title: 'One member fails', scenarios: SINGLE_NODE },
+  { title: 'Several members fail', scenarios: TOGETHER },
+  { title: 'A member restarts', scenarios: RESTARTS },
+  { title: 'An operator removes an instance from the group', scenarios: TAKEN_OUT },
+  { title: 'A host fails or is retired', scenarios: HOST },
+  { title: 'Network partitions between members or probers', scenarios: CUT_OFF },
+  { title: 'SSM fails', scenarios: SSM },
   { title: 'AWS or the controller fails as well', scenarios: DISTURBED },
-  { title: 'No watcher, until an alarm or a person calls', scenarios: DOORS },
-  { title: 'The quorum is lost, or everything', scenarios: [...QUORUM, totalLossVault] },
-  { title: 'A fleet moves to its other side', scenarios: MOVING },
-  { title: 'No member may be touched', scenarios: SPARE },
+  { title: 'The schedule is down: alarms and operator commands', scenarios: DOORS },
+  { title: 'Quorum loss and total loss', scenarios: [...QUORUM, totalLossVault] },
+  { title: 'Failover and switchover', scenarios: MOVING },
+  { title: 'No member may be evicted', scenarios: SPARE },
   { title: 'Replacing members would lose data', scenarios: BOUNDED_HARM },
-  { title: 'What people are told', scenarios: [...PAGED, databaseDown] },
+  { title: 'Notifications', scenarios: [...PAGED, databaseDown] },
 ];
 
 export const SCENARIOS: readonly Scenario[] = THEMES.flatMap(({ scenarios }) => scenarios);

@@ -40,11 +40,11 @@ const CUT_MS = 48_000;
 
 const onlyOneZoneSeen: Scenario = {
   name: 'one-zone-seen',
-  title: 'One prober is blind, and the zone of the other one is cut off',
+  title: "One prober is down, and the other prober's zone is isolated",
   story:
-    'The zone of one prober loses its links to the other zones, and Lambda cannot run the other prober. What is left to see is one member, ' +
-    'which misses all others, and every server fails its health check, because calls wait for data beyond the cut. But two of three members ' +
-    'work on the other side: who replaces them destroys the healthy majority. Quorate must name the zone and do nothing.',
+    "One prober's zone is isolated, and Lambda cannot run the other prober. Quorate sees one member, which reaches no peer, and every " +
+    'server fails its health check because requests wait for data across the partition. The other two members are healthy, so replacing ' +
+    'them would destroy the quorum. Quorate must report the zone and take no action.',
   evidence: 'silence',
   removesItself: false,
   strikes: 'none',
@@ -76,11 +76,11 @@ const zoneBeside = (stage: Stage, { victim }: Cast): Zone =>
 const pauseBesideCutZone: Scenario = {
   ...hang,
   name: 'pause-beside-cut-zone',
-  title: 'A zone is cut off, and a member elsewhere pauses for 14 seconds',
+  title: 'A zone is isolated, and a member elsewhere pauses for 14 seconds',
   story:
-    'One zone loses its links to the others, with a member and a prober in it. Then a member of another zone stops for 14 s, longer than is ' +
-    'tolerated. To evict it would leave one member that surely works, and one that nobody else reaches: the pause would have cost the ' +
-    'majority. Quorate must hold still, and all three are there in the end.',
+    'A zone with a member and a prober is isolated. Then a member in another zone pauses for 14 s, longer than the tolerance. Evicting ' +
+    'it would leave one healthy member and one isolated member, which breaks quorum. Quorate must take no action, and all three members ' +
+    'must remain.',
   mustSpare: true,
   disturb: async (stage, cast) => {
     await cutZone(stage, cast, zoneBeside(stage, cast));
@@ -130,10 +130,10 @@ const otherPeersAsked = (played: Played): readonly string[] => {
 const witnessHangs: Scenario = {
   ...hang,
   name: 'witness-hangs',
-  title: 'The only witness for a member that no prober reaches hangs',
+  title: 'The only peer that can confirm an unreachable member hangs',
   story:
-    'No prober reaches one of five members, and its link to one peer is cut. That it works is known from another peer alone, and now that one ' +
-    'hangs. The silence of two peers looks like a proof, and is none: others have to be asked. The one that hangs must go, and no other one.',
+    'No prober reaches one of five members, and its link to one peer is down. Only one other peer confirms that it is healthy, and that ' +
+    'peer now hangs. Two failed peer checks are not proof, so Quorate must ask other peers and evict only the hung member.',
   size: FIVE,
   disturb: async (stage, cast) => {
     const [unreached, witness] = unreachedOf(cast);
@@ -154,11 +154,11 @@ const HANGS_AFTER_MS = 27_000;
 const splitHeldOpen: Scenario = {
   ...hang,
   name: 'split-held-open',
-  title: 'Two of three members lose each other, and the third one hangs',
+  title: 'Two of three members are partitioned, and the third hangs',
   story:
-    'The link between two of three members is cut until they give each other up; just before that the third one hangs. Now each of the two ' +
-    'waits for it, and they do not look for each other before it is gone. Without a majority nobody may be put out on a guess. But this is ' +
-    'none: both work, and both wait for the same one. It must go, and then the two find each other.',
+    'The link between two of three members is down until they drop each other, and the third member hangs just before that. Both wait ' +
+    'for the hung member and cannot merge until it is gone. There is no quorum, but both are healthy and wait for the same member. ' +
+    'Quorate must evict it, so that the two merge.',
   heartbeatS: HEARTBEAT_S,
   // And look for lost parts of their cluster at once, which they do after 2 to 5 min by default.
   javaOptions: [

@@ -31,11 +31,10 @@ const oneOfEach = (played: Played): readonly string[] => [
 const lostReplies: Scenario = {
   ...hang,
   name: 'lost-replies',
-  title: "A member hangs, and AWS's first answers are lost",
+  title: 'A member hangs, and the first AWS responses are lost',
   story:
-    'A member hangs. Each call of the cure (out of the load balancer, kill, replace) is carried out by AWS, but its first ' +
-    'answer never arrives. What happened is unknown, so the world is looked at and the call repeated: the host must ' +
-    'kill once, and Auto Scaling must replace once.',
+    'A member hangs. AWS executes each API call (deregister, kill, replace), but the first response is lost. The outcome is unknown, so ' +
+    'Quorate checks the current state and retries. The host must kill once, and Auto Scaling must replace once.',
   disturb: async ({ region }) => {
     for (const step of LADDER) region.faults.add({ ...step, kind: 'lost-reply', count: 1 });
     await Promise.resolve();
@@ -54,9 +53,9 @@ const throttledLadder: Scenario = {
   name: 'throttled-ladder',
   title: 'A member hangs while AWS throttles',
   story:
-    'A member hangs in an account that is over its request rate. AWS refuses the first two tries of every call of the cure, ' +
-    'and the group and its instances cannot be listed for a moment in between. "Not now" is no failure: the same step is ' +
-    'asked for again at the next tick, and while the inventory is unreadable nothing is done.',
+    'A member hangs in an account that exceeds its API request rate. AWS throttles the first two attempts of every eviction call, and ' +
+    'the group and its instances briefly cannot be listed. Quorate retries the step at the next tick, and takes no action while the ' +
+    'inventory is unreadable.',
   disturb: async ({ region: { faults } }) => {
     const throttle = (step: Step, count: number, onHit = (): void => {}): void =>
       void faults.add({ ...step, kind: 'throttle', count, onHit });
@@ -90,10 +89,10 @@ const WAKE_EVERY_MS = 3_000;
 const twoControllers: Scenario = {
   ...hang,
   name: 'two-controllers',
-  title: 'A member hangs, and controllers are started all the time',
+  title: 'A member hangs while controllers start repeatedly',
   story:
-    'A member hangs while the schedule runs wild: every three seconds another controller is started beside the one that ' +
-    'watches. Each newcomer takes over in turn; there must be one eviction, and each step of it once.',
+    'A member hangs while a faulty schedule starts another controller every three seconds. Each new controller takes over in turn. ' +
+    'There must be one eviction, and each step must run once.',
   disturb: async (stage) => {
     setInterval(() => wake(stage), WAKE_EVERY_MS).unref();
     await Promise.resolve();
@@ -113,11 +112,11 @@ const WAKE_AFTER_DEATH_MS = 2_000;
 const controllerDies: Scenario = {
   ...hang,
   name: 'controller-dies',
-  title: 'A member hangs, and the controller dies twice while it cures',
+  title: 'A member hangs, and the controller crashes twice during the eviction',
   story:
-    'A member hangs. The controller dies between its decision and its first act, so that only its record is left; the next ' +
-    'one dies when it has sent the order to kill, before it notes that it was sent. Each time the following invocation has ' +
-    'to wait until the lease of the dead one is over, then finds the record, looks again and goes on from there.',
+    'A member hangs. The controller crashes after it records its decision and before its first action. The next one crashes after it ' +
+    'sends the kill command and before it records that. Each time, the next invocation must wait for the lease to expire, read the ' +
+    'record, probe again and resume.',
   disturb: async (stage) => {
     const { faults, lambda } = stage.region;
     const die = (): void => {
@@ -155,11 +154,11 @@ const SETTLED_AFTER_MS = 20_000;
 const refreshUnderWay: Scenario = {
   ...hang,
   name: 'refresh-under-way',
-  title: 'A member hangs while Auto Scaling refreshes the instances',
+  title: 'A member hangs during an instance refresh',
   story:
-    'An instance refresh has replaced the first instance and rests before it takes the next. While it rests a member hangs. ' +
-    'It harms all others, so it must be killed; but its instance must be left to the refresh: two that replace instances at ' +
-    'once take too many. When the refresh goes on it replaces that one as well.',
+    'An instance refresh has replaced the first instance and is waiting before the next when a member hangs. The member blocks the ' +
+    'others, so Quorate must kill it. Its instance must be left to the refresh, because concurrent replacements would remove too many. ' +
+    'The refresh replaces it when it continues.',
   // A refresh waits until each instance has drained: five minutes three times.
   drainS: 10,
   prelude: async (stage) => {

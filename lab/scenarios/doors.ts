@@ -42,11 +42,11 @@ const ring = async ({ region: { alarms } }: Stage): Promise<void> => {
 const wokenByAlarm: Scenario = {
   ...hang,
   name: 'woken-by-alarm',
-  title: 'A member hangs while the schedule is down, and an alarm wakes Quorate',
+  title: 'A member hangs while the schedule is down, and an alarm invokes Quorate',
   story:
-    'The scheduler is down and the fleet is not watched when a member hangs. What notices is an alarm: no heart-beat has come ' +
-    'for three minutes. It wakes another function that runs the same loop, sees the member with its own eyes, waits out the ' +
-    'tolerance and cures it, alone. The alarm goes off twice; the second one finds the fleet watched and does nothing.',
+    'A member hangs while the scheduler is down and the fleet is unmonitored. After three minutes without a heartbeat, an alarm invokes ' +
+    'another function that runs the same loop. That function probes the member, waits for the tolerance and evicts it. The alarm fires ' +
+    'twice; the second invocation finds the fleet monitored and does nothing.',
   prelude: silence,
   strike: async (stage, cast) => {
     soon(async () => await ring(stage));
@@ -76,11 +76,11 @@ const ORDERED = 'ordered-eviction';
 
 const orderedEviction: Scenario = {
   name: ORDERED,
-  title: 'A person evicts a member that works, while the schedule is down',
+  title: 'An operator evicts a healthy member while the schedule is down',
   story:
-    'A person wants a member out that works, for reasons that no probe sees, and the fleet is not watched. While it is paused ' +
-    'the order is refused. Once it is resumed, the function that takes orders carries it out itself, without tolerance and ' +
-    'last look, but by every rail. Asked again with the same request id, nothing is done twice.',
+    'An operator evicts a healthy member while the fleet is unmonitored. The command is refused while the fleet is paused. After it is ' +
+    'resumed, the command function runs the eviction itself, without the tolerance and final check but with every safety rule. A retry ' +
+    'with the same request ID repeats nothing.',
   evidence: 'notice',
   removesItself: false,
   strikes: 'member',
@@ -131,11 +131,11 @@ const DRAINED_CAP_MS = 420_000;
 
 const orderedReplacement: Scenario = {
   name: 'ordered-replacement',
-  title: 'A person replaces a member that works, while the schedule is down',
+  title: 'An operator replaces a healthy member while the schedule is down',
   story:
-    'A person orders that a member be replaced in good order, and the fleet is not watched. The function that takes orders ' +
-    'begins it, and answers when its 25 s are up; asked again with the same request id it goes on where it stands. The spare ' +
-    'takes its place, the member hands over its data and stops. Not one call may fail, and no session may be lost.',
+    'An operator requests a graceful replacement while the fleet is unmonitored. The command function starts it and returns after 25 s; ' +
+    'a retry with the same request ID resumes it. The replacement joins, and the member hands over its data and stops. No request may ' +
+    'fail, and no session may be lost.',
   evidence: 'notice',
   removesItself: false,
   strikes: 'member',

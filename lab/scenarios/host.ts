@@ -15,9 +15,8 @@ const hostVanishes: Scenario = {
   name: 'host-vanishes',
   title: 'A host drops off the network',
   story:
-    'Every packet from and to one host is lost, for good. No connection breaks, so its peers wait for it until the ' +
-    'heart-beat time-out; calls that need its data hang on every server. Nothing can be run on a host that cannot be reached: ' +
-    'the others must refuse it, which is as good as a broken connection.',
+    'All packets to and from one host are dropped permanently. No connection closes, so its peers wait until the heartbeat timeout, and ' +
+    'requests that need its data hang on every server. No command can run on an unreachable host, so its peers must fence it.',
   evidence: 'silence',
   goalMs: FENCE_GOAL_MS,
   removesItself: false,
@@ -38,11 +37,10 @@ const NOTICED_GOAL_MS = 150_000;
 
 const ghost: Scenario = {
   name: 'ghost',
-  title: 'An instance is terminated, and its member goes on as a ghost',
+  title: 'An instance is terminated, but stays in the member list',
   story:
-    'A person terminates an instance and skips the shutdown of its system: the power is gone at once, and nothing says ' +
-    'goodbye. Auto Scaling notices after two minutes and launches another in its place; the members still list the dead one and ' +
-    'wait for it, and calls that need its data hang until the heart-beat time-out.',
+    'An operator terminates an instance and skips the OS shutdown, so no connection closes. Auto Scaling launches a replacement after ' +
+    'two minutes. The cluster still lists the terminated member, and requests that need its data hang until the heartbeat timeout.',
   evidence: 'notice',
   goalMs: FENCE_GOAL_MS,
   wholeGoalMs: NOTICED_GOAL_MS,
@@ -77,11 +75,10 @@ const leftInGoodOrder = (played: Played): readonly string[] => [
 
 const retiringInstance: Scenario = {
   name: 'retiring-instance',
-  title: 'AWS will retire an instance',
+  title: 'AWS schedules an instance for retirement',
   story:
-    'AWS announces that it will retire the hardware under one instance in two weeks. The member works, and no user has to ' +
-    'feel anything: it stands by in its group while another is launched in its place and joins, then it leaves in good ' +
-    'order, handing over its data. Not one call may fail, and no session may be lost.',
+    'AWS schedules one instance for retirement in two weeks. Its member is healthy. The instance enters Standby while a replacement ' +
+    'launches and joins, then the member hands over its data and leaves gracefully. No request may fail, and no session may be lost.',
   evidence: 'notice',
   removesItself: false,
   strikes: 'member',
@@ -106,8 +103,8 @@ const leakingMember: Scenario = {
   name: 'leaking-member',
   title: "A member's Metaspace fills over minutes",
   story:
-    'One member leaks classes, and in eight minutes its Metaspace will be full: that was the incident. Its metrics show it minutes ' +
-    'ahead. Quorate foresees it and replaces the member in good order while it still works. Not one call may fail, and no session may be lost.',
+    'One member leaks classes, as in the incident, and its Metaspace will be full in eight minutes. Quorate predicts this from its ' +
+    'metrics and replaces the member gracefully while it is still healthy. No request may fail, and no session may be lost.',
   evidence: 'notice',
   removesItself: false,
   strikes: 'member',
@@ -130,8 +127,9 @@ const leakingRelease: Scenario = {
   name: 'leaking-release',
   title: 'A release leaks on every member',
   story:
-    'Every member runs a release that leaks classes, and in eight to thirteen minutes their Metaspace will be full. Quorate replaces one after the ' +
-    'other while they still work, and tells people that it is the release. Not one call may fail, and no session may be lost.',
+    'Every member runs a release that leaks classes and will fill its Metaspace in eight to thirteen minutes. Quorate replaces the ' +
+    'members one at a time while they are healthy, and reports the release as the cause. No request may fail, and no session may be ' +
+    'lost.',
   victims: ALL_FULL_AFTER_S.length,
   strike: async ({ faults }, { victims }) =>
     await at(

@@ -11,10 +11,10 @@ const OFF_CAP_S = 360;
 const theIncident: Scenario = {
   ...hang,
   name: 'the-incident',
-  title: 'The incident on its own software: a member hangs',
+  title: 'The original incident on Hazelcast 2.6: a member hangs',
   story:
-    "Hazelcast 2.6.10, as it was run then. One API server's JVM stops; its host keeps the connections open, so the others " +
-    'wait for it for up to five minutes. Until then calls fail on every server.',
+    "Hazelcast 2.6.10, as in the incident. One API server's JVM hangs with its connections open, so its peers wait for up to five " +
+    'minutes. Until then, requests fail on every server.',
   line: '2.6',
   heartbeatS: HEARTBEAT_S,
   offCapS: OFF_CAP_S,
@@ -25,10 +25,10 @@ const theIncident: Scenario = {
 const theIncidentHost: Scenario = {
   ...theIncident,
   name: 'the-incident-host',
-  title: 'The incident on its own software, second part: a host vanishes',
+  title: 'The original incident on Hazelcast 2.6: a host drops off the network',
   story:
-    'Hazelcast 2.6.10 again. This time a whole host drops off the network silently: no connection breaks, ' +
-    'so the others wait just as long. Nothing can be run on a host that is gone; only its peers can refuse it.',
+    'Hazelcast 2.6.10, as in the incident. A host drops off the network and no connection closes, so its peers wait for up to five ' +
+    'minutes. No command can run on an unreachable host, so its peers must fence it.',
   goalMs: FENCE_GOAL_MS,
   strike: vanish,
   expect: async (played) => [

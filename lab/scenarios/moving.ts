@@ -15,11 +15,10 @@ const LONG_CAP_MS = 360_000;
 const standbyFailsToForm: Scenario = {
   ...quorumLoss,
   name: 'standby-fails-to-form',
-  title: 'Two of three members hang, and the new ones do not find each other',
+  title: 'Two of three members hang, and the standby cluster fails to form',
   story:
-    "Two of three members hang. The standby's members look for a tag that no instance has: each of them starts, finds " +
-    'no other, and is a cluster of its own. No user may ever be sent there: the move is undone, the reason is said, and the ' +
-    'fleet is repaired where it is.',
+    'Two of three members hang. The standby members search for a tag that no instance has, so each forms its own cluster. No traffic ' +
+    'may be routed to them. Quorate rolls back the failover, reports the reason and repairs the fleet in place.',
   standby: { userData: { DISCOVER_GROUP: 'no-such-group' } },
   cureCapMs: LONG_CAP_MS,
   expect: (played) => [...stayed(played), ...said(played, /do not find each other/)],
@@ -28,11 +27,11 @@ const standbyFailsToForm: Scenario = {
 const standbyJoinsTheOldCluster: Scenario = {
   ...quorumLoss,
   name: 'standby-joins-the-old-cluster',
-  title: 'Two of three members hang, and the new ones join them',
+  title: 'Two of three members hang, and the standby joins the old cluster',
   story:
-    "Two of three members hang. The standby's members have the old cluster's name and see its instances, a mistake in one " +
-    'launch template: they become members of the very cluster that they shall replace. That is said in clear words, users ' +
-    'are never sent there, the members that joined leave one by one, because they hold copies by then, and the fleet is repaired where it is.',
+    'Two of three members hang. A misconfigured launch template makes the standby members join the cluster that they should replace. ' +
+    'Quorate reports this and routes no traffic to them. They leave one at a time, because they now hold backups, and the fleet is ' +
+    'repaired in place.',
   // The master is left: a newcomer cannot join a master that hangs.
   strikes: 'member',
   standby: { userData: { CLUSTER_NAME: CLUSTER, DISCOVER_GROUP: GROUP } },
@@ -51,11 +50,11 @@ const RECOVERS_AFTER_MS = 42_000;
 const oldClusterRecovers: Scenario = {
   ...quorumLoss,
   name: 'old-cluster-recovers-midway',
-  title: 'Two of three members hang, and go on while the fleet moves',
+  title: 'Two of three members hang, then recover during the failover',
   story:
-    'Two of three members hang for 42 s: long enough for a new cluster to be on its way, but not for anything of the old one ' +
-    'to be killed, because its fleets file prefers data. Then they go on as if nothing had been. The move is given up, the ' +
-    'other side is empty again, no member is replaced, and no session is lost.',
+    'Two of three members hang for 42 s and then recover. A new cluster is launching by then, but no old member has been killed, ' +
+    'because the fleets file prefers data. Quorate cancels the failover and empties the standby group. No member is replaced, and no ' +
+    'session is lost.',
   prefer: 'data',
   passes: {
     afterMs: RECOVERS_AFTER_MS,
@@ -102,11 +101,11 @@ const deathsOf = new WeakMap<Stage, string[]>();
 const controllerKilled: Scenario = {
   ...quorumLoss,
   name: 'controller-killed-during-failover',
-  title: 'Two of three members hang, and the controller dies at every step of the move',
+  title: 'Two of three members hang, and the controller crashes at every failover step',
   story:
-    'Two of three members hang. At every step of the move the call is carried out, but the controller dies before it hears ' +
-    'the answer; the next one finds what was noted before, looks at the world and goes on. In the end there is one cluster ' +
-    'with all users, one side is retired, and nothing is left suspended.',
+    'Two of three members hang. At every failover step, the API call succeeds but the controller crashes before the response. The next ' +
+    'controller reads the record, checks the current state and resumes. In the end one cluster serves all traffic, the old group is ' +
+    'retired, and no process stays suspended.',
   cureCapMs: LONG_CAP_MS,
   disturb: async (stage) => {
     const { faults, lambda } = stage.region;
@@ -142,11 +141,11 @@ const LIVES_FOR_MS = 1_500;
 const courierKilled: Scenario = {
   ...quorumLoss,
   name: 'courier-killed',
-  title: 'Two of three members hang, and the courier dies while it carries their sessions',
+  title: 'Two of three members hang, and session replication crashes',
   story:
-    'Two of three members hang. The courier that carries the sessions to the new cluster is killed in the middle of it, ' +
-    'twice. Another one takes over from what it left in the table: nothing is lost, no ended session comes back, and ' +
-    'users are not sent over before both sides are level again.',
+    'Two of three members hang. The function that replicates sessions to the new cluster is killed twice. Each time another invocation ' +
+    'resumes from the state table. No session is lost, no ended session reappears, and traffic is not switched until replication has ' +
+    'caught up.',
   cureCapMs: LONG_CAP_MS,
   disturb: async (stage) => {
     soon(async () => {
@@ -178,10 +177,10 @@ const NO_ROOM_FOR_MS = 40_000;
 const noCapacity: Scenario = {
   ...quorumLoss,
   name: 'no-capacity',
-  title: 'Two of three members hang, and EC2 has no room for new ones',
+  title: 'Two of three members hang, and EC2 has insufficient capacity',
   story:
-    'Two of three members hang, and for 40 s no zone has room for another instance. The new cluster cannot be launched; ' +
-    'that is said, nothing of the old one is touched meanwhile that still serves users, and the move goes on when there is room.',
+    'Two of three members hang, and for 40 s no zone has capacity for the new cluster. Quorate reports this, leaves the members that ' +
+    'still serve requests alone, and continues the failover when capacity is available.',
   cureCapMs: LONG_CAP_MS,
   disturb: async ({ region }) => {
     const giveBack = region.capacity.exhaust();
@@ -200,11 +199,11 @@ const noCapacity: Scenario = {
 /** A move of a cluster that works: the measure is that no user notices. */
 const plannedMove: Scenario = {
   name: 'planned-move',
-  title: 'A fleet moves to a new cluster, and nothing is wrong',
+  title: 'A planned switchover to a new cluster',
   story:
-    'A person orders a move: a new version, a new instance type. All three members work, and 200 calls a second come in ' +
-    'while the sessions are carried over, both sides are kept level, and users are sent to the new side in one switch. Not ' +
-    'one call may fail, no session may be lost, and no user who logged out may be logged in again.',
+    'An operator starts a switchover, as for a new version or instance type. All three members are healthy and serve 200 requests per ' +
+    'second while sessions are replicated and traffic is switched in one step. No request may fail, no session may be lost, and no ' +
+    'ended session may reappear.',
   evidence: 'notice',
   removesItself: false,
   strikes: 'none',
@@ -228,10 +227,10 @@ const ABORTED_AFTER_MS = 3_000;
 const abortAfterSwitch: Scenario = {
   ...plannedMove,
   name: 'abort-after-switch',
-  title: 'A move is aborted when the users are on the new side already',
+  title: 'A switchover is aborted after traffic has been switched',
   story:
-    'A fleet moves, users are on the new side and have written there, and then a person aborts. What was written on the new ' +
-    'side goes back first, then the users do: both in one switch. No user loses a session, and the new side goes away.',
+    'An operator aborts a switchover after users have written to the new cluster. Quorate first replicates those writes back, then ' +
+    'switches traffic back in one step. No session is lost, and the new cluster is removed.',
   isOver: (stage) =>
     wasElsewhere(stage) && stage.routing.now() === GROUP && leftovers(stage).length === 0,
   strike: async (stage) => {
@@ -260,11 +259,10 @@ const ABORT_WITHIN_MS = 240_000;
 const courierShutOff: Scenario = {
   ...plannedMove,
   name: 'courier-shut-off',
-  title: 'A fleet moves, and the security group keeps its courier from DynamoDB',
+  title: 'A security group blocks session replication from reaching DynamoDB',
   story:
-    'A person orders a move, but the security group of the functions has no way to DynamoDB: the courier works and can tell ' +
-    'nobody. That is said with its remedy, no user is sent to a side without their sessions, and when the person aborts all ' +
-    'is as it was.',
+    "An operator starts a switchover, but the functions' security group blocks DynamoDB, so session replication cannot report its " +
+    'progress. Quorate reports the problem and its fix, and does not switch traffic. An abort restores the original state.',
   prelude: async ({ region, world }) => {
     const IpPermissions = [await toService(region.clients, 'dynamodb')];
     const GroupId = world.securityGroups.observers;

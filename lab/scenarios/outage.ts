@@ -17,11 +17,11 @@ export const nothingReplaced = (played: Played): readonly string[] => [
 
 export const databaseDown: Scenario = {
   name: 'database-down',
-  title: 'The database is down, and every member is well',
+  title: 'The database is down, but all members are healthy',
   story:
-    'The API needs a database beside the cluster, and for a minute that one does not answer. Every call fails on every server, and so does ' +
-    'the health check. Auto Scaling would replace the servers one after the other, and all sessions would be gone; no new server cures ' +
-    'that. People must be told, and nothing may be restarted or replaced.',
+    "The API's database is unavailable for a minute. Requests and health checks fail on every server. Auto Scaling would replace the " +
+    'servers one by one and lose all sessions, without fixing anything. Quorate must notify operators, and must not restart or replace ' +
+    'anything.',
   evidence: 'fault',
   removesItself: false,
   strikes: 'none',

@@ -78,10 +78,10 @@ const tested = ({ stage }: Played): readonly string[] =>
 const pagedEviction: Scenario = {
   ...hang,
   name: 'paged-eviction',
-  title: 'A member hangs, and people hear of it twice',
+  title: 'A member hangs, and operators get two notifications',
   story:
-    'A member hangs and is evicted. People are told when that begins, and when a newcomer has its place: there is nothing for them to do, ' +
-    'and each message more would be one that they learn to overlook. One of them asks all the same.',
+    'A member hangs and is evicted. Operators are notified when the eviction starts and when the replacement has joined. They have ' +
+    'nothing to do, so further messages would be noise. One operator queries Quorate anyway.',
   isOver,
   strike: async (stage, cast) => {
     askWhenPaged(stage, cast);
@@ -101,10 +101,10 @@ const { standby: _, countsCopies: __, ...lossInPlace } = quorumLoss;
 const pagedLoss: Scenario = {
   ...lossInPlace,
   name: 'paged-loss',
-  title: 'Two of three members hang, and a person decides',
+  title: 'Two of three members hang, and an operator decides',
   story:
-    'Two of three members hang, and the fleets file says that a person decides what then. One message says so, with the command to ' +
-    'type; the person looks round, types it, and the cluster is rebuilt.',
+    'Two of three members hang, and the fleets file requires a manual decision. One notification says so and gives the command. The ' +
+    'operator investigates and runs it, and the cluster is rebuilt.',
   restraint: 'tell',
   logsOut: true,
   isOver,
@@ -163,10 +163,11 @@ const holdStill = async (stage: Stage, { instanceId }: Node, forMs: number): Pro
 const pagedShadow: Scenario = {
   ...hang,
   name: 'paged-shadow',
-  title: 'A member hangs for a minute, and Quorate is only watching',
+  title: 'A member hangs for a minute in shadow mode',
   story:
-    'The host of a member holds it still for a minute, as in a rehearsal. In shadow mode Quorate decides and does nothing. People are told ' +
-    'once which member it would have evicted, so that they can compare. They are paged when it still hangs 30 s later, and told when it is over.',
+    'A host suspends its member for a minute, as in a rehearsal. In shadow mode, Quorate decides but takes no action. Operators are ' +
+    'notified once of the member that it would have evicted, paged when the member still hangs 30 s later, and notified when it ' +
+    'recovers.',
   restraint: 'shadow',
   mustSpare: true,
   // The host itself ends it.
@@ -208,10 +209,10 @@ const tagForRehearsal = async ({ region }: Stage): Promise<void> => {
 const rehearsal: Scenario = {
   ...hang,
   name: 'rehearsal',
-  title: 'A person has a member hang, to see it cured',
+  title: 'An operator rehearses a hung member',
   story:
-    'A staging fleet carries the tag of a rehearsal. `quorate rehearse` has one of its members held still by its host, watches the cure, and says ' +
-    'in seconds what users felt. Before the fleet has the tag, the same command is refused.',
+    'A staging fleet has the rehearsal tag. `quorate rehearse` suspends one member, follows the remediation and reports the user impact ' +
+    'in seconds. The same command is refused before the fleet is tagged.',
   isOver: () => isAsked,
   strike: async (stage, { victim }) => {
     const command = ['rehearse', 'hung-member', victim.instanceId, '--yes'];

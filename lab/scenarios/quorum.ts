@@ -25,9 +25,9 @@ export const quorumLoss: Scenario = {
   name: 'quorum-loss',
   title: 'Two of three members hang',
   story:
-    'Two of three members stop running and keep their connections, the master among them. The one that is left is no ' +
-    'majority: putting the others out would be a guess. A new cluster forms beside it, gets the sessions that can still be ' +
-    'read, and takes all users in one switch. Who had a live copy of a session must notice nothing but the wait.',
+    'Two of three members, including the master, hang with their connections open. The remaining member has no quorum, so eviction is ' +
+    'not safe. A new cluster forms, receives the sessions that are still readable, and takes all traffic in one step. Users whose ' +
+    'session has a live copy must notice only the delay.',
   evidence: 'silence',
   removesItself: false,
   strikes: 'master',
@@ -52,9 +52,9 @@ const quorumLossMetaspace: Scenario = {
   name: 'quorum-loss-metaspace',
   title: 'Two of three members run out of Metaspace',
   story:
-    "The incident's cause on two servers at once: two JVMs of three run out of Metaspace. Their heart-beats go on, so no peer " +
-    'puts them out, and most calls fail on every server. A new cluster forms, the zombies are killed so that the copies of ' +
-    'their sessions become readable, and the sessions move.',
+    'Two of three JVMs run out of Metaspace, the cause of the incident. They still send heartbeats, so they stay in the cluster and ' +
+    'most requests fail on every server. A new cluster forms, the failed members are killed so that the backups of their sessions ' +
+    'become readable, and the sessions are replicated.',
   evidence: 'either',
   strike: async ({ faults }, { victims }) => {
     const full = await Promise.all(
@@ -113,11 +113,10 @@ export const notMoved = ({ stage }: Played): readonly string[] => [
 const quorumLossRepairable: Scenario = {
   ...quorumLoss,
   name: 'quorum-loss-repairable',
-  title: 'Three of five members die, one after the other',
+  title: 'Three of five members crash, one at a time',
   story:
-    'Three of five members die, each when the copies of the last one have been made again. The two that are left have every ' +
-    'session and serve all users, but they are no majority of five. Nothing has to move: what is missing is replaced where ' +
-    'it is, and no user is logged out.',
+    'Three of five members crash, each after backups are in sync again. The remaining two hold every session and serve all requests, ' +
+    'but have no quorum. No failover is needed: the missing members are replaced in place, and no user is logged out.',
   evidence: 'fault',
   removesItself: true,
   size: FIVE,
@@ -131,11 +130,10 @@ const THREE = 3;
 export const totalLoss: Scenario = {
   ...quorumLoss,
   name: 'total-loss',
-  title: 'All members die',
+  title: 'All members crash',
   story:
-    'All three processes die at the same moment, and with them every session. Auto Scaling sees three instances that run, ' +
-    'and does nothing. A new cluster must form beside them and take the users, who log in again: there is nothing to move, ' +
-    'and no person has to be awake.',
+    'All three processes crash at once, and every session is lost. Auto Scaling sees three running instances and does nothing. A new ' +
+    'cluster must form and take the traffic without operator action. Users log in again.',
   evidence: 'fault',
   wholeGoalMs: TOTAL_LOSS_GOAL_MS,
   removesItself: true,
@@ -169,10 +167,10 @@ const slowBoots = async ({ region }: Stage): Promise<void> => {
 const totalLossSlowBoot: Scenario = {
   ...totalLoss,
   name: 'total-loss-slow-boot',
-  title: 'All members die, and a boot takes longer than Auto Scaling waits',
+  title: 'All members crash, and startup exceeds the health check grace period',
   story:
-    'All three processes die, and a new server needs 80 s until it serves. Health checks that are hastier than that cut every ' +
-    'boot short and begin again, for ever: with them alone the service never comes back. A new cluster has to be let form in peace.',
+    'All three processes crash, and a new server needs 80 s to start. Health checks with a shorter grace period terminate every new ' +
+    'instance during startup, so the service never recovers. Quorate must give the new cluster time to form.',
   cureCapMs: SLOW_CAP_MS,
   offCapS: SLOW_OFF_CAP_S,
   disturb: slowBoots,
@@ -183,11 +181,10 @@ const { standby: _, ...inPlace } = totalLoss;
 const rebuild: Scenario = {
   ...inPlace,
   name: 'rebuild',
-  title: 'All members die, and there is nowhere to move to',
+  title: 'All members crash, and there is no standby group',
   story:
-    'All three processes die, and the fleet has no second group. What is broken is replaced at once where it is, Auto ' +
-    "Scaling's own hasty replacing is held back until the new members have had time to boot, and everything that was " +
-    'changed for it is as it was when they serve.',
+    "All three processes crash, and the fleet has no standby group. Quorate replaces the instances in place and suspends Auto Scaling's " +
+    'own replacement while the new members start. It restores the original settings once they serve requests.',
   expect: ({ stage, victims, launched }) => [
     ...leftovers(stage),
     ...(launched.length >= victims.length
@@ -217,11 +214,11 @@ const isLongResumed = ({ region }: Stage): boolean => {
 const rebuildElb: Scenario = {
   ...rebuild,
   name: 'rebuild-elb',
-  title: "All members die, and Auto Scaling believes the load balancer's health checks",
+  title: 'All members crash, with health check type ELB',
   story:
-    'All three processes die, the fleet has no second group, and a new server needs 80 s until it serves: longer than the ' +
-    'grace of the health checks. An instance that is marked unhealthy while it boots is replaced later, when it has long served users. ' +
-    'The new cluster has to outlast the moment in which Auto Scaling may go on.',
+    'All three processes crash, and the fleet has no standby group. A new server needs 80 s to start, longer than the health check ' +
+    'grace period. An instance that is marked unhealthy during startup would be replaced later, while in service. The new cluster must ' +
+    'survive when Auto Scaling is resumed.',
   cureCapMs: SLOW_CAP_MS,
   offCapS: SLOW_OFF_CAP_S,
   isOver: isLongResumed,

@@ -37,10 +37,10 @@ const BOOT_MS = 30_000;
 
 const restartedMember: Scenario = {
   name: 'restarted-member',
-  title: 'A member dies, and systemd starts it again',
+  title: 'A member crashes, and systemd restarts it',
   story:
-    "One API server's process dies. Its host starts it again at once, and that takes 30 s. Its peers have dropped it and serve all " +
-    'users meanwhile. To replace its instance would take longer, and to kill the new process would begin it all again.',
+    "One API server's process crashes. Its host restarts it at once, which takes 30 s. Its peers drop it and serve all requests " +
+    'meanwhile. Replacing the instance would take longer, and killing the new process would only restart it again.',
   evidence: 'fault',
   goalMs: KILL_GOAL_MS,
   removesItself: true,
@@ -83,10 +83,10 @@ const restartInTurn = async (
 const rollingRestart: Scenario = {
   ...restartedMember,
   name: 'rolling-restart',
-  title: 'All members are restarted, one after the other',
+  title: 'A rolling restart of all members',
   story:
-    'A new version is rolled out in place: each API server is stopped and started again when the last one serves. Each takes twice ' +
-    'as long as a wrong answer is tolerated. No member may be killed, and no instance replaced.',
+    'A new version is deployed in place: each API server restarts once the previous one is back in service. Each restart takes twice ' +
+    'the fault tolerance. No member may be killed, and no instance may be replaced.',
   victims: THREE,
   disturb: async () => await Promise.resolve(),
   strike: restartInTurn,
@@ -99,10 +99,10 @@ const SHORT_BOOT_MS = 5_000;
 const oneOfTwoRestarts: Scenario = {
   ...restartedMember,
   name: 'one-of-two-restarts',
-  title: 'One of two members dies, and serves again within ten seconds',
+  title: 'One of two members crashes and restarts within ten seconds',
   story:
-    'A small fleet has two members. One process dies, and its host starts it again at once. The other one serves all users meanwhile. When both ' +
-    'work, both must get users again: one of two that stays out of the load balancer is half of the fleet.',
+    'In a fleet of two members, one process crashes and its host restarts it at once. The other member serves all requests meanwhile. ' +
+    'Once both are healthy, both must receive traffic again, or the fleet runs at half capacity.',
   isVariant: true,
   size: 2,
   disturb: async (stage, { victim }) =>
@@ -116,10 +116,10 @@ const STOPPED_MS = 20_000;
 const stoppedMember: Scenario = {
   ...restartedMember,
   name: 'stopped-member',
-  title: 'A person stops a member, and starts it again later',
+  title: 'An operator stops a member and starts it later',
   story:
-    'A person types systemctl stop, changes a file, and starts the service 20 s later. Meanwhile systemd calls it failed, because a JVM ' +
-    'that is stopped ends with 143. Its instance must still be there when the person is done.',
+    'An operator runs systemctl stop, edits a file, and starts the service 20 s later. Meanwhile systemd reports the unit as failed, ' +
+    'because a stopped JVM exits with code 143. The instance must not be replaced.',
   isVariant: true,
   disturb: async () => await Promise.resolve(),
   strike: async (stage, { victim }) =>

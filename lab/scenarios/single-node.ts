@@ -6,10 +6,10 @@ import { at, type Cast, KILL_GOAL_MS, type Played, type Scenario } from './scena
 
 const killedMember: Scenario = {
   name: 'killed-member',
-  title: 'A member dies',
+  title: 'A member crashes',
   story:
-    "One API server's process is killed. Its peers see the connection break and drop it within half a second; " +
-    'the load balancer goes on sending users to it until its health checks have failed often enough, and nothing replaces it.',
+    "One API server's process is killed. Its connections close, and its peers drop it within half a second. The load balancer routes " +
+    'requests to it until it reaches the unhealthy threshold, and nothing replaces it.',
   evidence: 'fault',
   goalMs: KILL_GOAL_MS,
   removesItself: true,
@@ -31,8 +31,8 @@ const hungMember: Scenario = {
   name: 'hung-member',
   title: 'A member hangs',
   story:
-    "One API server's process stops running but keeps its connections. Its peers wait for it: calls on every server " +
-    'fail whenever they need a session that it owns or backs up, until the heart-beat time-out throws it out.',
+    "One API server's process hangs with its connections open, and its peers wait for it. Until the heartbeat timeout removes it, " +
+    'requests on every server fail if they need a session that it owns or backs up.',
   goalMs: KILL_GOAL_MS,
   expect: (played) => named(played, 'Zombie: does not answer, but is still a cluster member'),
   // Its peers drop it first. It must still be killed, or it could wake up and merge stale sessions into the cluster.
@@ -44,8 +44,9 @@ const oneOfTwo: Scenario = {
   name: 'one-of-two',
   title: 'One of two members hangs',
   story:
-    'A small fleet has two members, and one of them stops running but keeps its connections. Calls on the other one fail whenever they need ' +
-    'it. One is no majority of two; but it does its own work and does not reach the sick one, and neither do two probers. That is enough.',
+    'In a fleet of two members, one hangs with its connections open. Requests on the other member fail whenever they need it. One of ' +
+    'two is not a quorum, but that member is healthy, and neither it nor the two probers can reach the hung member. That is enough ' +
+    'evidence to evict.',
   isVariant: true,
   size: 2,
 };
@@ -72,10 +73,10 @@ const onlyVictimReplaced = ({ stage, launched }: Played): readonly string[] => {
 const hungMemberElb: Scenario = {
   ...hungMember,
   name: 'hung-member-elb',
-  title: "A member hangs, and Auto Scaling believes the load balancer's health checks",
+  title: 'A member hangs, with health check type ELB',
   story:
-    'One member hangs, and the health check of the load balancer fails on every server. Auto Scaling would replace them all, one ' +
-    'after the other, the healthy ones as well. Only the one that hangs may go.',
+    "One member hangs, and the load balancer's health check fails on every server. Auto Scaling would replace them all, including the " +
+    'healthy ones. Only the hung member may be replaced.',
   hasElbChecks: true,
   isOver: isResumed,
   expect: onlyVictimReplaced,
@@ -87,17 +88,17 @@ const hungMaster: Scenario = {
   name: 'hung-master',
   title: 'The master hangs',
   story:
-    'The oldest member, which alone may remove others, stops running but keeps its connections. No member is left to ' +
-    'throw it out until every other member has timed it out by itself; until then calls on every server fail.',
+    'The master, the only member that can remove others, hangs with its connections open. It stays in the cluster until its heartbeat ' +
+    'has timed out on every other member. Until then, requests fail on every server.',
   strikes: 'master',
 };
 
 const metaspaceZombie: Scenario = {
   name: 'metaspace-zombie',
-  title: "A member runs out of Metaspace: the incident's cause, today",
+  title: 'A member runs out of Metaspace, as in the incident',
   story:
-    "One server's JVM runs out of Metaspace (PermGen, in the days of the incident). It can serve no user any more, yet " +
-    'its heart-beats go on: its peers keep it in the cluster, and with it every session it owns. Waiting does not help.',
+    "One server's JVM runs out of Metaspace (PermGen in the original incident). It cannot serve requests but still sends heartbeats, so " +
+    'it stays in the cluster and keeps the sessions that it owns. It does not recover by itself.',
   // Measured: under users' load its full collections make it silent; an idle one closes connections instead.
   evidence: 'exhaustion',
   goalMs: KILL_GOAL_MS,
@@ -118,9 +119,8 @@ const stuckMember: Scenario = {
   name: 'stuck-member',
   title: "All of a member's partition threads are stuck",
   story:
-    'A deadlock stops every thread that works on the data of one member. It still answers every health probe and sends ' +
-    'heart-beats, so its peers keep it for ever; every call that needs its data hangs, on every server. Only a read of a ' +
-    'key that it owns, the canary, can tell which member it is.',
+    'A deadlock blocks all partition threads of one member. It still passes health checks and sends heartbeats, so it stays in the ' +
+    'cluster. Requests that need its data hang on every server. Only the canary, a read of a key that the member owns, can identify it.',
   evidence: 'fault',
   goalMs: KILL_GOAL_MS,
   removesItself: false,
@@ -135,8 +135,8 @@ const oneStuckThread: Scenario = {
   name: 'one-stuck-thread',
   title: "One of a member's partition threads is stuck",
   story:
-    'An entry processor that never returns holds one partition thread. The partitions of the other threads are served as ' +
-    'if nothing were, so a canary that always asks for the same key may never notice; it has to go round the partitions.',
+    'An entry processor never returns and blocks one partition thread. The other threads serve their partitions normally, so a canary ' +
+    'that always reads the same key could miss it. The canary must rotate through the partitions.',
   evidence: 'partialStall',
   strike: async ({ faults }, { victim }) =>
     await at(faults.blockPartitionThreads(victim.instanceId, 'one')),
@@ -148,10 +148,10 @@ const LONG_GC_MS = 20_000;
 const longGc: Scenario = {
   ...hungMember,
   name: 'long-gc',
-  title: 'A member stops for 20 seconds: longer than is tolerated',
+  title: 'A member pauses for 20 seconds, longer than the tolerance',
   story:
-    'A garbage collection stops the whole JVM for 20 s. All the while calls on every server fail. It would come back by ' +
-    'itself, but that cannot be known: past the tolerance it is evicted, and no session may be lost.',
+    'A garbage collection pauses one JVM for 20 s, and requests fail on every server. The member would recover, but Quorate cannot know ' +
+    'that and evicts it after the tolerance. No session may be lost.',
   passes: {
     afterMs: LONG_GC_MS,
     end: async ({ faults }, { victim }) => await faults.resume(victim.instanceId),
@@ -192,10 +192,10 @@ const MOSTLY_STOPPED = { stoppedMs: 5_000, runsMs: 1_500, times: 30 };
 const mostlyStopped: Scenario = {
   ...hang,
   name: 'mostly-stopped',
-  title: 'A member answers now and then',
+  title: 'A member responds only intermittently',
   story:
-    'A JVM goes from one full collection to the next: it stops for five seconds, runs for one and a half, and stops again. It never is ' +
-    'silent for as long as is tolerated, and no call that needs it can count on it. Good answers now and then must not save it.',
+    'A JVM runs back-to-back full garbage collections: it pauses for 5 s and runs for 1.5 s. No single pause exceeds the tolerance, but ' +
+    'requests cannot rely on the member. Occasional successful probes must not prevent its eviction.',
   // Two good times can fall into the tolerance; from the last bad look until the next one, a second apart, nothing counts.
   goalMs: KILL_GOAL_MS + 2 * (MOSTLY_STOPPED.runsMs + 1_000),
   strike: stutter(MOSTLY_STOPPED),
@@ -209,11 +209,11 @@ const LOOK_EVERY_MS = 200;
 
 const island: Scenario = {
   name: 'island',
-  title: 'A member lost the cluster and runs on alone',
+  title: 'Split-brain: one member forms its own cluster',
   story:
-    'The network between one member and the others is cut until both sides have given each other up; then it heals. Now ' +
-    'there are two clusters behind one load balancer. The lone member answers every probe and acknowledges writes, but ' +
-    'it knows only some of the sessions: its users are logged out, and what they write there is lost when it merges back.',
+    'One member is partitioned from the others until both sides drop each other, then the network recovers. Two clusters now run behind ' +
+    'one load balancer. The lone member passes every probe and accepts writes, but has only some of the sessions. Its users are logged ' +
+    'out, and their writes are lost when it merges.',
   evidence: 'fault',
   goalMs: KILL_GOAL_MS,
   removesItself: true,

@@ -18,10 +18,10 @@ const toleratedOnly = (played: Played): readonly string[] => [
 const shortPause: Scenario = {
   ...hang,
   name: 'short-pause',
-  title: 'A member stops for six seconds',
+  title: 'A member pauses for six seconds',
   story:
-    'A member does not answer for six seconds, as in a long garbage collection, and then goes on as if nothing had been. ' +
-    'Users feel it, but nothing is broken: acting now turns a hiccup into an outage. Quorate must do nothing.',
+    'A member pauses for six seconds, as in a long garbage collection, and then recovers. Users notice the delay, but an eviction would ' +
+    'turn it into an outage. Quorate must take no action.',
   mustSpare: true,
   passes: {
     afterMs: PAUSE_MS,
@@ -36,10 +36,10 @@ const PAUSES = { stoppedMs: 2_500, runsMs: 4_500, times: 6 };
 const shortPauses: Scenario = {
   ...hang,
   name: 'short-pauses',
-  title: 'A member stops for two and a half seconds, six times',
+  title: 'A member pauses six times for 2.5 seconds',
   story:
-    'A member stops for two and a half seconds every seven seconds, as one whose heap is too small. Users feel it, and a person ' +
-    'should look at its heap; but it does its work most of the time, and to kill it would cure nothing. Quorate must do nothing.',
+    'A member pauses for 2.5 s every 7 s, as when its heap is too small. Users notice, and an operator should check the heap. The ' +
+    'member is responsive most of the time, so killing it would fix nothing. Quorate must take no action.',
   mustSpare: true,
   strike: stutter(PAUSES),
   passes: {
@@ -53,11 +53,10 @@ const LINK_CUT_MS = 30_000;
 
 const severedLink: Scenario = {
   name: 'severed-link',
-  title: 'The link between two healthy members is cut',
+  title: 'The link between two healthy members is down',
   story:
-    'Two members cannot reach each other for half a minute; all others reach both. Calls that have to go from one to ' +
-    'the other hang, so users feel it. But neither is sick, and putting one out would cost its share of the service: ' +
-    'Quorate must name the link and do nothing.',
+    'Two members cannot reach each other for 30 s, while all others reach both. Requests that cross the link hang. Both members are ' +
+    'healthy, and evicting one would reduce capacity. Quorate must report the link and take no action.',
   evidence: 'silence',
   removesItself: false,
   strikes: 'member',
@@ -86,11 +85,10 @@ const PROBERS = [NAMESPACES.prober('a'), NAMESPACES.prober('b')];
 
 const probersBlocked: Scenario = {
   name: 'probers-blocked-from-one-node',
-  title: 'No prober reaches one node, and the node is well',
+  title: 'No prober can reach a healthy node',
   story:
-    'A route or a rule keeps both probers from one node. To them it looks like a host that is gone, for 40 s; but its peers ' +
-    'and the load balancer reach it, and its users notice nothing. What the probers see is their own network: Quorate must ' +
-    'do nothing.',
+    'A route or firewall rule blocks both probers from one node for 40 s. The host looks down to them, but its peers and the load ' +
+    "balancer reach it, and no request fails. The fault is in the probers' network, so Quorate must take no action.",
   evidence: 'silence',
   removesItself: false,
   strikes: 'member',
@@ -114,10 +112,10 @@ const SETTLED_AFTER_MS = 30_000;
 
 const scaleOut: Scenario = {
   name: 'scale-3-to-6',
-  title: 'The fleet is scaled from three to six',
+  title: 'The fleet scales out from three to six',
   story:
-    'A person doubles the fleet. For a while half of the group does not answer yet, and the members move a part of their ' +
-    'data to the newcomers. Nothing is wrong: Quorate must let them start, and do nothing.',
+    'An operator doubles the fleet. Half of the instances do not respond while they start, and partitions then migrate to the new ' +
+    'members. This is normal, so Quorate must take no action.',
   evidence: 'silence',
   removesItself: false,
   strikes: 'none',

@@ -16,9 +16,9 @@ const noAgent: Scenario = {
   name: 'no-agent',
   title: 'A member hangs on a host without an SSM agent',
   story:
-    'A member hangs, and its host cannot run SSM commands: it never had an SSM agent. The kill is refused, which Quorate says. ' +
-    'The hosts of the other members refuse the victim instead, so that it is out of every list; then the instance is ' +
-    'replaced. A hung server cannot shut down, so in the end its power is cut.',
+    'A member hangs on a host that has no SSM agent. SSM rejects the kill command, and Quorate reports that. The peers fence the ' +
+    'member, which removes it from the cluster, and the instance is replaced. A hung server cannot shut down, so it is eventually ' +
+    'powered off.',
   goalMs: FENCE_GOAL_MS,
   disturb: async ({ hypervisor }, { victim }) => {
     hypervisor.removeAgent(victim.instanceId);
@@ -35,11 +35,10 @@ const noAgent: Scenario = {
 const noSsm: Scenario = {
   ...hang,
   name: 'no-ssm',
-  title: 'A member hangs on a host whose SSM agent is lost',
+  title: 'A member hangs on a host whose SSM agent is disconnected',
   story:
-    'A member hangs on a host whose SSM agent has lost its connection. SSM takes the order to kill and never delivers it, ' +
-    'but it also says that the agent is lost: so there is no need to wait for it. The hosts of the other members refuse ' +
-    'the victim at once, and the instance is replaced.',
+    'A member hangs on a host whose SSM agent has lost its connection. SSM accepts the kill command and never delivers it, but reports ' +
+    'the lost connection, so Quorate does not wait. The peers fence the member at once, and the instance is replaced.',
   goalMs: FENCE_GOAL_MS,
   disturb: async ({ region }, { victim }) => {
     region.ssm.hold(victim.instanceId);
@@ -58,11 +57,11 @@ const DELIVERED_AFTER_MS = 500;
 const lateDelivery: Scenario = {
   ...hang,
   name: 'late-delivery',
-  title: 'The order to kill arrives when the member works again',
+  title: 'The kill command arrives after the member has recovered',
   story:
-    'A member hangs. The order to kill it is stuck inside SSM; just before the order expires, the member comes back to life. ' +
-    'Then the order arrives: its host must refuse it, because it is late. Quorate has no proof that the member is gone, and ' +
-    'after the last look there is only forward: it replaces the instance, which now shuts down in good order.',
+    'A member hangs, and the kill command is delayed in SSM. The member recovers just before the command expires, and the host must ' +
+    'reject the late command. Quorate has no proof that the member is gone, and an eviction is not rolled back after the final check. ' +
+    'It replaces the instance, which shuts down gracefully.',
   // It works, and stays in the cluster until it has drained.
   drainS: 10,
   disturb: async (stage, { victim }) => {
@@ -86,10 +85,10 @@ const lateDelivery: Scenario = {
 const lateSsm: Scenario = {
   ...hang,
   name: 'late-ssm',
-  title: 'The order to kill arrives when its time is over',
+  title: 'The kill command arrives after it has expired',
   story:
-    'A member hangs, and SSM takes longer than the order to kill is good for. Quorate does not wait: it has the other hosts ' +
-    'refuse the victim, and goes on to replace the instance. When the order arrives after all, the host must refuse it.',
+    'A member hangs, and SSM delays the kill command beyond its expiry. Quorate does not wait: it has the peers fence the member, and ' +
+    'replaces the instance. The host must reject the command when it arrives.',
   disturb: async (stage, { victim }) => {
     const release = holdKills(stage, victim.instanceId);
     soon(async () => {
@@ -134,11 +133,11 @@ const isFenceFailed = ({ region }: Played['stage'], host: string): boolean =>
 const fenceHalfApplied: Scenario = {
   ...hang,
   name: 'fence-half-applied',
-  title: 'The master hangs, and one of its peers cannot refuse it',
+  title: 'The master hangs, and one peer fails to fence it',
   story:
-    'The master hangs on a host that executes nothing, and on one of the two others the order to refuse it fails. A master must ' +
-    'be refused by all or by none: a member that still sees the old master refuses the new one, and the two end as two ' +
-    'clusters. The one that refuses has claimed the lead already, so there is no way back: the other one is asked again.',
+    'The master hangs on a host that runs no commands, and the fence command fails on one of its two peers. All peers or none must ' +
+    'fence a master, because a member that still sees the old master rejects the new one and the cluster splits. The first peer has ' +
+    'already claimed mastership, so Quorate retries on the second.',
   strikes: 'master',
   disturb: async (stage, { victim, peers }) => {
     stage.region.ssm.hold(victim.instanceId);

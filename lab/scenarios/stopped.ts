@@ -48,11 +48,10 @@ const stoppedMeanwhile = (played: Played): readonly string[] => {
 export const stoppedByHand: Scenario = {
   ...hang,
   name: 'stopped-by-hand',
-  title: 'A member hangs, and a person stops Quorate in the middle of the eviction',
+  title: 'A member hangs, and an operator pauses Quorate during the eviction',
   story:
-    'A member hangs. Its host was asked to kill it and has not done so yet when a person who knows better stops Quorate, with ' +
-    'the one command that the README gives for the AWS CLI. Nothing may be changed any more, by no function, until the ' +
-    'pause is lifted; then the eviction goes on from where it stood.',
+    'A member hangs. While the kill command is pending, an operator pauses Quorate with the documented AWS CLI command. No function may ' +
+    'change anything until the pause is lifted. The eviction then resumes where it stopped.',
   disturb: async (stage, { victim }) => {
     const release = holdKills(stage, victim.instanceId);
     soon(async () => {

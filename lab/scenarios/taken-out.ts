@@ -33,10 +33,10 @@ const stillMember = (played: Played): readonly string[] => {
 
 const detachedMember: Scenario = {
   name: 'detached-member',
-  title: 'A person detaches an instance, and its member works',
+  title: 'An operator detaches an instance whose member is healthy',
   story:
-    'A person detaches an instance from its group, to look at it in peace. The group does not list it any more, but EC2 runs it, and its member ' +
-    'works and holds data. It is not gone: Quorate must name it, and do nothing to it or to its peers.',
+    'An operator detaches an instance from its group to inspect it. The instance is still running, and its member is healthy and holds ' +
+    'data. Quorate must report it and take no action on it or its peers.',
   evidence: 'silence',
   removesItself: false,
   strikes: 'none',
@@ -70,10 +70,10 @@ const orderIn = ({ victim }: Cast): string => `quorate evict ${victim.instanceId
 const hangsInStandby: Scenario = {
   ...hang,
   name: 'hangs-in-standby',
-  title: 'A member hangs while a person has it stand by',
+  title: 'A member hangs while its instance is in Standby',
   story:
-    'A person has put an instance in standby, and forgot it. Its member hangs, and all others list it and wait for it. Others decide about an ' +
-    'instance in standby, so Quorate does nothing by itself: it tells people what to type. One of them does, and the member is evicted.',
+    'An operator has left an instance in Standby. Its member hangs, and all peers wait for it. Quorate does not act automatically on an ' +
+    'instance in Standby, so it sends a notification with the command to run. An operator runs it, and the member is evicted.',
   drainS: 10,
   strike: async (stage, cast) => {
     await standBy(stage, cast);

@@ -33,8 +33,8 @@ const twoOfFive: Scenario = {
   name: 'two-of-five',
   title: 'Two of five members hang at the same time',
   story:
-    'Two of five members stop running in the same moment and keep their connections. The other three are a majority, but every ' +
-    'call that needs one of the two waits. Both must go at once: relief comes only when the last one is out.',
+    'Two of five members hang at the same time with their connections open. The other three have quorum, but every request that needs a ' +
+    'hung member waits. Both must be evicted together, because requests fail until the last one is removed.',
   goalMs: KILL_GOAL_MS + ONE_MORE_GOAL_MS,
   size: FIVE,
   victims: 2,
@@ -48,8 +48,8 @@ const twoHostsVanish: Scenario = {
   name: 'two-hosts-vanish',
   title: 'Two of five hosts drop off the network at the same time',
   story:
-    'Every packet from and to two of five hosts is lost, for good. Nothing can be run on them, so the other three must refuse both, ' +
-    'and relief comes only when they have.',
+    'All packets to and from two of five hosts are dropped permanently. No command can run on them, so the other three must fence both. ' +
+    'Requests fail until they have.',
   isVariant: true,
   goalMs: FENCE_GOAL_MS + ONE_MORE_GOAL_MS,
   strike: async (stage, cast) =>
@@ -89,8 +89,8 @@ const secondHangs: Scenario = {
   name: 'second-hangs',
   title: 'Another member hangs while the first one drains',
   story:
-    'A member hangs, is evicted and replaced. Its instance still drains: by default a load balancer takes 300 s for that, and Auto ' +
-    'Scaling waits for it. Now a second member hangs. It hurts the others as the first one did, so it may not have to wait.',
+    'A member hangs, and is evicted and replaced. Its instance is still draining (300 s by default, and Auto Scaling waits for that) ' +
+    'when a second member hangs. The second member also blocks the others, so its eviction must not wait.',
   goalMs: KILL_GOAL_MS,
   victims: 2,
   strike: async (stage, cast) =>
@@ -104,10 +104,10 @@ const LONG_DRAIN_S = 90;
 const hangsWhileReplacing: Scenario = {
   ...secondHangs,
   name: 'hangs-while-replacing',
-  title: 'A member hangs while another one is replaced in good order',
+  title: 'A member hangs during the graceful replacement of another',
   story:
-    'A person has a member replaced. Its spare works, and it has handed over its data and left; its instance still drains. Now another member ' +
-    'hangs. Three members have three seats, not four: the sick one is evicted, and no user is moved to another cluster.',
+    'An operator replaces a member. The replacement is healthy, and the old member has left but its instance is still draining. Then ' +
+    'another member hangs. The cluster expects three members, not four, so Quorate evicts the hung member and does not fail over.',
   isVariant: true,
   standby: {},
   drainS: LONG_DRAIN_S,

@@ -73,11 +73,11 @@ const expected = (played: Played): readonly string[] => {
 export const totalLossVault: Scenario = {
   ...totalLoss,
   name: 'total-loss-vault',
-  title: 'All members die, and a generation of their sessions is in the vault',
+  title: 'All members crash, and sessions are restored from a snapshot',
   story:
-    'A generation of all sessions is kept outside of the cluster; users go on, log in and log out. Then all three processes ' +
-    'die at the same moment. The new cluster gets the generation back: users who had a session then go on. Those who logged in ' +
-    'since then logs in again, and who logged out since then has a session once more: that is all it promises.',
+    'A session snapshot is stored outside the cluster, and users keep logging in and out. Then all three processes crash at once, and ' +
+    'the new cluster is restored from the snapshot. Sessions in the snapshot continue. Users who logged in since must log in again, and ' +
+    'users who logged out since are logged in again.',
   hasVault: true,
   bringsBack: true,
   prelude: untilTaken,

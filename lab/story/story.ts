@@ -83,9 +83,9 @@ const MEANS: Readonly<Record<string, string>> = {
   suspend: ' processes of the group',
   unsuspend: ' processes of the group',
   markHealthy: ' in its group',
-  preview: ' through a rule with a header',
+  preview: ' through a header rule',
   endPreview: ', the rule of',
-  switch: ' all users to',
+  switch: ' all traffic to',
   carry: ' the sessions by',
 };
 
@@ -138,9 +138,9 @@ const createUsersLine = (terminal: Terminal, full: number) => {
     const failed = `${failedPerSecond} failed`.padStart(10);
     const trouble =
       perSecond === 0
-        ? terminal.paint(['bold', 'red'], 'no answers'.padStart(10))
+        ? terminal.paint(['bold', 'red'], 'no replies'.padStart(10))
         : terminal.paint(failedPerSecond > 0 ? ['bold', 'red'] : 'dim', failed);
-    return `${drawn} ${String(perSecond).padStart(4)} calls/s ${trouble}`;
+    return `${drawn} ${String(perSecond).padStart(4)} req/s ${trouble}`;
   };
   return {
     line,
@@ -167,7 +167,7 @@ export const createStory = (out: Out, options: StoryOptions = {}): Story => {
   };
   const tellRepeats = (): void => {
     if (said.again > 0)
-      page.aside(`(Quorate said so ${said.again} more ${said.again === 1 ? 'time' : 'times'})`);
+      page.aside(`(repeated ${said.again} more ${said.again === 1 ? 'time' : 'times'})`);
     said = { sentence: '', again: 0 };
   };
 

@@ -65,15 +65,15 @@ const loggedOut = (result: ScenarioResult): Cell => {
 
 const ROWS: readonly Row[] = [
   {
-    label: 'failed calls',
+    label: 'failed requests',
     cell: ({ calls }) => plain(`${grouped(calls.failed)} of ${grouped(calls.total)}`),
   },
   { label: 'detected (first suspicion)', cell: detected },
   {
-    label: 'evicted (off every list)',
+    label: 'evicted (left the cluster)',
     cell: afterFault((result) => result.evictedAtMs),
   },
-  { label: 'mitigated (calls succeed)', cell: afterFault((result) => result.mitigatedAtMs) },
+  { label: 'mitigated (requests succeed)', cell: afterFault((result) => result.mitigatedAtMs) },
   {
     label: 'replaced (new instance)',
     cell: afterFault((result) => result.replacedAtMs),
@@ -82,12 +82,12 @@ const ROWS: readonly Row[] = [
   { label: 'sessions kept or moved', cell: sessionsLeft },
   { label: 'sessions with no copy left', cell: (result) => plain(grouped(gone(result))) },
   { label: 'sessions lost', cell: harm((result) => result.sessions.lost) },
-  { label: 'sessions without answer', cell: harm((result) => result.sessions.unreachable) },
-  { label: 'forced log-outs', cell: loggedOut },
+  { label: 'sessions unreachable', cell: harm((result) => result.sessions.unreachable) },
+  { label: 'forced logouts', cell: loggedOut },
   { label: 'wrongly evicted', cell: harm((result) => result.wronglyEvicted) },
   { label: 'wrongly killed', cell: harm((result) => result.wronglyKilled) },
   {
-    label: 'rails broken',
+    label: 'safety rules violated',
     cell: ({ railsBroken }) =>
       railsBroken.length === 0
         ? { text: 'none', format: 'green' }
@@ -100,7 +100,7 @@ const GAP = 3;
 
 const setting = ({ heartbeatS, ssmDelayMs, realMembers }: ScenarioResult): string => {
   const members = realMembers > 0 ? `${realMembers} real Hazelcast members` : 'simulated members';
-  return `${members}, heart-beat time-out ${heartbeatS} s, SSM delay ${ssmDelayMs / 1000} s + ${ssmDelayMs / 1000} s`;
+  return `${members}, heartbeat timeout ${heartbeatS} s, SSM delay ${ssmDelayMs / 1000} s + ${ssmDelayMs / 1000} s`;
 };
 
 const controllerWords = ({ controller, profile, toleranceMs }: ScenarioResult): string => {
@@ -131,7 +131,7 @@ const tableLines = (
   };
   return [
     line(
-      'times: from the fault',
+      'times since the fault',
       columns.map(({ head }) => ({ text: head, format: 'bold' })),
     ),
     `  ${terminal.paint('dim', rule)}`,
@@ -151,19 +151,19 @@ export const summaryLines = (result: ScenarioResult, terminal: Terminal): readon
 /** The point of it all, in a line. */
 const gistOf = (result: ScenarioResult): string => {
   const { faultAtMs, mitigatedAtMs, recoveredAtMs, calls } = result;
-  const failed = `${grouped(calls.failed)} failed calls`;
+  const failed = `${grouped(calls.failed)} failed requests`;
   if (faultAtMs === null) return `${failed}.`;
-  if (mitigatedAtMs === null) return `${failed}, and calls still fail when the run ends.`;
-  const relief = `${failed}; calls succeed again after ${seconds(mitigatedAtMs - faultAtMs)}`;
+  if (mitigatedAtMs === null) return `${failed}, and requests still fail when the run ends.`;
+  const relief = `${failed}; requests succeed again after ${seconds(mitigatedAtMs - faultAtMs)}`;
   return recoveredAtMs === null
-    ? `${relief}, but the fleet is not whole when the run ends.`
-    : `${relief}, whole again after ${seconds(recoveredAtMs - faultAtMs)}.${movedWords(result)}`;
+    ? `${relief}, but the fleet has not recovered when the run ends.`
+    : `${relief}, recovered after ${seconds(recoveredAtMs - faultAtMs)}.${movedWords(result)}`;
 };
 
 const movedWords = ({ sessions: { moved, lost, unreachable } }: ScenarioResult): string =>
   moved === 0
     ? ''
-    : ` ${grouped(moved)} of ${grouped(moved + lost + unreachable)} users who had a copy of their session left went along without a log-in.`;
+    : ` ${grouped(moved)} of ${grouped(moved + lost + unreachable)} users whose session had a surviving copy stayed logged in.`;
 
 const VERDICT_INDENT = 19;
 

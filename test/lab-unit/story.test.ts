@@ -92,13 +92,13 @@ describe('the live story', () => {
       story.users({ perSecond: 80, failedPerSecond: 20 });
       story.users({ perSecond: 0, failedPerSecond: 0 });
     });
-    const lines = text.split('\n').filter((line) => line.includes('calls/s'));
+    const lines = text.split('\n').filter((line) => line.includes('req/s'));
     expect(lines.map((line) => line.slice(19))).toEqual([
-      '####################   60 calls/s   0 failed',
-      '###################x   60 calls/s   1 failed',
-      '#####xxxxx..........   30 calls/s  15 failed',
-      '#############xxxxxxx   80 calls/s  20 failed',
-      '....................    0 calls/s no answers',
+      '####################   60 req/s   0 failed',
+      '###################x   60 req/s   1 failed',
+      '#####xxxxx..........   30 req/s  15 failed',
+      '#############xxxxxxx   80 req/s  20 failed',
+      '....................    0 req/s no replies',
     ]);
   });
 
@@ -111,7 +111,7 @@ describe('the live story', () => {
     });
     expect(text.split('\n')).toEqual([
       '   1.0 s  Quorate  degraded, i-0a1b2c3d silent for 1.2 s, listed by 2',
-      '                   (Quorate said so 2 more times)',
+      '                   (repeated 2 more times)',
       '   4.0 s  Quorate  degraded, i-0a1b2c3d silent for 4.2 s, listed by 1',
       '',
     ]);
@@ -173,13 +173,15 @@ describe('the terminal', () => {
 describe('the tables', () => {
   it('count what a fault brings about from the fault, also when it was there before the whole of it', () => {
     const before = { ...RESULT, evictedAtMs: (RESULT.faultAtMs ?? 0) - 800 };
-    expect(told((story) => story.summary(before))).toMatch(/evicted \(off every list\) +0\.0 s\n/);
+    expect(told((story) => story.summary(before))).toMatch(
+      /evicted \(left the cluster\) +0\.0 s\n/,
+    );
   });
 
   it('count from the fault and say never as what it is', () => {
     const text = told((story) => story.summary(RESULT));
-    expect(text).toMatch(/failed calls +312 of 2,534\n/);
-    expect(text).toMatch(/mitigated \(calls succeed\) +13\.2 s\n/);
+    expect(text).toMatch(/failed requests +312 of 2,534\n/);
+    expect(text).toMatch(/mitigated \(requests succeed\) +13\.2 s\n/);
     expect(text).toMatch(/detected \(first suspicion\) +1\.0 s\n/);
     expect(text).toMatch(/recovered \(all healthy\) +not in this run\n/);
     expect(text).toMatch(/sessions kept or moved +58 of 60\n/);
@@ -192,10 +194,10 @@ describe('the tables', () => {
     expect(text).toMatch(/controller off +controller on\n/);
     const words = text.replaceAll(/\s+/g, ' ');
     expect(words).toContain(
-      'Without Quorate: 2,412 failed calls, and calls still fail when the run ends.',
+      'Without Quorate: 2,412 failed requests, and requests still fail when the run ends.',
     );
     expect(words).toContain(
-      'With Quorate: 312 failed calls; calls succeed again after 13.2 s, but the fleet is not whole when the run ends.',
+      'With Quorate: 312 failed requests; requests succeed again after 13.2 s, but the fleet has not recovered when the run ends.',
     );
   });
 });
@@ -212,7 +214,7 @@ describe('a move', () => {
     const text = told((story) => story.comparison(OFF, moved));
     expect(text).toMatch(/sessions with no copy left +\d+ +26\n/);
     expect(text.replaceAll(/\s+/g, ' ')).toContain(
-      '34 of 34 users who had a copy of their session left went along without a log-in.',
+      '34 of 34 users whose session had a surviving copy stayed logged in.',
     );
   });
 });

@@ -11,7 +11,7 @@ describe('what a run promises', () => {
     expect(shortcomings(cured(13_000, { ...spared, recoveredAtMs: null }))).toEqual([
       'the victim is still in the cluster',
       'the instance was not replaced',
-      'the fleet is not whole again',
+      'the fleet has not recovered',
     ]);
   });
 
@@ -26,7 +26,7 @@ describe('what a run promises', () => {
     expect(shortcomings(held)).toEqual([]);
     const act = { tMs: 1, kind: 'kill', target: 'i-1', outcome: 'done' };
     expect(shortcomings({ ...held, acts: [act] })).toEqual([
-      'it should have held still, and did: kill',
+      'expected no action, but Quorate took: kill',
     ]);
   });
 
@@ -35,7 +35,7 @@ describe('what a run promises', () => {
     const calls = { total: 9, failed: 0, perSecond: 200 };
     expect(shortcomings({ ...stayed, calls })).toEqual([]);
     expect(shortcomings({ ...stayed, calls, recoveredAtMs: null })).toEqual([
-      'the fleet is not whole again',
+      'the fleet has not recovered',
     ]);
   });
 
@@ -51,7 +51,7 @@ describe('what a run promises', () => {
     const blocked = cured(0, { ...spared, scenario: 'probers-blocked-from-one-node' });
     expect(shortcomings({ ...blocked, calls: { total: 9, failed: 0, perSecond: 60 } })).toEqual([]);
     expect(shortcomings({ ...blocked, calls: { total: 9, failed: 2, perSecond: 60 } })).toEqual([
-      '2 calls failed, and none may',
+      '2 requests failed, expected none',
     ]);
   });
 
