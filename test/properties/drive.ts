@@ -23,7 +23,7 @@ export interface Script extends Story {
   readonly quietFromMs: number;
 }
 
-interface Done {
+export interface Done {
   readonly atMs: number;
   readonly act: Act;
 }

@@ -1,7 +1,7 @@
 /** Stories drawn at random, played by the whole controller against a ground truth. `long.ts` plays as many as you like. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { cured, healed, playCured, playHealed, playTempted, tempted } from './stories.ts';
+import { cured, futile, healed, playCured, playHealed, playTempted, tempted } from './stories.ts';
 
 describe('the controller, whatever happens', () => {
   it('harms no member that serves and no majority, acts one at a time, reports impact, and is quiet once all is well', async () => {
@@ -16,6 +16,13 @@ describe('the controller, whatever happens', () => {
       expect((await playTempted(story)).flaws).toEqual([]);
     });
     await fc.assert(property, { numRuns: 50 });
+  });
+
+  it('repeats no action without end', async () => {
+    const property = fc.asyncProperty(futile, async (story) => {
+      expect((await playTempted(story)).flaws).toEqual([]);
+    });
+    await fc.assert(property, { numRuns: 8 });
   });
 
   it('evicts and replaces what is lastingly sick, whatever happens to itself', async () => {

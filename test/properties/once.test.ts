@@ -1,7 +1,7 @@
 /** Stories in which the controller harmed or left alone once, found by long.ts. */
 import { expect, it } from 'vitest';
 import { T0 } from '../core/world.ts';
-import { playCured, playHealed } from './stories.ts';
+import { playCured, playHealed, playTempted } from './stories.ts';
 import { HEALTHY_FLEET as FLEET } from './troubles.ts';
 
 it('a member starts again before the next invocation takes over its eviction', async () => {
@@ -56,6 +56,29 @@ it('a sick member is all that the half has left that may be the cluster', async 
       { at: T0 + 160_137, what: 'cut', zone: 'b', lastsMs: 71_000 },
       { at: T0 + 203_137, what: 'node', node: 3, fault: { kind: 'zombie', goodIn10: 4 } },
       { at: T0 + 20_137, what: 'cut', zone: 'a', lastsMs: 28_000 },
+    ],
+  ]);
+  expect(flaws).toEqual([]);
+});
+
+it('the load balancer never takes back a member that has rebooted', async () => {
+  const reboot = { how: 'reboot', downMs: 40_000, bootMs: 8_000 } as const;
+  const { flaws } = await playTempted([
+    FLEET,
+    [
+      { at: T0 + 157_137, what: 'service', nodes: [1], ...reboot },
+      { at: T0, what: 'answer', act: 'register', as: 'deferred', times: Infinity },
+    ],
+  ]);
+  expect(flaws).toEqual([]);
+});
+
+it('Auto Scaling never accepts the termination of a killed member', async () => {
+  const { flaws } = await playTempted([
+    FLEET,
+    [
+      { at: T0 + 49_137, what: 'node', node: 1, fault: { kind: 'hang' } },
+      { at: T0, what: 'answer', act: 'replace', as: 'deferred', times: Infinity },
     ],
   ]);
   expect(flaws).toEqual([]);

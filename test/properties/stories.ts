@@ -3,6 +3,7 @@ import fc from 'fast-check';
 import { T0 } from '../core/world.ts';
 import { drive, type Played } from './drive.ts';
 import { NEVER } from './node.ts';
+import { endlessIn } from './repeats.ts';
 import {
   anyFleet,
   type Fleet,
@@ -69,6 +70,7 @@ export const playHealed = async (
     ...truth.fenced().map((fence) => `a fence is left: ${fence}`),
     ...untold(played),
     ...played.silence.flaws,
+    ...endlessIn(played.acts),
   ];
   return { played, flaws };
 };
@@ -97,6 +99,7 @@ export const playCured = async ([base, fault, others]: Cured): Promise<Ended> =>
     ...(last?.cluster.condition === 'Quorate' ? [] : [`it ends with: ${last?.sentence}`]),
     ...untold(played),
     ...played.silence.flaws,
+    ...endlessIn(played.acts),
   ];
   return { played, flaws };
 };
