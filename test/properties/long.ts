@@ -20,6 +20,8 @@ const TOLD_EVERY = 100_000;
 
 const count = { ticks: 0, failures: 0 };
 const outcomes: string[] = [];
+/** The variants that fast-check plays to shrink a failure are no fair sample of faults. */
+let isShrinking = false;
 
 const claim = <Story>(
   stories: fc.Arbitrary<Story>,
@@ -28,8 +30,9 @@ const claim = <Story>(
   fc.asyncProperty(stories, async (story) => {
     const { played, flaws } = await play(story);
     count.ticks += played.reports.length;
+    if (!isShrinking) outcomes.push(...played.mitigation.outcomes);
+    isShrinking ||= flaws.length > 0;
     if (flaws.length > 0) throw new Error(flaws.join('\n'));
-    outcomes.push(...played.mitigation.outcomes);
   });
 const claims = [
   claim(healed, playHealed),
@@ -41,10 +44,12 @@ const claims = [
 for (let seed = Number(values.seed); count.ticks < wanted; seed += 1) {
   const before = count.ticks;
   for (const each of claims) {
+    isShrinking = false;
     const details = await fc.check(each as fc.IAsyncProperty<unknown>, { seed, numRuns: RUNS });
     if (!details.failed) continue;
     count.failures += 1;
-    console.log(`seed ${seed}: ${fc.defaultReportMessage(details)}\n`);
+    console.log(`seed ${seed}: ${fc.defaultReportMessage(details)}`);
+    console.log(`${String(details.errorInstance)}\n`);
   }
   if (Math.floor(before / TOLD_EVERY) < Math.floor(count.ticks / TOLD_EVERY)) {
     console.log(`${count.ticks} ticks, ${count.failures} failures, up to seed ${seed}`);
