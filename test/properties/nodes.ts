@@ -120,6 +120,10 @@ export class Nodes {
 
   #join(node: Node, nowMs: number): void {
     const peers = this.#members(nowMs).filter((each) => each !== node);
+    // A join from the address of a listed member makes the cluster remove that member.
+    for (const each of this.all) {
+      if (each !== node && each.address === node.address) this.#lists.drop(each, nowMs);
+    }
     // A newcomer gets its list from a member that answers.
     const sorted = peers.toSorted((a, b) => Number(isAnswering(b)) - Number(isAnswering(a)));
     this.#lists.join(node, sorted, nowMs);
