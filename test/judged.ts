@@ -3,12 +3,12 @@
  */
 import { judgedRound } from '../src/adapters/hazelcast/judge/findings.ts';
 import type { SightedRound } from '../src/adapters/hazelcast/judge/sight.ts';
-import * as core from '../src/core/judge/last-look.ts';
+import * as core from '../src/core/judge/final-check.ts';
 import { knownOf } from '../src/core/judge/process.ts';
 import * as seen from '../src/core/observation.ts';
 import type { Policy } from '../src/core/policy.ts';
-import type { SideMemory } from '../src/core/side.ts';
-import { activeSide, type Eviction, type State } from '../src/core/state.ts';
+import type { GroupState } from '../src/core/side.ts';
+import { activeGroupState, type Eviction, type State } from '../src/core/state.ts';
 import * as steps from '../src/core/step.ts';
 
 export type Round = SightedRound | seen.Round;
@@ -25,17 +25,17 @@ export interface Observation extends Omit<seen.Observation, 'rounds' | 'move'> {
 
 const judgedRounds = (
   rounds: readonly Round[],
-  side: Pick<SideMemory, 'nodes'>,
+  side: Pick<GroupState, 'nodes'>,
   nowMs: number,
 ): readonly seen.Round[] => rounds.map((round) => judgedRound(round, knownOf(side, nowMs)));
 
 export const judged = (state: State, observation: Observation): seen.Observation => {
   const { rounds, move, nowMs } = observation;
-  const there = state.sides[seen.otherSide(state.active)];
+  const there = state.sides[seen.oppositeGroup(state.active)];
   const other = move?.other ?? null;
   return {
     ...observation,
-    rounds: judgedRounds(rounds, activeSide(state), nowMs),
+    rounds: judgedRounds(rounds, activeGroupState(state), nowMs),
     move: move && {
       ...move,
       other: other && { ...other, rounds: judgedRounds(other.rounds, there, nowMs) },
@@ -43,12 +43,12 @@ export const judged = (state: State, observation: Observation): seen.Observation
   };
 };
 
-export const step = (policy: Policy, state: State, observation: Observation): steps.Stepped =>
+export const step = (policy: Policy, state: State, observation: Observation): steps.StepResult =>
   steps.step(policy, state, judged(state, observation));
 
 export const lastLook = (
-  side: Pick<SideMemory, 'nodes' | 'core' | 'lastTickMs'>,
+  side: Pick<GroupState, 'nodes' | 'core' | 'lastTickMs'>,
   victim: Pick<Eviction, 'instanceId' | 'condition'>,
   rounds: readonly Round[],
-): ReturnType<typeof core.lastLook> =>
-  core.lastLook(side, victim, judgedRounds(rounds, side, side.lastTickMs));
+): ReturnType<typeof core.finalCheckVerdict> =>
+  core.finalCheckVerdict(side, victim, judgedRounds(rounds, side, side.lastTickMs));

@@ -1,7 +1,7 @@
 /** What a plain round asks: nothing beyond the probes of every node. */
-import type { Questions } from '../src/core/observation.ts';
+import type { ExtraProbes } from '../src/core/observation.ts';
 
-export const NO_QUESTIONS: Questions = {
+export const NO_QUESTIONS: ExtraProbes = {
   turn: 0,
   confirm: {},
   isLast: false,

@@ -8,7 +8,7 @@ import { once } from 'node:events';
 import { createServer, type Server } from 'node:net';
 import { parseArgs } from 'node:util';
 import { judgedLook } from '../src/adapters/hazelcast/judged-look.ts';
-import type { Known, Target } from '../src/core/observation.ts';
+import type { MemberProbeHistory, Target } from '../src/core/observation.ts';
 import { speakAsMember } from '../test/adapters/client-member.ts';
 import { fleetAt } from '../test/adapters/nodes.ts';
 import { NO_QUESTIONS } from '../test/questions.ts';
@@ -44,7 +44,7 @@ const measure = async ({ name, members, port, rounds }: Wanted): Promise<void> =
   const member = { ...plain.member, cluster: CLUSTER, canary: 'quorate-canary' };
   const fleet = { ...plain, member };
   const nodes = members.map(({ instanceId, address }) => ({ instanceId, address }));
-  const heard: Known = { answered: { health: true, view: true }, processMs: 90_000 };
+  const heard: MemberProbeHistory = { answered: { health: true, view: true }, processMs: 90_000 };
   const known = Object.fromEntries(nodes.map(({ instanceId }) => [instanceId, heard]));
   const took: number[] = [];
   // On a busy machine a prober may stand still itself.

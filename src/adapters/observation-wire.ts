@@ -3,7 +3,7 @@
  * other: the prober reads bytes of sick nodes, and other callers could invoke the prober.
  */
 import * as v from 'valibot';
-import type { Crossing, InstanceId, Preview, Reading } from '../core/observation.ts';
+import type { InstanceId, PeerCheck, Preview, Reading } from '../core/observation.ts';
 import type { LookRequest, PreviewRequest } from '../loop/ports.ts';
 import {
   Address,
@@ -24,7 +24,7 @@ export type LookReply =
   | {
       readonly sighted: boolean;
       readonly sights: Readonly<Record<InstanceId, Sight>>;
-      readonly crossings: readonly Crossing[];
+      readonly crossings: readonly PeerCheck[];
       /** Not probed, because their address is outside the fleet's networks or missing. They have no sight. */
       readonly refused: readonly InstanceId[];
       /** It can judge its rounds itself (findings-wire.ts). */

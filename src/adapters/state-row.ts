@@ -4,9 +4,9 @@
 
 import * as v from 'valibot';
 import { asInFlight, evictionsFrom, finishingOf, inFlightOf } from '../core/evictions.ts';
-import { type DataOf, Order, otherSide, Pause } from '../core/observation.ts';
-import { EMPTY_SIDE, SideMemory } from '../core/side.ts';
-import { Eviction, Failover, FleetMemory, onward, type State } from '../core/state.ts';
+import { type DataOf, OperatorCommand, oppositeGroup, Pause } from '../core/observation.ts';
+import { EMPTY_GROUP_STATE, GroupState } from '../core/side.ts';
+import { Eviction, Failover, type State, StoredFleetState, toForwardPhase } from '../core/state.ts';
 import { StateUnreadable } from '../loop/errors.ts';
 import type { Row } from '../loop/ports.ts';
 import { printable } from '../text/printable.ts';
@@ -30,11 +30,11 @@ export type RowColumns = v.InferOutput<typeof Columns>;
  * evictions is stored as `inFlight` and `finishing`. Fields that this version does not know are kept and ignored (additions are additive).
  */
 const [Forward, Undoing] = Failover.options;
-const side = v.nullable(SideMemory);
+const side = v.nullable(GroupState);
 const Stored = v.looseObject({
   schema: v.literal(1),
-  ...SideMemory.entries,
-  ...FleetMemory.entries,
+  ...GroupState.entries,
+  ...StoredFleetState.entries,
   inFlight: v.nullable(Eviction),
   finishing: v.optional(v.array(Eviction), []),
   failover: v.optional(
@@ -97,7 +97,7 @@ const stateOf = (fleet: string, text: string): State => {
 
 /** Other versions read it, older ones too: fields and words are only ever added. */
 const flattened = ({ active, sides, failover, evictions, ...ofFleet }: State): Stored => {
-  const other = sides[otherSide(active)];
+  const other = sides[oppositeGroup(active)];
   const stored = failover && {
     ...inAnyPhase(failover),
     ...failover,
@@ -118,7 +118,7 @@ const inAnyPhase = ({ phase }: Failover) => ({
 
 const failoverOf = (stored: NonNullable<Stored['failover']>): Failover => {
   const { side: _, ...failover } = stored;
-  return failover.phase === 'undo' ? failover : onward(failover, failover.phase);
+  return failover.phase === 'undo' ? failover : toForwardPhase(failover, failover.phase);
 };
 
 /** What this version does not know stays beside what is of the fleet, and is written back. */
@@ -129,7 +129,7 @@ const unflattened = ({ active, failover: stored, ...row }: Stored): State => {
   const { usersFail, backups, ...ofFleet } = others;
   const here = { lastTickMs, nodes, seats, core, cluster, clusterSinceMs };
   const more = { resync, loss, lostMs, cuts, symptomsSinceMs, muteSinceMs, boots };
-  const there = stored?.side ?? EMPTY_SIDE;
+  const there = stored?.side ?? EMPTY_GROUP_STATE;
   const own = {
     ...here,
     ...more,
@@ -189,7 +189,7 @@ export const textOfState = (state: State): string =>
     typeof value === 'string' ? bounded(value, TEXT_MAX) : name === BESIDE ? undefined : value,
   );
 
-/** Kept beside the row (loop/filling.ts). */
+/** Kept beside the row (loop/memory-trends.ts). */
 const BESIDE = 'filling';
 
 const bounded = (text: string, lengthMax: number): string =>
@@ -209,8 +209,8 @@ const pauseOf = (fleet: string, text: string): Pause => {
   return { ...asWritten(first), ...(others && { others: others.map(asWritten) }) };
 };
 
-const ordersOf = (fleet: string, text: string): readonly Order[] => {
-  const parsed = v.safeParse(v.array(Order), jsonOf(fleet, 'list of orders', text));
+const ordersOf = (fleet: string, text: string): readonly OperatorCommand[] => {
+  const parsed = v.safeParse(v.array(OperatorCommand), jsonOf(fleet, 'list of orders', text));
   if (!parsed.success) throw unreadable(fleet, 'list of orders', parsed.issues);
   return parsed.output.map(asWritten);
 };

@@ -1,7 +1,7 @@
 /** What Quorate itself is and remembers: its functions, and the fleet's row. */
 import { GetFunctionConcurrencyCommand } from '@aws-sdk/client-lambda';
 import { call, isAbsent } from '../adapters/aws/sdk/call.ts';
-import { activeSide } from '../core/state.ts';
+import { activeGroupState } from '../core/state.ts';
 import type { Row } from '../loop/ports.ts';
 import { canaryCaveat } from '../report/caveats.ts';
 import { isStale, statusOf } from '../report/status.ts';
@@ -31,7 +31,7 @@ export const readController = async (
     ...off.map((name) => `the function ${name} has a reserved concurrency of 0`),
     ...(isStale(told) ? ['no function has looked at the fleet for minutes'] : []),
   ];
-  const side = told.state === null ? null : activeSide(told.state);
+  const side = told.state === null ? null : activeGroupState(told.state);
   return {
     isDeployed: true,
     idleFor: idle[0] ?? null,

@@ -7,7 +7,7 @@ import { endpointsOf } from '../adapters/hazelcast/courier/endpoints.ts';
 import { systemClock } from '../adapters/system/clock.ts';
 import type { Fleet } from '../config/fleet.ts';
 import { readTable } from '../config/settings.ts';
-import type { VaultReport } from '../core/observation.ts';
+import type { SnapshotReport } from '../core/observation.ts';
 import { type Carried, type CourierParts, carry } from '../courier/courier.ts';
 import type { CourierRequest, End } from '../courier/event.ts';
 import type { CourierJob } from '../courier/job.ts';
@@ -16,7 +16,7 @@ import { composeVault } from './vault.ts';
 type Slice = Pick<CourierJob, 'holder' | 'untilMs'>;
 
 /** What an invocation came to. */
-export type Worked = Carried | VaultReport;
+export type Worked = Carried | SnapshotReport;
 
 /** @returns one invocation: never rejects. @throws ConfigInvalid when its environment is wrong. */
 export const composeCourier = (): ((

@@ -6,7 +6,7 @@ import { connectKept, connectRestored } from '../adapters/hazelcast/courier/conn
 import { vaultEndpointOf } from '../adapters/hazelcast/courier/endpoints.ts';
 import { systemClock } from '../adapters/system/clock.ts';
 import type { Fleet } from '../config/fleet.ts';
-import type { VaultReport } from '../core/observation.ts';
+import type { SnapshotReport } from '../core/observation.ts';
 import type { CourierParts } from '../courier/courier.ts';
 import type { End } from '../courier/event.ts';
 import type { CourierJob } from '../courier/job.ts';
@@ -25,7 +25,7 @@ export interface ComposedVault {
     fleet: Fleet,
     from: End,
     keeping: Keeping,
-  ) => Promise<VaultReport | { readonly stoodBack: string }>;
+  ) => Promise<SnapshotReport | { readonly stoodBack: string }>;
   /** The ends of a courier that carries the last generation. */
   readonly restored: (fleet: Fleet, to: End) => CourierParts['connect'];
 }

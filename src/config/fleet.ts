@@ -1,6 +1,6 @@
 /** What the rest of the program gets from a fleets file: checked, complete, with every default filled in. */
 
-import type { SideName } from '../core/observation.ts';
+import type { GroupColor } from '../core/observation.ts';
 import type { Policy } from '../core/policy.ts';
 import type { Target } from './target.ts';
 
@@ -90,7 +90,7 @@ export interface Fleet {
 }
 
 /** The fleet as it is on one side: with the group and the cluster name of that side. `null`: it has no such side. */
-export const fleetOn = (fleet: Fleet, side: SideName): Fleet | null => {
+export const fleetOn = (fleet: Fleet, side: GroupColor): Fleet | null => {
   if (side === 'blue') return fleet;
   const { standby, member } = fleet;
   return standby === null
@@ -99,7 +99,7 @@ export const fleetOn = (fleet: Fleet, side: SideName): Fleet | null => {
 };
 
 /** For people, where `fleetOn` gives nothing: the file was changed while the fleet was on its other side. */
-export const noSuchSide = ({ name }: Fleet, side: SideName): string =>
+export const noSuchSide = ({ name }: Fleet, side: GroupColor): string =>
   `fleet "${name}" has no ${side} side: give it back its \`standby\` in the fleets file`;
 
 /** Names of the deployed parts, from the environment. */

@@ -1,19 +1,19 @@
 /** The types for actions, plans and their outcomes. All values are plain data and survive a JSON round trip. */
-import type { Address, InstanceId, Observation, SideName, Target } from './observation.ts';
+import type { Address, GroupColor, InstanceId, Observation, Target } from './observation.ts';
 import type { Policy } from './policy.ts';
 import type { ClusterDiagnosis, Diagnosis, State } from './state.ts';
 
 /** One call to AWS or to a host. Ids come from AWS or the fleets file, never from a member (I12). */
-export type Act = NodeAct | MoveAct | Question;
+export type Act = MemberAction | GroupAction | HostQuery;
 
 /** A read-only query to a host about its member's service. */
-export interface Question {
+export interface HostQuery {
   readonly kind: 'ask';
   readonly target: Target;
 }
 
 /** An action on one member. `fence` is the fencing token: hosts refuse a lower number for the same victim. */
-export type NodeAct =
+export type MemberAction =
   /** Removes the member from the load balancer. Skipped if it is the last healthy target. */
   | { readonly kind: 'deregister'; readonly target: Target }
   /** Reverts `deregister` when the member has recovered. */
@@ -69,39 +69,39 @@ export type NodeAct =
   | { readonly kind: 'terminate'; readonly target: Target };
 
 /** An action on a whole group, mostly for a failover or its rollback. Each one is safe to repeat. */
-export type MoveAct =
+export type GroupAction =
   /** Sets the group's minimum size and desired capacity. */
   | {
       readonly kind: 'scale';
-      readonly side: SideName;
+      readonly side: GroupColor;
       readonly min: number;
       readonly desired: number;
     }
   | {
       readonly kind: 'suspend';
-      readonly side: SideName;
+      readonly side: GroupColor;
       readonly processes: readonly string[];
       /** When an EventBridge schedule resumes the processes, even if Quorate has stopped running. */
       readonly untilMs?: number;
     }
   | {
       readonly kind: 'unsuspend';
-      readonly side: SideName;
+      readonly side: GroupColor;
       readonly processes: readonly string[];
       /** A schedule exists to resume the processes, and is no longer needed. */
       readonly isScheduled?: true;
     }
   /** Clears Auto Scaling's `Unhealthy` mark, which Auto Scaling never clears by itself. */
-  | { readonly kind: 'markHealthy'; readonly side: SideName; readonly node: Target }
+  | { readonly kind: 'markHealthy'; readonly side: GroupColor; readonly node: Target }
   /** Adds a listener rule that forwards requests with Quorate's header to this group. That starts its health checks. */
-  | { readonly kind: 'preview'; readonly side: SideName }
-  | { readonly kind: 'endPreview'; readonly side: SideName }
+  | { readonly kind: 'preview'; readonly side: GroupColor }
+  | { readonly kind: 'endPreview'; readonly side: GroupColor }
   /** Routes all traffic to this group. If that takes two changes, a second action completes the first. */
-  | { readonly kind: 'switch'; readonly side: SideName }
+  | { readonly kind: 'switch'; readonly side: GroupColor }
   /** Starts or restarts session replication, from the readable members to the members of the new group. */
   | {
       readonly kind: 'carry';
-      readonly side: SideName;
+      readonly side: GroupColor;
       readonly job: number;
       readonly from: readonly Target[];
       readonly to: readonly Target[];
@@ -109,18 +109,18 @@ export type MoveAct =
       readonly undoes: number | null;
     }
   /** Terminates an instance in Standby in a group that is being retired. Scaling to zero would not remove it. */
-  | { readonly kind: 'dismiss'; readonly side: SideName; readonly node: Target }
+  | { readonly kind: 'dismiss'; readonly side: GroupColor; readonly node: Target }
   /** Restores sessions from the last complete snapshot, when no member is readable. */
   | {
       readonly kind: 'restore';
-      readonly side: SideName;
+      readonly side: GroupColor;
       readonly job: number;
       readonly to: readonly Target[];
     }
   /** Takes a session snapshot from these members. */
-  | { readonly kind: 'keep'; readonly side: SideName; readonly nodes: readonly Target[] }
+  | { readonly kind: 'keep'; readonly side: GroupColor; readonly nodes: readonly Target[] }
   /** Tells the replication job to finish its work in progress and end. */
-  | { readonly kind: 'endCarry'; readonly side: SideName; readonly job: number };
+  | { readonly kind: 'endCarry'; readonly side: GroupColor; readonly job: number };
 
 /** The result of one action. */
 export interface Performed {
@@ -139,7 +139,7 @@ export interface Performed {
 }
 
 /** A result together with its member and, for an SSM command to peers, the fence number and the hosts. */
-export interface ActOutcome extends Performed {
+export interface ActionOutcome extends Performed {
   /** `null`: the action applied to a whole group. */
   readonly instanceId: InstanceId | null;
   readonly fence: number | null;
@@ -163,7 +163,7 @@ type RailId =
   | 'I16';
 
 /** A safety rule (`rail`) that blocks an action. `untilMs` is when the block ends; `null`: when the situation changes. */
-export interface Hold {
+export interface SafetyBlock {
   readonly rail: RailId;
   readonly instanceId: InstanceId | null;
   readonly reason: string;
@@ -171,12 +171,12 @@ export interface Hold {
 }
 
 /** Creates a block. By default it applies to the whole fleet and has no end time. */
-export const heldBy = (
+export const blockedBy = (
   rail: RailId,
   reason: string,
   instanceId: InstanceId | null = null,
   untilMs: number | null = null,
-): Hold => ({ rail, instanceId, reason, untilMs });
+): SafetyBlock => ({ rail, instanceId, reason, untilMs });
 
 /**
  * The command that overrides a block. It goes at the end of the block's reason, where the CLI and notifications look
@@ -187,7 +187,11 @@ export const overrideFor = (instanceId: InstanceId): string =>
 
 export type Plan =
   | { readonly kind: 'watch'; readonly nextCheckAtMs: number }
-  | { readonly kind: 'hold'; readonly holds: readonly Hold[]; readonly nextCheckAtMs: number }
+  | {
+      readonly kind: 'hold';
+      readonly holds: readonly SafetyBlock[];
+      readonly nextCheckAtMs: number;
+    }
   | {
       readonly kind: 'act';
       readonly acts: readonly Act[];
@@ -195,19 +199,19 @@ export type Plan =
       readonly lastLook: boolean;
       readonly reason: string;
       /** What is blocked while these actions run. Absent: nothing. */
-      readonly holds?: readonly Hold[];
+      readonly holds?: readonly SafetyBlock[];
       readonly nextCheckAtMs: number;
     };
 
 /** Everything that a plan reports as blocked, whether or not it has actions as well. */
-export const blocksOf = (plan: Plan): readonly Hold[] =>
+export const blocksOf = (plan: Plan): readonly SafetyBlock[] =>
   plan.kind === 'watch' ? [] : (plan.holds ?? []);
 
 /** Maintenance actions that are due in addition to any plan. */
-export interface Upkeep {
+export interface MaintenanceActions {
   readonly acts: readonly Act[];
   readonly reason: string;
-  readonly holds?: readonly Hold[];
+  readonly holds?: readonly SafetyBlock[];
 }
 
 /** All inputs of a decision. */
@@ -229,24 +233,24 @@ export interface Planned {
 export interface Tick extends Situation {
   readonly nextCheckAtMs: number;
   /** The blocks that apply to every action. */
-  readonly holds: readonly Hold[];
+  readonly holds: readonly SafetyBlock[];
 }
 
 type Next = Pick<Tick, 'nextCheckAtMs'>;
 
-export const watching = ({ nextCheckAtMs }: Next, state: State): Planned => ({
+export const idlePlan = ({ nextCheckAtMs }: Next, state: State): Planned => ({
   plan: { kind: 'watch', nextCheckAtMs },
   state,
 });
 
-export const holding = (
+export const blockedPlan = (
   { nextCheckAtMs }: Next,
   state: State,
-  holds: readonly Hold[],
+  holds: readonly SafetyBlock[],
 ): Planned => ({ plan: { kind: 'hold', holds, nextCheckAtMs }, state });
 
 /** A plan with actions and no final check. */
-export const acting = (
+export const actionPlan = (
   { nextCheckAtMs }: Next,
   state: State,
   acts: readonly Act[],
@@ -254,7 +258,7 @@ export const acting = (
 ): Planned => ({ plan: { kind: 'act', acts, lastLook: false, reason, nextCheckAtMs }, state });
 
 /** Adds blocks to a plan, whether or not it has actions. */
-export const withBlocks = (plan: Plan, more: readonly Hold[]): Plan => {
+export const withBlocks = (plan: Plan, more: readonly SafetyBlock[]): Plan => {
   if (more.length === 0) return plan;
   const holds = [...blocksOf(plan), ...more];
   return plan.kind === 'act'
@@ -267,7 +271,7 @@ export type Outcome =
   | {
       readonly kind: 'acted';
       readonly confirmed: boolean;
-      readonly outcomes: readonly ActOutcome[];
+      readonly outcomes: readonly ActionOutcome[];
     }
   /** The final check found the victim healthy. */
   | { readonly kind: 'stoodDown'; readonly reason: string; readonly untouched: boolean }

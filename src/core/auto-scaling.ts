@@ -12,34 +12,34 @@
  * postpones it for as long as it runs. A failover resumes the processes that it suspended itself.
  */
 import {
-  type ActOutcome,
-  acting,
-  type MoveAct,
+  type ActionOutcome,
+  actionPlan,
+  type GroupAction,
+  idlePlan,
+  type MaintenanceActions,
   type Planned,
   type Tick,
-  type Upkeep,
-  watching,
 } from './acts.ts';
 import {
   failingApplications,
+  type GroupColor,
   type Instance,
   type Inventory,
   inventoryOf,
   isLeaving,
   isSame,
-  otherSide,
-  type SideName,
+  oppositeGroup,
   targetOf,
 } from './observation.ts';
 import { blocksDestruction } from './safety/gate.ts';
 import {
-  activeSide,
-  type Changed,
+  activeGroupState,
   type Diagnosis,
   evictionsOf,
+  type FailoverChange,
   type FailoverPhase,
+  type HealthCheckSuspension,
   type State,
-  type Still,
 } from './state.ts';
 
 /** The time from a suspension, or its last renewal, until the schedule resumes the processes. */
@@ -52,18 +52,22 @@ const QUIET_MS = 10_000;
 /** `HealthCheck` marks instances, and `ReplaceUnhealthy` replaces those that are marked. */
 const HEALTH_CHECK_PROCESSES = ['HealthCheck', 'ReplaceUnhealthy'] as const;
 
-interface SuspensionPlan extends Upkeep {
-  readonly still: Still | null;
+interface SuspensionPlan extends MaintenanceActions {
+  readonly still: HealthCheckSuspension | null;
 }
 
-const withoutActions = (still: Still | null): SuspensionPlan => ({ still, acts: [], reason: '' });
+const withoutActions = (still: HealthCheckSuspension | null): SuspensionPlan => ({
+  still,
+  acts: [],
+  reason: '',
+});
 
 /**
  * Returns the new suspension record (`still`) and the actions that suspend, renew or resume the health checks.
  *
  * @param state the state including what this tick has planned so far
  */
-export const holdHealthChecks = (tick: Tick, state: State): SuspensionPlan => {
+export const planHealthCheckSuspension = (tick: Tick, state: State): SuspensionPlan => {
   const { observation } = tick;
   const { inventory, nowMs } = observation;
   const { still, failover, active: side } = state;
@@ -79,7 +83,7 @@ export const holdHealthChecks = (tick: Tick, state: State): SuspensionPlan => {
   if (
     failoverEntry(state) !== undefined &&
     (still === null || !isInForce(still, inventory.value)) &&
-    still?.side !== otherSide(side)
+    still?.side !== oppositeGroup(side)
   )
     return withoutActions(null);
   if (still === null)
@@ -141,16 +145,16 @@ export const withSuspensionTakenOver = (tick: Tick, planned: Planned): Planned =
     failover: { ...failover, changed },
     still: { side, processes, badAtMs: nowMs, curingAtMs: nowMs, untilMs: 0 },
   };
-  if (acts.length === 0) return plan.kind === 'act' ? watching(plan, next) : { plan, state: next };
+  if (acts.length === 0) return plan.kind === 'act' ? idlePlan(plan, next) : { plan, state: next };
   return plan.kind === 'act'
     ? { plan: { ...plan, acts }, state: next }
-    : acting(plan, next, acts, 'the old group has no traffic');
+    : actionPlan(plan, next, acts, 'the old group has no traffic');
 };
 
 /** Renews a suspension while Quorate is paused or blind. Otherwise the schedule would resume the health checks. */
 const renewedWhileBlocked = (
   tick: Tick,
-  still: Still | null,
+  still: HealthCheckSuspension | null,
   inventory: Inventory,
 ): SuspensionPlan => {
   const { policy, state, observation } = tick;
@@ -163,8 +167,10 @@ const renewedWhileBlocked = (
 };
 
 /** Requests fail on several members, none of which Quorate protects, and for minutes it has evicted nothing. */
-export const isLeftToAutoScaling = ({ badAtMs, curingAtMs = badAtMs }: Still): boolean =>
-  badAtMs - curingAtMs >= RECHECK_MS;
+export const isLeftToAutoScaling = ({
+  badAtMs,
+  curingAtMs = badAtMs,
+}: HealthCheckSuspension): boolean => badAtMs - curingAtMs >= RECHECK_MS;
 
 /**
  * Whether Auto Scaling would replace members that must stay.
@@ -179,7 +185,7 @@ const protectsMembers = (
   const staying = nodes.filter(
     (node) =>
       (node.isResponsive === true ||
-        activeSide(state).nodes[node.instanceId]?.hasWorked === true) &&
+        activeGroupState(state).nodes[node.instanceId]?.hasWorked === true) &&
       instances.some((each) => isSame(node)(each) && !isLeaving(each)),
   );
   const isDeregistered = (node: Diagnosis): boolean =>
@@ -194,7 +200,8 @@ const protectsMembers = (
   );
   // Load and long calls follow the data to the next member, and the remedy check would not see Auto Scaling's kill.
   const isBusy = ({ instanceId, suspicion }: Diagnosis): boolean =>
-    suspicion?.evidence === 'stuck' || activeSide(state).nodes[instanceId]?.late !== undefined;
+    suspicion?.evidence === 'stuck' ||
+    activeGroupState(state).nodes[instanceId]?.late !== undefined;
   return (
     responsive.length > 1 ||
     responsive.some(isBusy) ||
@@ -215,7 +222,7 @@ const mayBeRestarting = (
     (node) =>
       node.suspicion?.evidence === 'fault' &&
       nowMs < node.suspicion.ripeAtMs &&
-      activeSide(state).nodes[node.instanceId]?.hasWorked === true &&
+      activeGroupState(state).nodes[node.instanceId]?.hasWorked === true &&
       instances.some((each) => isSame(node)(each) && !isLeaving(each)),
   );
 
@@ -227,12 +234,12 @@ const isEvicting = ({ nodes, observation: { nowMs } }: Tick, state: State): bool
 /** @param left the record to keep after the processes are resumed */
 const resumeWhenSafe = (
   tick: Tick,
-  still: Still,
-  { sinceMs, left }: { readonly sinceMs: number; readonly left: Still | null },
+  still: HealthCheckSuspension,
+  { sinceMs, left }: { readonly sinceMs: number; readonly left: HealthCheckSuspension | null },
 ): SuspensionPlan => {
   const { side, processes } = still;
   if (processes.length === 0) return withoutActions(left);
-  const acts = resuming(tick, { what: 'processes', side, processes }, sinceMs);
+  const acts = actionsToResume(tick, { what: 'processes', side, processes }, sinceMs);
   if (acts.some(({ kind }) => kind === 'unsuspend'))
     return { ...resumeNow(still), still: left && { ...left, processes: [] } };
   // Until the health marks are cleared, the schedule must not resume the processes either.
@@ -245,7 +252,7 @@ const resumeWhenSafe = (
   };
 };
 
-const isInForce = ({ processes }: Still, { suspended }: Inventory): boolean =>
+const isInForce = ({ processes }: HealthCheckSuspension, { suspended }: Inventory): boolean =>
   processes.length > 0 && processes.every((each) => suspended.includes(each));
 
 /** Members that were healthy once and now fail Quorate's application check or the load balancer's health check. */
@@ -254,7 +261,7 @@ const failingMembers = (
   { instances }: Inventory,
 ): readonly Instance[] => {
   const failing = failingApplications(rounds);
-  const { nodes } = activeSide(state);
+  const { nodes } = activeGroupState(state);
   return instances.filter(
     (each) =>
       !isLeaving(each) &&
@@ -263,7 +270,7 @@ const failingMembers = (
   );
 };
 
-const suspendOrRenew = (still: Still, inventory: Inventory): SuspensionPlan => {
+const suspendOrRenew = (still: HealthCheckSuspension, inventory: Inventory): SuspensionPlan => {
   const { side, untilMs, badAtMs: nowMs } = still;
   const isNew = still.processes.length === 0;
   // Processes that others have suspended are not Quorate's to resume.
@@ -285,13 +292,16 @@ const suspendOrRenew = (still: Still, inventory: Inventory): SuspensionPlan => {
 };
 
 /** Records whether the schedule that resumes the processes still has to be created. */
-export const withScheduleOutcome = (still: Still, { kind, needsSchedule }: ActOutcome): Still => {
+export const withScheduleOutcome = (
+  still: HealthCheckSuspension,
+  { kind, needsSchedule }: ActionOutcome,
+): HealthCheckSuspension => {
   if (kind !== 'suspend') return still;
   const { scheduleMisses = 0, ...scheduled } = still;
   return needsSchedule === true ? { ...still, scheduleMisses: scheduleMisses + 1 } : scheduled;
 };
 
-const resumeNow = ({ side, processes }: Still): SuspensionPlan => ({
+const resumeNow = ({ side, processes }: HealthCheckSuspension): SuspensionPlan => ({
   still: null,
   acts: processes.length === 0 ? [] : [{ kind: 'unsuspend', side, processes, isScheduled: true }],
   reason: 'resume Auto Scaling health checks',
@@ -305,7 +315,7 @@ const resumeNow = ({ side, processes }: Still): SuspensionPlan => ({
 const FAILOVER_SUSPENDED_PROCESSES = ['HealthCheck', 'ReplaceUnhealthy', 'AZRebalance'] as const;
 
 /** The processes to suspend in a group, excluding those that Quorate or others have already suspended. */
-export const processesToHold = (tick: Tick, side: SideName): Changed | null => {
+export const processesToSuspend = (tick: Tick, side: GroupColor): FailoverChange | null => {
   const inventory = inventoryOf(tick, side);
   if (!inventory.ok) return null;
   const processes = FAILOVER_SUSPENDED_PROCESSES.filter(
@@ -314,10 +324,10 @@ export const processesToHold = (tick: Tick, side: SideName): Changed | null => {
   return processes.length === 0 ? null : { what: 'processes', side, processes };
 };
 
-export type Processes = Extract<Changed, { what: 'processes' }>;
+export type Processes = Extract<FailoverChange, { what: 'processes' }>;
 
 /** The healthy members that Auto Scaling would replace if its processes were resumed now. */
-export const threatenedOn = (
+export const membersAtRiskOnResume = (
   tick: Tick,
   { side, processes }: Processes,
 ): { readonly marked: readonly Instance[]; readonly failing: readonly Instance[] } => {
@@ -353,12 +363,16 @@ const RECHECK_MS = 300_000;
  *
  * @param sinceMs an inventory read at or before this time is too old to decide on
  */
-export const resuming = (tick: Tick, entry: Processes, sinceMs: number): readonly MoveAct[] => {
+export const actionsToResume = (
+  tick: Tick,
+  entry: Processes,
+  sinceMs: number,
+): readonly GroupAction[] => {
   const { side, processes } = entry;
   const inventory = inventoryOf(tick, side);
   // Auto Scaling may have marked an instance since the inventory was read.
   if (inventory.ok && inventory.value.readAtMs <= sinceMs) return [];
-  const { marked, failing } = threatenedOn(tick, entry);
+  const { marked, failing } = membersAtRiskOnResume(tick, entry);
   if (failing.length > 0 && tick.observation.nowMs - sinceMs < RECHECK_MS) return [];
   return marked.length === 0
     ? [{ kind: 'unsuspend', side, processes }]

@@ -6,8 +6,8 @@
 import type { Situation } from './acts.ts';
 import { isRestoring, reportOf } from './failover/sessions.ts';
 import type { DataLoss, Incident } from './history.ts';
-import type { SideMemory } from './side.ts';
-import { activeSide, type Failover, isCurable, type State } from './state.ts';
+import type { GroupState } from './side.ts';
+import { activeGroupState, clusterHasQuorum, type Failover, type State } from './state.ts';
 
 type Holders = NonNullable<Incident['holders']>;
 type Estimate = Omit<DataLoss, 'atMs'>;
@@ -30,11 +30,11 @@ export const dataLossAfter = (
 ): Pick<Incident, 'holders' | 'loss'> => {
   const { before, state, cluster, observation } = tick;
   const { nowMs } = observation;
-  const side = activeSide(state);
-  const holders = incident.holders ?? holdersOf(activeSide(before));
+  const side = activeGroupState(state);
+  const holders = incident.holders ?? holdersOf(activeGroupState(before));
   const hasSwitched = state.active !== before.active;
   // Missing members may return until the cluster has quorum again without them.
-  if (!hasSwitched && !isCurable(cluster)) return { holders };
+  if (!hasSwitched && !clusterHasQuorum(cluster)) return { holders };
   const estimate = hasSwitched
     ? lossBySwitch(tick, before.failover)
     : lossByMembers(side, holders, incident);
@@ -48,7 +48,7 @@ export const dataLossAfter = (
 };
 
 /** The processes that the cluster lists or, if it has fallen apart, listed last. */
-export const holdersOf = ({ nodes, core }: SideMemory): Holders => {
+export const holdersOf = ({ nodes, core }: GroupState): Holders => {
   const holders = Object.entries(nodes)
     .filter(([id, { listedSinceMs }]) => listedSinceMs !== null || core.includes(id))
     .map(([instanceId, { uuid }]) => ({ instanceId, uuid }));
@@ -56,7 +56,7 @@ export const holdersOf = ({ nodes, core }: SideMemory): Holders => {
 };
 
 const lossByMembers = (
-  { nodes }: SideMemory,
+  { nodes }: GroupState,
   holders: Holders,
   { members, impacts = [], cluster }: Incident,
 ): Estimate | null => {

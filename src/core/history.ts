@@ -137,7 +137,7 @@ export const Incident = v.looseObject({
 export type Incident = DataOf<typeof Incident>;
 
 /** The notifications sent for the open incident, so that no invocation repeats them (report/notifications.ts). */
-export const Told = v.looseObject({
+export const NotificationState = v.looseObject({
   /** When the problem began. */
   sinceMs: Ms,
   /** Since when a safety rule has continuously blocked an action; `null`: nothing is blocked. */
@@ -151,4 +151,4 @@ export const Told = v.looseObject({
   /** Since when the fleet has been healthy again. */
   wellSinceMs: v.nullable(Ms),
 });
-export type Told = DataOf<typeof Told>;
+export type NotificationState = DataOf<typeof NotificationState>;

@@ -8,8 +8,8 @@ import { holdersOf } from './data-loss.ts';
 import type { Impact, Summary } from './history.ts';
 import { graceOf } from './judge/grace.ts';
 import { peerVerdict } from './judge/peers.ts';
+import { isFailureUserVisible } from './judge/request-failures.ts';
 import { findingsOf } from './judge/round.ts';
-import { isFelt } from './judge/users.ts';
 import {
   type Address,
   failingApplications,
@@ -19,10 +19,16 @@ import {
   instanceIn,
   isLeaving,
   type Observation,
-  otherSide,
+  oppositeGroup,
 } from './observation.ts';
-import type { SideMemory } from './side.ts';
-import { activeSide, type Diagnosis, majorityOf, type State, toleratedSuspicion } from './state.ts';
+import type { GroupState } from './side.ts';
+import {
+  activeGroupState,
+  type Diagnosis,
+  quorumOf,
+  type State,
+  toleratedSuspicion,
+} from './state.ts';
 
 /** The time in ms from the first observation of an impact until its notification and its page; `null`: no page. */
 interface Delays {
@@ -91,7 +97,7 @@ export const impactSummaryOf = (situation: Situation, before: State): Partial<Su
   return {
     ...(impacts.length > 0 && { impacts }),
     ...(lapsed.length > 0 && { lapsed }),
-    ...(needsHolders && { holders: summary?.holders ?? holdersOf(activeSide(before)) }),
+    ...(needsHolders && { holders: summary?.holders ?? holdersOf(activeGroupState(before)) }),
     ...(situation.cluster.isStalled === true && { isStalled: true }),
     ...(isScaledToZero(situation.observation) && { isScaledToZero: true }),
     ...(dueAtMs !== undefined && { routingDueAtMs: dueAtMs }),
@@ -163,7 +169,7 @@ export const isScaledToZero = ({ inventory }: Pick<Observation, 'inventory'>): b
  * Addresses that healthy members list and that belong to no instance of the group. Quorate neither probes nor evicts
  * them.
  */
-export const outsidersOf = ({ nodes, core }: SideMemory): readonly Address[] => {
+export const outsidersOf = ({ nodes, core }: GroupState): readonly Address[] => {
   const own = new Set(Object.values(nodes).map(({ address }) => address));
   const listed = new Set(core.flatMap((id) => nodes[id]?.view ?? []));
   return [...listed].filter((address) => !own.has(address));
@@ -178,13 +184,13 @@ const inService = ({ instances }: Inventory): readonly Instance[] =>
 /** Probers that reach nothing are not blind when there is no cluster to reach. */
 const isBlind = ({ cluster, state }: Situation, inventory: Inventory): boolean =>
   cluster.condition === 'Blind' &&
-  activeSide(state).seats.length > 0 &&
+  activeGroupState(state).seats.length > 0 &&
   inService(inventory).length > 0;
 
 /** A fleet of two serves with one member, as during each eviction and each rolling deploy. */
 const lostQuorum = ({ cluster, state }: Situation): readonly Found[] => {
-  const expected = activeSide(state).seats.length;
-  const required = expected < 3 ? Math.min(expected, 1) : majorityOf(expected);
+  const expected = activeGroupState(state).seats.length;
+  const required = expected < 3 ? Math.min(expected, 1) : quorumOf(expected);
   const isLost = cluster.core.length < required || cluster.condition === 'Split';
   return isLost ? [{ kind: 'quorum', instanceIds: [] }] : [];
 };
@@ -195,7 +201,7 @@ const hurtsCluster = ({ observation, state, cluster }: Situation, node: Diagnosi
   const { rounds, nowMs } = observation;
   if (suspicion === null || nowMs < suspicion.ripeAtMs || condition === 'Starting') return false;
   if (condition === 'Island' || condition === 'Ghost' || node.isLeftToPeople === true) return true;
-  if (activeSide(state).nodes[instanceId]?.listedSinceMs == null) return false;
+  if (activeGroupState(state).nodes[instanceId]?.listedSinceMs == null) return false;
   if (condition === 'Unreachable') {
     // When a prober or a peer gets answers, only the path from the other prober is broken.
     const answers = findingsOf(instanceId, rounds).some((each) => each.judgement.says === 'works');
@@ -213,7 +219,7 @@ const failingRequests = (
   { nodes, state, observation: { rounds, nowMs } }: Situation,
   inventory: Inventory,
 ): readonly Found[] => {
-  const memory = activeSide(state).nodes;
+  const memory = activeGroupState(state).nodes;
   // One hung member fails requests on all of them. It becomes an impact of its own when its tolerance ends.
   const isTolerated = nodes.some((node) => {
     const { listedSinceMs = null, late } = memory[node.instanceId] ?? {};
@@ -230,7 +236,7 @@ const failingRequests = (
   const found = { kind: 'requests', instanceIds: failing } as const;
   if (failing.length === serving.length) return [{ ...found, ...pageAfter(CONFIRM_MS) }];
   // A load balancer that routes around the failing members has mitigated the impact.
-  return [isFelt(failing, inventory) ? found : { ...found, pageMs: null }];
+  return [isFailureUserVisible(failing, inventory) ? found : { ...found, pageMs: null }];
 };
 
 const missingBackups = (
@@ -243,7 +249,7 @@ const missingBackups = (
   const isMissing =
     reports.length > 0
       ? reports.some(({ areMade }) => !areMade)
-      : activeSide(state).resync !== null && known.some(({ kind }) => kind === 'backups');
+      : activeGroupState(state).resync !== null && known.some(({ kind }) => kind === 'backups');
   return isMissing ? [{ kind: 'backups', instanceIds: [] }] : [];
 };
 
@@ -254,7 +260,7 @@ const failedLaunches = (
   { policy, nodes, state, cluster }: Situation,
   inventory: Inventory,
 ): readonly Found[] => {
-  const side = activeSide(state);
+  const side = activeGroupState(state);
   const instanceIds = idsOf(
     nodes.filter(
       ({ instanceId, condition }) =>
@@ -287,7 +293,7 @@ const unrouted = (
     routing?.ok === true
       ? routing.value.side
       : known.find(({ kind }) => kind === 'unrouted')?.routedTo;
-  const standby = otherSide(state.active);
+  const standby = oppositeGroup(state.active);
   const isOnStandby = routedTo === standby;
   // An empty group has no targets. It is an outage only if the traffic goes to a group that Quorate does not watch.
   return areAllUnused(inventory) || (inventory.desired === 0 && isOnStandby)

@@ -3,7 +3,7 @@ import type { Situation } from './acts.ts';
 import { dataLossAfter } from './data-loss.ts';
 import type { Affected, Impact, Incident } from './history.ts';
 import { confirmedImpacts, isScaledToZero } from './impact.ts';
-import { isFelt, usersFailSince } from './judge/users.ts';
+import { isFailureUserVisible, requestsFailingSince } from './judge/request-failures.ts';
 import {
   failingApplications,
   type InstanceId,
@@ -13,13 +13,13 @@ import {
 } from './observation.ts';
 import { planNext } from './plan.ts';
 import {
-  activeSide,
+  activeGroupState,
+  BLOCKING_CONDITIONS,
   type ClusterDiagnosis,
   evictionsOf,
   type Failover,
-  HURTING,
   isEvictable,
-  isHeldBy,
+  isSlotFilledFrom,
   reasonToUndo,
   type State,
 } from './state.ts';
@@ -49,11 +49,13 @@ export const incidentAfter = (tick: TickRecord, impacts: readonly Impact[]): Inc
     confirmed.some(({ kind }) => USER_FACING_IMPACTS.includes(kind)) || areRequestsAffected(tick);
   const sinceMs = known?.sinceMs ?? beginningOf(tick, [...affected, ...confirmed]);
   // A new incident also counts the time within the tolerance, because requests were already affected then.
-  const tickMs = Math.min(nowMs - activeSide(before).lastTickMs, policy.blindGapMs);
+  const tickMs = Math.min(nowMs - activeGroupState(before).lastTickMs, policy.blindGapMs);
   const moreMs = known === null ? nowMs - sinceMs : tickMs;
   // A draining instance keeps the cluster `Degraded` for minutes, and must not prolong the incident.
   const isCalm =
-    cluster.condition === 'Quorate' || isWhole(tick, tick.state) || isScaledToZero(observation);
+    cluster.condition === 'Quorate' ||
+    isFullyRecovered(tick, tick.state) ||
+    isScaledToZero(observation);
   const isRecovered = !isTrouble && isCalm && !isFeltNow;
   const quietSinceMs = isRecovered ? (known?.quietSinceMs ?? nowMs) : null;
   const isOver = quietSinceMs !== null && nowMs - quietSinceMs >= QUIET_MS;
@@ -87,20 +89,24 @@ const USER_FACING_IMPACTS: readonly string[] = ['quorum', 'unrouted', 'member'];
 export const failureOf = (failover: Failover | null): string | null =>
   failover?.phase === 'undo' && failover.isStandbyFit !== true ? failover.undoneFor : null;
 
-export const UNSURE: readonly ClusterDiagnosis['condition'][] = ['Blind', 'Unknown', 'Forming'];
+export const UNCERTAIN_CONDITIONS: readonly ClusterDiagnosis['condition'][] = [
+  'Blind',
+  'Unknown',
+  'Forming',
+];
 
 /** Every member slot is filled by a healthy cluster member, and no remediation is in progress. Draining is ignored. */
-export const isWhole = (
+export const isFullyRecovered = (
   { cluster, nodes }: Pick<Situation, 'cluster' | 'nodes'>,
   state: State,
 ): boolean => {
-  const { seats } = activeSide(state);
+  const { seats } = activeGroupState(state);
   const isHealthy = (id: string | null): boolean =>
     nodes.some(({ instanceId, suspicion }) => instanceId === id && suspicion === null);
   return (
-    !UNSURE.includes(cluster.condition) &&
+    !UNCERTAIN_CONDITIONS.includes(cluster.condition) &&
     seats.length > 0 &&
-    seats.every((seat) => isHeldBy(cluster.core)(seat) && isHealthy(seat.instanceId)) &&
+    seats.every((seat) => isSlotFilledFrom(cluster.core)(seat) && isHealthy(seat.instanceId)) &&
     !isActing(state)
   );
 };
@@ -115,11 +121,15 @@ const WORST_FIRST: readonly string[] = ['Down', 'QuorumLost', 'Split', 'Degraded
 const rankOf = (condition: string): number =>
   WORST_FIRST.includes(condition) ? WORST_FIRST.indexOf(condition) : WORST_FIRST.length;
 
-export const LOST: readonly ClusterDiagnosis['condition'][] = ['Down', 'QuorumLost', 'Split'];
+export const NO_QUORUM_CONDITIONS: readonly ClusterDiagnosis['condition'][] = [
+  'Down',
+  'QuorumLost',
+  'Split',
+];
 
 /** Without any member slot, no cluster has formed yet, so none can be lost. */
 const isLost = ({ cluster, state }: TickRecord): boolean =>
-  LOST.includes(cluster.condition) && activeSide(state).seats.length > 0;
+  NO_QUORUM_CONDITIONS.includes(cluster.condition) && activeGroupState(state).seats.length > 0;
 
 const isTroubled = (tick: TickRecord, affected: readonly Affected[]): boolean => {
   const { state } = tick;
@@ -127,7 +137,7 @@ const isTroubled = (tick: TickRecord, affected: readonly Affected[]): boolean =>
     affected.some(({ fate }) => fate === 'sick') ||
     isActing(state) ||
     isLost(tick) ||
-    usersFailSince(activeSide(state)) !== null
+    requestsFailingSince(activeGroupState(state)) !== null
   );
 };
 
@@ -135,7 +145,7 @@ const beginningOf = (
   { state, observation: { nowMs } }: TickRecord,
   signs: readonly { readonly sinceMs: number }[],
 ): number => {
-  const { loss, usersFail, seats } = activeSide(state);
+  const { loss, usersFail, seats } = activeGroupState(state);
   return Math.min(
     nowMs,
     usersFail?.sinceMs ?? nowMs,
@@ -150,11 +160,11 @@ const areRequestsAffected = (tick: TickRecord): boolean => {
   const { inventory, rounds } = observation;
   return (
     isLost(tick) ||
-    nodes.some(({ condition }) => HURTING.includes(condition)) ||
+    nodes.some(({ condition }) => BLOCKING_CONDITIONS.includes(condition)) ||
     // An application check that never passed may be misconfigured, and is no evidence that requests fail.
-    (activeSide(state).usersFail !== undefined &&
+    (activeGroupState(state).usersFail !== undefined &&
       inventory.ok &&
-      isFelt(failingApplications(rounds), inventory.value))
+      isFailureUserVisible(failingApplications(rounds), inventory.value))
   );
 };
 
@@ -191,7 +201,7 @@ const withMemberOutcome = (tick: TickRecord, member: Affected): Affected => {
   const instance = instanceIn(observation, member.instanceId);
   const isGone =
     instance === undefined
-      ? activeSide(learnt).nodes[member.instanceId] === undefined
+      ? activeGroupState(learnt).nodes[member.instanceId] === undefined
       : isLeaving(instance);
   // During a failover, Quorate itself removes the unhealthy members and their group.
   if (isGone) return turned((state.failover ?? before.failover) === null ? 'taken' : 'evicted');

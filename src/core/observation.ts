@@ -43,10 +43,10 @@ export const isSame =
  * `side`. The active group serves the traffic. Every failover swaps the roles, and Quorate never fails back
  * automatically (I10).
  */
-export const SideName = v.picklist(['blue', 'green']);
-export type SideName = DataOf<typeof SideName>;
+export const GroupColor = v.picklist(['blue', 'green']);
+export type GroupColor = DataOf<typeof GroupColor>;
 
-export const otherSide = (side: SideName): SideName => (side === 'blue' ? 'green' : 'blue');
+export const oppositeGroup = (side: GroupColor): GroupColor => (side === 'blue' ? 'green' : 'blue');
 
 /** A value, or the reason why it could not be read. An error is never represented as an empty list. */
 export type Reading<T> =
@@ -192,7 +192,7 @@ export interface Finding {
 }
 
 /** A peer check: the prober asks member `via` for a key that member `to` owns, to test the link between them. */
-export interface Crossing {
+export interface PeerCheck {
   readonly via: InstanceId;
   readonly to: InstanceId;
   /** `none`: the check could not be run, which is no evidence. */
@@ -206,13 +206,13 @@ export type Round =
       /** The prober's self-test passed: it reached the load balancer or at least one member. */
       readonly sighted: boolean;
       readonly findings: Readonly<Record<InstanceId, Finding>>;
-      readonly crossings: readonly Crossing[];
+      readonly crossings: readonly PeerCheck[];
       /** Why some members have no finding, if the prober could not probe all of them. */
       readonly missed?: string;
     }
   | { readonly observer: string; readonly failed: string };
 
-export const isSighted = (round: Round): round is Extract<Round, { sighted: boolean }> =>
+export const passedSelfTest = (round: Round): round is Extract<Round, { sighted: boolean }> =>
   'sighted' in round && round.sighted;
 
 /**
@@ -220,7 +220,7 @@ export const isSighted = (round: Round): round is Extract<Round, { sighted: bool
  * one unhealthy member can fail the check on all members.
  */
 export const failingApplications = (rounds: readonly Round[]): readonly InstanceId[] => {
-  const sighted = rounds.filter(isSighted);
+  const sighted = rounds.filter(passedSelfTest);
   const asked = new Set(sighted.flatMap(({ findings }) => Object.keys(findings)));
   return [...asked].filter((id) =>
     sighted.every(
@@ -230,7 +230,7 @@ export const failingApplications = (rounds: readonly Round[]): readonly Instance
 };
 
 /** The history of a member that a prober needs to judge it. */
-export interface Known {
+export interface MemberProbeHistory {
   readonly answered: Answered;
   /** Whether any process on this instance was ever healthy. Older versions omit the field. */
   readonly hasWorked?: boolean;
@@ -241,7 +241,7 @@ export interface Known {
 }
 
 /** What a probe round checks in addition to the standard probes. */
-export interface Questions {
+export interface ExtraProbes {
   /** All probers of a round get the same number, so that probes which rotate through samples pick the same ones. */
   readonly turn: number;
   /** By member, the `Finding.again` of an unanswered request, to be repeated over a new connection. */
@@ -287,10 +287,10 @@ export interface Instance {
   /** The problems that AWS reports for the instance. Also empty if they could not be read. */
   readonly impairments: readonly Impairment[];
   /** The instance is protected from Quorate by the tag `quorate:keep-until`. */
-  readonly kept?: Kept;
+  readonly kept?: KeepProtection;
 }
 
-export interface Kept {
+export interface KeepProtection {
   /** Who protects the instance and why, for display. */
   readonly reason: string;
   /** `null`: the end time cannot be parsed. */
@@ -383,13 +383,13 @@ export const withOwnStandby = (
 });
 
 /** Somebody else put the instance in Standby. The inventory must have passed through `withOwnStandby`. */
-export const isSetAside = ({ lifecycle, isRetiring }: Instance): boolean =>
+export const isInForeignStandby = ({ lifecycle, isRetiring }: Instance): boolean =>
   isRetiring !== true && STANDBY.test(lifecycle);
 
 /** An operator detached the instance from the group, and it still carries the fleet's tag. */
 export const isDetached = ({ lifecycle }: Instance): boolean => lifecycle === 'Detached';
 
-export const isStandingBy = ({ isRetiring }: Instance): boolean => isRetiring === true;
+export const isInOwnStandby = ({ isRetiring }: Instance): boolean => isRetiring === true;
 
 /** Auto Scaling reports `Standby` only after the load balancer has drained the instance. */
 export const isDrained = ({ lifecycle, isRetiring }: Instance): boolean =>
@@ -413,7 +413,7 @@ export type CommandResult = CommandStatus & {
  * `failover` switches to the standby, or rebuilds in place, without waiting for the tolerance. `move` is a planned
  * switchover of a healthy cluster, which kills no member. `abort` rolls back the one in progress.
  */
-export const OrderKind = v.picklist(['evict', 'replace', 'failover', 'move', 'abort']);
+export const OperatorCommandKind = v.picklist(['evict', 'replace', 'failover', 'move', 'abort']);
 
 /**
  * The command `retire` is stored as `replace` with this name in place of an instance id. Earlier versions cannot parse
@@ -422,17 +422,17 @@ export const OrderKind = v.picklist(['evict', 'replace', 'failover', 'move', 'ab
 export const RETAINED_GROUP = 'retained-group';
 
 /** An operator's command. The loop checks it against the safety rules, and decides it once for each `id`. */
-export const Order = v.looseObject({
+export const OperatorCommand = v.looseObject({
   /** The request id, which is the idempotency key. */
   id: v.string(),
-  kind: OrderKind,
+  kind: OperatorCommandKind,
   /** `null`: the command applies to the whole fleet. */
   instanceId: v.nullable(InstanceId),
   by: v.string(),
   reason: v.string(),
   atMs: v.number(),
 });
-export type Order = DataOf<typeof Order>;
+export type OperatorCommand = DataOf<typeof OperatorCommand>;
 
 const OnePause = v.looseObject({
   by: v.string(),
@@ -454,9 +454,9 @@ export const Pause: v.GenericSchema<unknown, Pause> = v.looseObject({
 /** Where the load balancer routes traffic, as read from AWS. */
 export interface Routing {
   /** `null`: traffic does not go to exactly one group, because somebody else changed the routing. */
-  readonly side: SideName | null;
+  readonly side: GroupColor | null;
   /** The group that the verification rule forwards to; `null` while there is no such rule. */
-  readonly preview: SideName | null;
+  readonly preview: GroupColor | null;
   /** A switch that takes several calls is incomplete: some or all traffic does not reach this group yet. */
   readonly isHalf?: true;
   /** Other routes to this group that Quorate may not change. After a failover they would point to an empty group. */
@@ -472,7 +472,7 @@ export interface Preview {
 }
 
 /** The progress report of one session replication job (the courier function). Phase `level` means caught up. */
-export const CourierReport = v.looseObject({
+export const ReplicationReport = v.looseObject({
   /** The failover's fence number. */
   job: Count,
   /** A heartbeat counter. A job whose counter stops is considered dead; its clock is never used. */
@@ -492,10 +492,10 @@ export const CourierReport = v.looseObject({
   /** The current activity or the error, for display. */
   detail: v.string(),
 });
-export type CourierReport = DataOf<typeof CourierReport>;
+export type ReplicationReport = DataOf<typeof ReplicationReport>;
 
 /** The status of session snapshots (the `vault`), as last reported by the courier function in its own row. */
-export const VaultReport = v.looseObject({
+export const SnapshotReport = v.looseObject({
   /**
    * When the last complete snapshot began; `null`: there is none. This uses the clock of the function that took it,
    * which is safe because AWS clocks differ by milliseconds and snapshot ages are minutes.
@@ -507,7 +507,7 @@ export const VaultReport = v.looseObject({
   /** Why the last attempt failed or was incomplete; `null`: it succeeded. */
   error: v.nullable(v.string()),
 });
-export type VaultReport = DataOf<typeof VaultReport>;
+export type SnapshotReport = DataOf<typeof SnapshotReport>;
 
 /** One tick's observation of one group. */
 interface GroupObservation {
@@ -516,14 +516,14 @@ interface GroupObservation {
 }
 
 /** The additional observations that a failover needs. */
-export interface MoveSight {
+export interface FailoverObservation {
   /** The group that is not active; `null`: the fleet has no standby. */
   readonly other: GroupObservation | null;
   readonly routing: Reading<Routing>;
   /** The verification requests through the load balancer; empty while there is no verification rule. */
   readonly previews: readonly Preview[];
   /** The last session replication report, of any job. The value is `null` if there is none yet. */
-  readonly courier: Reading<CourierReport | null>;
+  readonly courier: Reading<ReplicationReport | null>;
 }
 
 /** All input of one tick. The inherited fields describe the active group, and `move` describes the other one. */
@@ -538,11 +538,11 @@ export interface Observation extends GroupObservation {
   readonly commands: readonly CommandResult[];
   readonly pause: Pause | null;
   /** Operators' commands, oldest first. */
-  readonly orders: readonly Order[];
+  readonly orders: readonly OperatorCommand[];
   /** `null`: not read, because no failover is in progress or likely. */
-  readonly move: MoveSight | null;
+  readonly move: FailoverObservation | null;
   /** The last snapshot report; `null`: snapshots are not configured. The value is `null` if there is no report yet. */
-  readonly vault: Reading<VaultReport | null> | null;
+  readonly vault: Reading<SnapshotReport | null> | null;
 }
 
 /** Returns `undefined` if the instance is not listed or the inventory cannot be read. */
@@ -555,13 +555,13 @@ export const instanceIn = (
     : undefined;
 
 interface ObservedState {
-  readonly state: { readonly active: SideName };
+  readonly state: { readonly active: GroupColor };
   readonly observation: Observation;
 }
 
 export const inventoryOf = (
   { state, observation }: ObservedState,
-  side: SideName,
+  side: GroupColor,
 ): Reading<Inventory> =>
   side === state.active
     ? observation.inventory

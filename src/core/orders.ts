@@ -4,24 +4,24 @@
  * the fleet's rate limit.
  */
 
-import { type Hold, heldBy, type Planned, type Tick, watching } from './acts.ts';
+import { blockedBy, idlePlan, type Planned, type SafetyBlock, type Tick } from './acts.ts';
 import { beginEviction } from './evict/eviction.ts';
-import { beginRetirement, holdsRetirement } from './evict/replacement.ts';
+import { beginGracefulReplacement, blocksGracefulReplacement } from './evict/replacement.ts';
 import { inFlightOf } from './evictions.ts';
-import { begin, type Way, wayOut } from './failover/begin.ts';
+import { begin, chooseRecoveryPath, type RecoveryPath } from './failover/begin.ts';
 import { abort } from './failover/failover.ts';
 import { beginRetiringGroup, blocksRetiringGroup } from './failover/retained.ts';
 import type { Summary } from './history.ts';
-import { type InstanceId, isSame, type Order, RETAINED_GROUP } from './observation.ts';
+import { type InstanceId, isSame, type OperatorCommand, RETAINED_GROUP } from './observation.ts';
 import { blocksDestruction } from './safety/gate.ts';
 import { describeBlock, ruleName } from './safety/names.ts';
 import { blocksEviction, blocksNextEvictionStep } from './safety/rules.ts';
 import {
-  activeSide,
+  activeGroupState,
   type Diagnosis,
   type Eviction,
   evictionsOf,
-  type OrderRecord,
+  type OperatorCommandRecord,
   type State,
 } from './state.ts';
 
@@ -38,7 +38,7 @@ const STALE_MS = 60_000;
 const STALE = `${ruleName('I2')}: the command is too old to run: try again with a new request id`;
 
 /** Decides the oldest undecided command. Returns `null` if there is none, or if it waits for a block to clear. */
-export const decideOrder = (tick: Tick): Planned | null => {
+export const decideOperatorCommand = (tick: Tick): Planned | null => {
   const { state, nodes, observation } = tick;
   const order = observation.orders.find(({ id }) => state.orders.every((each) => each.id !== id));
   if (order === undefined) return null;
@@ -57,9 +57,9 @@ export const decideOrder = (tick: Tick): Planned | null => {
   const orderId = order.id;
   const next = accepted(tick, order, order.kind);
   if (evictionsOf(state).some(isSame(node)))
-    return watching(next, asOrdered(next.state, node, orderId));
+    return idlePlan(next, asOrdered(next.state, node, orderId));
   return order.kind === 'replace' && isServing(node)
-    ? beginRetirement(next, node, { because: reasonOf(order), orderId })
+    ? beginGracefulReplacement(next, node, { because: reasonOf(order), orderId })
     : beginEviction(next, node, { begunBy: 'order', orderId });
 };
 
@@ -76,31 +76,36 @@ export const acceptedCommands = (tick: Tick): NonNullable<Summary['accepted']> =
     ({ suspicion, condition, slow }) =>
       suspicion !== null || condition !== 'Healthy' || slow !== undefined,
   );
-  const acceptedFor = (kind: Order['kind']): readonly InstanceId[] =>
+  const acceptedFor = (kind: OperatorCommand['kind']): readonly InstanceId[] =>
     troubled
       .filter(
         (node) =>
           blocksMemberCommand(tick, { kind, instanceId: node.instanceId }, node).length === 0,
       )
       .map(({ instanceId }) => instanceId);
-  const failover = blocksFleetCommand(tick, 'failover', wayOut(tick, 'order')).length === 0;
+  const failover =
+    blocksFleetCommand(tick, 'failover', chooseRecoveryPath(tick, 'order')).length === 0;
   return { evict: acceptedFor('evict'), replace: acceptedFor('replace'), failover };
 };
 
-const blocksFleetCommand = (tick: Tick, kind: Order['kind'], way: Way): readonly Hold[] => [
+const blocksFleetCommand = (
+  tick: Tick,
+  kind: OperatorCommand['kind'],
+  way: RecoveryPath,
+): readonly SafetyBlock[] => [
   ...tick.holds,
   ...(tick.state.failover === null ? [] : [BUSY_FAILOVER]),
   ...blocksSwitchCommand(tick, kind, way),
 ];
 
-const BUSY_FAILOVER = heldBy('I1', 'a failover is under way: try again when that is done');
+const BUSY_FAILOVER = blockedBy('I1', 'a failover is under way: try again when that is done');
 
 /** Decides `failover`, `move` and `abort`. */
-const decideFleetCommand = (tick: Tick, order: Order): Planned | null => {
+const decideFleetCommand = (tick: Tick, order: OperatorCommand): Planned | null => {
   const { state, observation } = tick;
   if (order.kind === 'abort') return decideAbort(tick, order);
-  const kind = activeSide(state).loss === null ? 'order' : 'loss';
-  const way = wayOut(tick, 'order');
+  const kind = activeGroupState(state).loss === null ? 'order' : 'loss';
+  const way = chooseRecoveryPath(tick, 'order');
   const holds = blocksFleetCommand(tick, order.kind, way);
   const isTransient = holds.some(({ rail }) => rail === 'I2');
   // The standby and the routing are only observed from the next tick on.
@@ -114,28 +119,30 @@ const decideFleetCommand = (tick: Tick, order: Order): Planned | null => {
 /** A planned switchover needs a healthy cluster. It never falls back to a rebuild, which would lose the data. */
 const blocksSwitchCommand = (
   { policy, state, cluster }: Tick,
-  kind: Order['kind'],
-  way: Way,
-): readonly Hold[] => {
+  kind: OperatorCommand['kind'],
+  way: RecoveryPath,
+): readonly SafetyBlock[] => {
   // Without quorum, a graceful replacement cannot finish, and must not stand in the way.
-  const retirement = activeSide(state).loss === null ? state.retirement : null;
+  const retirement = activeGroupState(state).loss === null ? state.retirement : null;
   const busy = retirement ?? (kind === 'move' ? inFlightOf(state) : null);
-  if (busy !== null) return [heldBy('I1', `${busy.instanceId} is being removed`)];
+  if (busy !== null) return [blockedBy('I1', `${busy.instanceId} is being removed`)];
   if (kind !== 'move') return [];
   const { condition } = cluster;
   if (condition !== 'Quorate') {
-    return [heldBy('I3', `a planned switchover needs a Quorate cluster, this one is ${condition}`)];
+    return [
+      blockedBy('I3', `a planned switchover needs a Quorate cluster, this one is ${condition}`),
+    ];
   }
-  if (!policy.sessions) return [heldBy('I3', NO_SESSIONS)];
+  if (!policy.sessions) return [blockedBy('I3', NO_SESSIONS)];
   if (way.path === 'move') return [];
-  return way.against.length > 0 ? way.against : [heldBy('I3', NO_STANDBY)];
+  return way.against.length > 0 ? way.against : [blockedBy('I3', NO_STANDBY)];
 };
 
 const NO_SESSIONS =
   'the fleets file names no session maps to replicate: all users would be logged out';
 const NO_STANDBY = 'the fleets file names no standby group';
 
-const decideAbort = (tick: Tick, order: Order): Planned => {
+const decideAbort = (tick: Tick, order: OperatorCommand): Planned => {
   const { failover } = tick.state;
   if (failover === null) return refused(tick, order, `${ruleName('I1')}: no failover is under way`);
   const state = withRecord(tick, order, { status: 'done', detail: 'it is being rolled back' });
@@ -150,13 +157,13 @@ const decideAbort = (tick: Tick, order: Order): Planned => {
 const isServing = ({ condition, suspicion }: Diagnosis): boolean =>
   suspicion === null && ['Healthy', 'Impaired', 'Severed'].includes(condition);
 
-type MemberCommand = Pick<Order, 'kind'> & { readonly instanceId: string };
+type MemberCommand = Pick<OperatorCommand, 'kind'> & { readonly instanceId: string };
 
 const blocksMemberCommand = (
   tick: Tick,
   order: MemberCommand,
   node: Diagnosis | undefined,
-): readonly Hold[] => {
+): readonly SafetyBlock[] => {
   const { state } = tick;
   const { instanceId } = order;
   const leaving = state.evictions.find((each) => each.instanceId === instanceId);
@@ -171,10 +178,10 @@ const blocksMemberCommand = (
   }
   if (busy !== null) {
     const reason = `${busy.instanceId} is being removed: try again when that is done`;
-    return [heldBy('I1', reason, instanceId)];
+    return [blockedBy('I1', reason, instanceId)];
   }
   if (order.kind === 'replace' && node !== undefined && isServing(node)) {
-    return holdsRetirement(tick, instanceId, true);
+    return blocksGracefulReplacement(tick, instanceId, true);
   }
   return blocksEviction(tick, instanceId, { isOrdered: true });
 };
@@ -191,23 +198,31 @@ const isStoppedAtGate = (tick: Tick, node: Diagnosis): boolean => {
   );
 };
 
-const describeBlocks = (holds: readonly Hold[]): string => holds.map(describeBlock).join('; ');
+const describeBlocks = (holds: readonly SafetyBlock[]): string =>
+  holds.map(describeBlock).join('; ');
 
-const reasonOf = ({ by, reason }: Order): string => `asked for by ${by}: ${reason}`;
+const reasonOf = ({ by, reason }: OperatorCommand): string => `asked for by ${by}: ${reason}`;
 
-const accepted = (tick: Tick, order: Order, what: string): Tick => ({
+const accepted = (tick: Tick, order: OperatorCommand, what: string): Tick => ({
   ...tick,
   state: withRecord(tick, order, { status: 'accepted', detail: `${what} begun` }),
 });
 
-const refused = (tick: Tick, order: Order, detail: string): Planned =>
-  watching(tick, withRecord(tick, order, { status: 'refused', detail }));
+const refused = (tick: Tick, order: OperatorCommand, detail: string): Planned =>
+  idlePlan(tick, withRecord(tick, order, { status: 'refused', detail }));
 
 const withRecord = (
   { state, observation }: Tick,
-  { id, kind, instanceId, by }: Order,
-  decided: Pick<OrderRecord, 'status' | 'detail'>,
+  { id, kind, instanceId, by }: OperatorCommand,
+  decided: Pick<OperatorCommandRecord, 'status' | 'detail'>,
 ): State => {
-  const record: OrderRecord = { id, kind, instanceId, by, ...decided, atMs: observation.nowMs };
+  const record: OperatorCommandRecord = {
+    id,
+    kind,
+    instanceId,
+    by,
+    ...decided,
+    atMs: observation.nowMs,
+  };
   return { ...state, orders: [...state.orders, record].slice(-RESULTS_MAX) };
 };

@@ -17,30 +17,35 @@
  */
 
 import {
+  blockedBy,
+  blockedPlan,
   blocksOf,
-  heldBy,
-  holding,
+  idlePlan,
+  type MaintenanceActions,
   type Plan,
   type Planned,
   type Situation,
   type Tick,
-  type Upkeep,
-  watching,
   withBlocks,
 } from './acts.ts';
-import { holdHealthChecks, withSuspensionTakenOver } from './auto-scaling.ts';
-import { blocksUselessKill, isWaitedFor, keepAsides, setAside } from './evict/aside.ts';
-import { beginEviction, holdsGhost, planEviction } from './evict/eviction.ts';
-import { keepFences } from './evict/fence.ts';
-import { finish, isFinishing, release } from './evict/finishing.ts';
+import { planHealthCheckSuspension, withSuspensionTakenOver } from './auto-scaling.ts';
+import { beginEviction, blocksGhostEviction, planEviction } from './evict/eviction.ts';
+import { maintainFences } from './evict/fence.ts';
+import { advanceFinishingEvictions, isFinishing, releaseInFlightSlot } from './evict/finishing.ts';
 import { planReplacement } from './evict/replacement.ts';
+import {
+  blocksUselessKill,
+  isInStartupGrace,
+  trackRestarts,
+  updateRegistrations,
+} from './evict/restarts.ts';
 import { inFlightOf } from './evictions.ts';
-import { planLoss, withServing } from './failover/begin.ts';
+import { planQuorumLoss, withServing } from './failover/begin.ts';
 import { planMove } from './failover/move.ts';
 import { planRebuild } from './failover/rebuild.ts';
-import { keepRetained } from './failover/retained.ts';
-import { planGeneration, withVaultReport } from './failover/sessions.ts';
-import { decideOrder } from './orders.ts';
+import { maintainRetainedGroup } from './failover/retained.ts';
+import { planSessionSnapshot, withSnapshotReport } from './failover/sessions.ts';
+import { decideOperatorCommand } from './orders.ts';
 import {
   blocksOfBackOff,
   withAttemptsOf,
@@ -53,7 +58,7 @@ import { blocksAnyAction, blocksEviction } from './safety/rules.ts';
 import { blocksDroppedMember } from './safety/stale-member.ts';
 import { hasRecentFailures } from './side.ts';
 import {
-  activeSide,
+  activeGroupState,
   type Diagnosis,
   evictionsOf,
   type Failover,
@@ -71,7 +76,7 @@ export const planNext = (situation: Situation): Planned => {
   });
   const planned = withBackOff(tick, planAll(tick));
   const blocks = blocksPlan(situation, planned);
-  const { plan, state } = blocks.length === 0 ? planned : holding(tick, tick.state, blocks);
+  const { plan, state } = blocks.length === 0 ? planned : blockedPlan(tick, tick.state, blocks);
   return { plan: withBlocks(plan, blocksOfBackOff(state, nowMs)), state };
 };
 
@@ -82,11 +87,11 @@ export const tickOf = (situation: Situation): Tick => ({
 });
 
 const planAll = (seen: Tick): Planned => {
-  const { fences, acts: kept } = keepFences(seen);
-  const vault = withVaultReport(seen.state.vault, seen.observation);
+  const { fences, acts: kept } = maintainFences(seen);
+  const vault = withSnapshotReport(seen.state.vault, seen.observation);
   const tick = { ...seen, state: { ...seen.state, fences, vault } };
   const fleet = withBackOff(tick, planFleet(tick));
-  const planned = withHealthChecks(tick, planGeneration(tick, withRetained(tick, fleet)));
+  const planned = withHealthChecks(tick, planSessionSnapshot(tick, withRetained(tick, fleet)));
   // An eviction that ends in this tick no longer needs its fence.
   const evictions = evictionsOf(planned.state);
   const acts = kept.filter(
@@ -99,7 +104,7 @@ const planAll = (seen: Tick): Planned => {
 /** The retained group is never urgent, and a refusal that concerns it must not cancel an action on the active group. */
 const withRetained = (tick: Tick, planned: Planned): Planned => {
   if (planned.plan.kind === 'act') return planned;
-  const kept = keepRetained(tick, planned.state);
+  const kept = maintainRetainedGroup(tick, planned.state);
   return { state: kept.state, plan: withUpkeep(planned.plan, kept) };
 };
 
@@ -107,13 +112,13 @@ const withHealthChecks = (tick: Tick, given: Planned): Planned => {
   // A final check concerns one victim, and can cancel all actions of its plan, so nothing is added to that plan.
   if (given.plan.kind === 'act' && given.plan.lastLook) return given;
   const planned = withSuspensionTakenOver(tick, given);
-  const kept = holdHealthChecks(tick, planned.state);
+  const kept = planHealthCheckSuspension(tick, planned.state);
   const state = { ...planned.state, still: kept.still };
   return { state, plan: withUpkeep(planned.plan, kept) };
 };
 
 /** Adds maintenance actions to any plan, so that a host that does not respond cannot delay the next eviction step. */
-const withUpkeep = (plan: Plan, { acts, reason, holds = [] }: Upkeep): Plan => {
+const withUpkeep = (plan: Plan, { acts, reason, holds = [] }: MaintenanceActions): Plan => {
   if (acts.length === 0) return withBlocks(plan, holds);
   if (plan.kind === 'act') return withBlocks({ ...plan, acts: [...plan.acts, ...acts] }, holds);
   const { nextCheckAtMs } = plan;
@@ -123,11 +128,11 @@ const withUpkeep = (plan: Plan, { acts, reason, holds = [] }: Upkeep): Plan => {
 
 /** Operators' commands come first, then the fleet as a whole (failover), then single members. */
 const planFleet = (given: Tick): Planned => {
-  const commanded = decideOrder(given);
+  const commanded = decideOperatorCommand(given);
   if (commanded !== null) return withFirstFailoverStep(given, commanded);
   if (given.state.failover !== null) return planFailover(given, given.state.failover);
   const tick = withServing(given);
-  const lost = planLoss(tick);
+  const lost = planQuorumLoss(tick);
   const begun = lost === null ? null : withFirstFailoverStep(tick, lost);
   if (begun?.plan.kind !== 'hold') return begun ?? planMembers(tick);
   // A blocked failover does not prevent an eviction that the safety rules allow.
@@ -170,12 +175,12 @@ const planFailover = (tick: Tick, failover: Failover): Planned => {
 };
 
 const planMembers = (given: Tick): Planned => {
-  const tick = release(setAside(given));
+  const tick = releaseInFlightSlot(trackRestarts(given));
   const planned = planMember(tick);
   // A final check concerns one victim, and can cancel all actions of its plan, so nothing is added to that plan.
   if (planned.plan.kind === 'act' && planned.plan.lastLook) return planned;
-  const finished = finish(tick, planned.state);
-  const kept = keepAsides(tick, finished.state);
+  const finished = advanceFinishingEvictions(tick, planned.state);
+  const kept = updateRegistrations(tick, finished.state);
   // An action that only waits must not take the tick from a failover's steps.
   return withBackOff(tick, {
     plan: withUpkeep(withUpkeep(planned.plan, finished), kept),
@@ -190,13 +195,13 @@ const planMember = (tick: Tick): Planned => {
   if (inFlight !== null) return planEviction(tick, inFlight);
   const evictable = nodes
     .filter((node) => isEvictable(node, observation.nowMs))
-    .filter((node) => !isFinishing(tick, node) && !isWaitedFor(tick, node))
+    .filter((node) => !isFinishing(tick, node) && !isInStartupGrace(tick, node))
     .sort((a, b) => sinceMs(a) - sinceMs(b) || (a.instanceId < b.instanceId ? -1 : 1));
   const judged = evictable.map((node) => ({
     node,
     holds: [
       ...blocksEviction(tick, node.instanceId),
-      ...holdsGhost(tick, node),
+      ...blocksGhostEviction(tick, node),
       ...blocksUselessKill(tick, node),
       ...blocksDroppedMember(tick, node),
       ...blocksDestruction(tick, node.instanceId),
@@ -211,14 +216,16 @@ const planMember = (tick: Tick): Planned => {
   }
   const blocks = judged.flatMap(({ holds }) => holds);
   if (judged.length > 0)
-    return { state: waiting, plan: withBlocks(watching(tick, waiting).plan, blocks) };
+    return { state: waiting, plan: withBlocks(idlePlan(tick, waiting).plan, blocks) };
   const planned = planReplacement(tick);
   const left = nodes.filter(({ isLeftToPeople }) => isLeftToPeople === true);
   return planned.plan.kind === 'watch' && left.length > 0
-    ? holding(
+    ? blockedPlan(
         tick,
         planned.state,
-        left.map(({ instanceId, because }) => heldBy('I5', `${instanceId} ${because}`, instanceId)),
+        left.map(({ instanceId, because }) =>
+          blockedBy('I5', `${instanceId} ${because}`, instanceId),
+        ),
       )
     : planned;
 };
@@ -245,9 +252,12 @@ const nextCheck = (situation: Situation): number => {
   const { startedAtMs, nowMs } = observation;
   const suspicions = nodes.flatMap(({ suspicion }) => suspicion ?? []);
   // A member that has just recovered may be flapping, so it is probed at the higher rate too.
-  const isDoubtful = Object.values(activeSide(state).nodes).some(hasRecentFailures);
+  const isDoubtful = Object.values(activeGroupState(state).nodes).some(hasRecentFailures);
   const isBusy =
-    activeSide(state).loss !== null || isDoubtful || isUnderWay(state) || state.fences.length > 0;
+    activeGroupState(state).loss !== null ||
+    isDoubtful ||
+    isUnderWay(state) ||
+    state.fences.length > 0;
   if (suspicions.length === 0 && !isBusy) return startedAtMs + policy.tickEveryMs;
   const fastTickAtMs = Math.max(nowMs, startedAtMs + policy.suspectTickEveryMs);
   const decisive = [
@@ -263,7 +273,7 @@ const nextCheck = (situation: Situation): number => {
 const lossConfirmationTicksMs = ({ policy, state }: Situation): readonly number[] => {
   const { confirmMs, probeDeadlineMs } = policy;
   const sureSinceMs =
-    state.failover === null ? (activeSide(state).loss?.sureSinceMs ?? null) : null;
+    state.failover === null ? (activeGroupState(state).loss?.sureSinceMs ?? null) : null;
   return sureSinceMs === null
     ? []
     : [sureSinceMs + confirmMs - probeDeadlineMs, sureSinceMs + confirmMs];

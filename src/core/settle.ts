@@ -2,17 +2,17 @@
 
 import type { Outcome } from './acts.ts';
 import { withScheduleOutcome } from './auto-scaling.ts';
-import { asidesAfter, isUndone } from './evict/aside.ts';
 import { withOutcome } from './evict/fence.ts';
-import { record } from './evict/ladder.ts';
-import { withRetirementOutcome } from './evict/replacement.ts';
+import { withReplacementOutcome } from './evict/replacement.ts';
+import { isRegisterSettled, restartRecordsAfter } from './evict/restarts.ts';
+import { withActionOutcome } from './evict/steps.ts';
 import { inFlightOf, withEviction, withoutEviction } from './evictions.ts';
-import { withCourierOutcome } from './failover/sessions.ts';
+import { withReplicationOutcome } from './failover/sessions.ts';
 import { runTimers, STOPPED_TIMERS } from './judge/timers.ts';
 import { isSame } from './observation.ts';
 import type { Policy } from './policy.ts';
 import { withKill } from './safety/rate-limit.ts';
-import { activeSide, asUnconfirmed, type Eviction, type State, withNode } from './state.ts';
+import { activeGroupState, asUnconfirmed, type Eviction, type State, withNode } from './state.ts';
 
 /** @param policy sets how long the kill history is kept for the rate limit */
 export const settle = (policy: Policy, state: State, outcome: Outcome, nowMs: number): State => {
@@ -67,16 +67,18 @@ const afterActions = (
   nowMs: number,
 ): State => {
   const fences = state.fences.map((fence) => outcomes.reduce(withOutcome, fence));
-  const retirement = state.retirement && outcomes.reduce(withRetirementOutcome, state.retirement);
-  const failover = state.failover && outcomes.reduce(withCourierOutcome, state.failover);
-  const aside = asidesAfter(state.aside, outcomes);
+  const retirement = state.retirement && outcomes.reduce(withReplacementOutcome, state.retirement);
+  const failover = state.failover && outcomes.reduce(withReplicationOutcome, state.failover);
+  const aside = restartRecordsAfter(state.aside, outcomes);
   const still = state.still && outcomes.reduce(withScheduleOutcome, state.still);
   const evictions = state.evictions.flatMap((eviction) => {
     const own = outcomes.filter(isSame(eviction));
-    if (own.some(isUndone)) return [];
+    if (own.some(isRegisterSettled)) return [];
     // The final check applied only to the victim of the eviction in flight.
     const isConfirmed = confirmed && eviction.isFinishing !== true;
-    return [own.reduce(record, isConfirmed ? { ...eviction, confirmedAtMs: nowMs } : eviction)];
+    return [
+      own.reduce(withActionOutcome, isConfirmed ? { ...eviction, confirmedAtMs: nowMs } : eviction),
+    ];
   });
   const updated = { ...state, fences, retirement, failover, evictions, aside, still };
   return evictions.reduce<State>(
@@ -92,7 +94,7 @@ const withGoodRound = (
   { instanceId }: Eviction,
   nowMs: number,
 ): State => {
-  const node = activeSide(state).nodes[instanceId];
+  const node = activeGroupState(state).nodes[instanceId];
   if (node === undefined) return state;
   const { owed } = runTimers(policy, node, { verdict: 'works', byObserver: [] }, nowMs);
   return withNode(state, instanceId, { ...STOPPED_TIMERS, owed });

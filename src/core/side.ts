@@ -82,7 +82,7 @@ const Backups = v.looseObject({
 export type Backups = DataOf<typeof Backups>;
 
 /** A one-way link failure between two members, found by a peer check. */
-const Cut = v.looseObject({
+const BrokenLink = v.looseObject({
   via: InstanceId,
   to: InstanceId,
   sinceMs: Ms,
@@ -90,18 +90,18 @@ const Cut = v.looseObject({
   /** Set if a prober could not reach `to` either. After such a network outage, TCP backoff may last until this time. */
   stalledUntilMs: v.exactOptional(Ms),
 });
-export type Cut = DataOf<typeof Cut>;
+export type BrokenLink = DataOf<typeof BrokenLink>;
 
 /**
  * One slot of the expected members, from which quorum is computed. A slot is added when a new member is stable, and is
  * removed only on a deliberate scale-in.
  */
-const Seat = v.looseObject({
+const MemberSlot = v.looseObject({
   seat: v.pipe(v.number(), v.integer()),
   /** `null` after the slot's member was evicted, until a new member is stable. */
   instanceId: v.nullable(InstanceId),
 });
-export type Seat = DataOf<typeof Seat>;
+export type MemberSlot = DataOf<typeof MemberSlot>;
 
 /** A loss of quorum. */
 const Loss = v.looseObject({
@@ -144,7 +144,7 @@ const Streak = v.looseObject({
 export type Streak = DataOf<typeof Streak>;
 
 /** The failure time carried over from a streak while probes succeed, to detect a flapping member (docs/adr/0011). */
-const Owed = v.looseObject({
+const FailureDebt = v.looseObject({
   failedMs: v.number(),
   /** The part of `failedMs` since the first bad response; `null`: there were only timeouts. */
   faultMs: v.nullable(v.number()),
@@ -154,18 +154,18 @@ const Owed = v.looseObject({
   owedMs: v.number(),
   atMs: Ms,
 });
-export type Owed = DataOf<typeof Owed>;
+export type FailureDebt = DataOf<typeof FailureDebt>;
 
 /** One sample of a memory pool: seconds since the epoch, and usage in 1/10,000 of the pool's limit. */
-const Fullness = v.looseObject({ atS: Count, full: Count });
-export type Fullness = DataOf<typeof Fullness>;
+const MemorySample = v.looseObject({ atS: Count, full: Count });
+export type MemorySample = DataOf<typeof MemorySample>;
 
 /** The memory usage samples of a process, newest first. */
-export const Filling = v.looseObject({
+export const MemoryTrend = v.looseObject({
   /** Metaspace or PermGen. */
-  classes: v.array(Fullness),
+  classes: v.array(MemorySample),
   /** Heap usage after garbage collections. */
-  heap: v.array(Fullness),
+  heap: v.array(MemorySample),
   /** Metaspace has no limit, so its exhaustion cannot be forecast. */
   isFree: v.exactOptional(v.boolean()),
   /** When the host was last queried for memory counters, and the number of full collections at that time. */
@@ -174,9 +174,9 @@ export const Filling = v.looseObject({
   /** When the last full collection ended. */
   collectedAtS: v.exactOptional(Count),
 });
-export type Filling = DataOf<typeof Filling>;
+export type MemoryTrend = DataOf<typeof MemoryTrend>;
 
-const NodeMemory = v.looseObject({
+const MemberState = v.looseObject({
   address: Address,
   firstSeenMs: Ms,
   /** The member was healthy at least once. */
@@ -188,7 +188,7 @@ const NodeMemory = v.looseObject({
   /** The current failure streaks, by prober. */
   streaks: v.optional(v.record(v.string(), Streak), {}),
   /** By prober, the failure time of past streaks that healthy time has not yet offset. */
-  owed: v.optional(v.record(v.string(), Owed), {}),
+  owed: v.optional(v.record(v.string(), FailureDebt), {}),
   /** Since when the cluster has continuously listed the member. */
   listedSinceMs: MsOrNull,
   /** The member's view in the last round, oldest first. A read can be inconsistent, so this view is unconfirmed. */
@@ -202,8 +202,8 @@ const NodeMemory = v.looseObject({
   listedAs: v.exactOptional(v.string()),
   /** The probes that the current process has answered. Absent in rows of older versions. */
   answered: v.exactOptional(Answered),
-  /** Samples of the current process. loop/filling.ts stores them outside the row, which is written every 5 s. */
-  filling: v.exactOptional(Filling),
+  /** Samples of the current process. loop/memory-trends.ts stores them outside the row, which is written every 5 s. */
+  filling: v.exactOptional(MemoryTrend),
   /** The period in which the cluster listed a second member at this address. */
   neighbour: v.exactOptional(v.nullable(v.looseObject({ sinceMs: Ms, untilMs: Ms }))),
   /** The uuid with which the member was in the majority partition; `null`: it never was. */
@@ -231,20 +231,20 @@ const NodeMemory = v.looseObject({
   /** The first of the consecutive inventory reads that omitted the instance. A single read may be stale. */
   missingSinceMs: v.optional(MsOrNull, null),
 });
-export type NodeMemory = DataOf<typeof NodeMemory>;
+export type MemberState = DataOf<typeof MemberState>;
 
 /** The member answers probes again, but has not yet been healthy for as long as it had failed. */
-export const hasRecentFailures = ({ owed }: Pick<NodeMemory, 'owed'>): boolean =>
+export const hasRecentFailures = ({ owed }: Pick<MemberState, 'owed'>): boolean =>
   Object.keys(owed).length > 0;
 
 /** An instance missing from the inventory for this long is gone. Auto Scaling's responses lag by a second or two. */
 export const GONE_AFTER_MS = 5_000;
 
 /** `seats` are the expected member slots. `core` is the majority partition (see `ClusterDiagnosis`). */
-export const SideMemory = v.looseObject({
+export const GroupState = v.looseObject({
   lastTickMs: Ms,
-  nodes: v.record(InstanceId, NodeMemory),
-  seats: v.array(Seat),
+  nodes: v.record(InstanceId, MemberState),
+  seats: v.array(MemberSlot),
   core: v.array(InstanceId),
   cluster: ClusterCondition,
   clusterSinceMs: Ms,
@@ -254,19 +254,19 @@ export const SideMemory = v.looseObject({
   loss: v.optional(v.nullable(Loss), null),
   /** How long quorum was observed lost, including time in which it depended on members that may be flapping. */
   lostMs: v.optional(v.number(), 0),
-  cuts: v.optional(v.array(Cut), []),
+  cuts: v.optional(v.array(BrokenLink), []),
   /** Since when an application check has failed although every member is healthy. */
   symptomsSinceMs: v.optional(MsOrNull, null),
-  /** Requests fail and no member is the cause (judge/users.ts); `null`: they succeed. Absent until they first did. */
+  /** Requests fail and no member is the cause (judge/request-failures.ts); `null`: they succeed. Absent until they first did. */
   usersFail: v.exactOptional(v.nullable(v.looseObject({ sinceMs: Ms, ripeAtMs: Ms }))),
   /** Since when no member has admitted a prober's canary client; `null`: one does, or no canary is in use. */
   muteSinceMs: v.optional(MsOrNull, null),
   /** Boot times in ms, from launch until the cluster listed the member, newest last. They set the startup grace. */
   boots: v.optional(v.array(v.number()), []),
 });
-export type SideMemory = DataOf<typeof SideMemory>;
+export type GroupState = DataOf<typeof GroupState>;
 
-export const EMPTY_SIDE: SideMemory = {
+export const EMPTY_GROUP_STATE: GroupState = {
   lastTickMs: 0,
   nodes: {},
   seats: [],

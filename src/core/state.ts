@@ -7,23 +7,23 @@
 
 import * as v from 'valibot';
 import { Attempt, FailedLaunches } from './attempts.ts';
-import { Incident, Summary, Told } from './history.ts';
+import { Incident, NotificationState, Summary } from './history.ts';
 import {
   Address,
   type DataOf,
   type Evidence,
+  GroupColor,
   InstanceId,
-  OrderKind,
-  SideName,
+  OperatorCommandKind,
+  SnapshotReport,
   Target,
-  VaultReport,
 } from './observation.ts';
 import {
   type ClusterCondition,
-  EMPTY_SIDE,
+  EMPTY_GROUP_STATE,
+  type GroupState,
+  type MemberSlot,
   NodeCondition,
-  type Seat,
-  type SideMemory,
 } from './side.ts';
 
 const Ms = v.number();
@@ -62,7 +62,7 @@ export const isEvictable = ({ condition, suspicion }: Diagnosis, nowMs: number):
   EVICTABLE.includes(condition) && suspicion !== null && nowMs >= suspicion.ripeAtMs;
 
 /** The conditions in which a failed member is still in the cluster, so that requests wait for it. */
-export const HURTING: readonly Diagnosis['condition'][] = ['Zombie', 'Stuck', 'Ghost'];
+export const BLOCKING_CONDITIONS: readonly Diagnosis['condition'][] = ['Zombie', 'Stuck', 'Ghost'];
 
 /** A member's current failure, timed from the first failed probe. */
 export interface Suspicion {
@@ -90,7 +90,7 @@ export interface ClusterDiagnosis {
 }
 
 /** The cluster has quorum, so an unhealthy member can be evicted. */
-export const isCurable = ({ condition }: Pick<ClusterDiagnosis, 'condition'>): boolean =>
+export const clusterHasQuorum = ({ condition }: Pick<ClusterDiagnosis, 'condition'>): boolean =>
   condition === 'Quorate' || condition === 'Degraded';
 
 /** Which memory pool a member will exhaust, and in how many ms. */
@@ -102,18 +102,18 @@ export interface Shortage {
 }
 
 /** The diagnosis of one group, with its updated state. */
-export interface SideDiagnosis {
+export interface GroupDiagnosis {
   readonly nodes: readonly Diagnosis[];
   readonly cluster: ClusterDiagnosis;
-  readonly memory: SideMemory;
+  readonly memory: GroupState;
 }
 
 /** The quorum for a number of expected members: 3 -> 2, 4 -> 3, 5 -> 3. */
-export const majorityOf = (seats: number): number => Math.floor(seats / 2) + 1;
+export const quorumOf = (seats: number): number => Math.floor(seats / 2) + 1;
 
-export const isHeldBy =
+export const isSlotFilledFrom =
   (core: readonly InstanceId[]) =>
-  ({ instanceId }: Seat): boolean =>
+  ({ instanceId }: MemberSlot): boolean =>
     instanceId !== null && core.includes(instanceId);
 
 /** One host that was asked to block a victim's address, or to unblock it. */
@@ -144,7 +144,7 @@ const Fence = v.looseObject({
 export type Fence = DataOf<typeof Fence>;
 
 /** The graceful replacement of a member that still serves: a spare joins first, and then the member leaves. */
-const Retirement = v.looseObject({
+const GracefulReplacement = v.looseObject({
   fence: Integer,
   instanceId: InstanceId,
   address: Address,
@@ -161,7 +161,7 @@ const Retirement = v.looseObject({
   isAsked: v.boolean(),
   commandId: v.nullable(v.string()),
 });
-export type Retirement = DataOf<typeof Retirement>;
+export type GracefulReplacement = DataOf<typeof GracefulReplacement>;
 
 /** A past kill, for the rate limit (I9). `seat` is the victim's member slot. */
 const Kill = v.looseObject({
@@ -175,7 +175,7 @@ const Kill = v.looseObject({
 });
 export type Kill = DataOf<typeof Kill>;
 
-const Rung = v.looseObject({
+const EvictionStep = v.looseObject({
   rung: v.picklist(['deregister', 'kill', 'fence', 'replace', 'terminate']),
   startedAtMs: Ms,
   deadlineMs: Ms,
@@ -184,8 +184,8 @@ const Rung = v.looseObject({
   /** The SSM command id of a kill. */
   commandId: v.nullable(v.string()),
 });
-export type Rung = DataOf<typeof Rung>;
-export type RungName = Rung['rung'];
+export type EvictionStep = DataOf<typeof EvictionStep>;
+export type EvictionStepName = EvictionStep['rung'];
 
 /** An eviction, as a state machine that any later invocation can resume (I6). `rungs` are its steps so far. */
 export const Eviction = v.looseObject({
@@ -207,7 +207,7 @@ export const Eviction = v.looseObject({
   symptom: v.exactOptional(v.string()),
   /** The next eviction no longer waits for this one (evict/finishing.ts). At most one eviction lacks this (I1). */
   isFinishing: OptionalTrue,
-  rungs: v.array(Rung),
+  rungs: v.array(EvictionStep),
 });
 export type Eviction = DataOf<typeof Eviction>;
 
@@ -221,8 +221,8 @@ const Remedy = v.looseObject({
 });
 
 /** Quorate's suspension of Auto Scaling's health checks (auto-scaling.ts), stored as `still`. */
-const Still = v.looseObject({
-  side: SideName,
+const HealthCheckSuspension = v.looseObject({
+  side: GroupColor,
   /** The processes that Quorate has suspended. Empty: none is suspended, as after the first failed round. */
   processes: v.array(v.string()),
   /** The last round that called for the suspension, for example because requests failed on several members. */
@@ -234,7 +234,7 @@ const Still = v.looseObject({
   /** How many consecutive calls to create that schedule timed out or were throttled. */
   scheduleMisses: v.exactOptional(Integer),
 });
-export type Still = DataOf<typeof Still>;
+export type HealthCheckSuspension = DataOf<typeof HealthCheckSuspension>;
 
 /** A host's report on the member's service, with the values of infra/documents/ask-host.sh. */
 const HostReport = v.looseObject({
@@ -265,7 +265,7 @@ const Outage = v.looseObject({
 export type Outage = DataOf<typeof Outage>;
 
 /** One host's pending query, its last report, and the outage of its member (judge/host-reports.ts). */
-const AskedHost = v.looseObject({
+const HostRecord = v.looseObject({
   instanceId: InstanceId,
   address: Address,
   askedAtMs: v.number(),
@@ -276,13 +276,13 @@ const AskedHost = v.looseObject({
   report: v.exactOptional(HostReport),
   outage: v.exactOptional(Outage),
 });
-export type AskedHost = DataOf<typeof AskedHost>;
+export type HostRecord = DataOf<typeof HostRecord>;
 
 /**
- * A member outside the cluster that is deregistered until it recovers or is evicted (evict/aside.ts). `untilMs`,
+ * A member outside the cluster that is deregistered until it recovers or is evicted (evict/restarts.ts). `untilMs`,
  * `askedAtMs`, `service` and `isStartedAgain` mirror the host's record for status and earlier versions only.
  */
-const Aside = v.looseObject({
+const DeregisteredMember = v.looseObject({
   instanceId: InstanceId,
   address: Address,
   failingSinceMs: v.number(),
@@ -300,12 +300,12 @@ const Aside = v.looseObject({
   /** Somebody else had already deregistered the member, so Quorate does not register it again. */
   wasOut: v.exactOptional(v.boolean()),
 });
-export type Aside = DataOf<typeof Aside>;
+export type DeregisteredMember = DataOf<typeof DeregisteredMember>;
 
 /** The result of an operator's command, stored under its request id. */
-const OrderRecord = v.looseObject({
+const OperatorCommandRecord = v.looseObject({
   id: v.string(),
-  kind: OrderKind,
+  kind: OperatorCommandKind,
   /** `null`: the command applies to the whole fleet. */
   instanceId: v.nullable(InstanceId),
   by: v.string(),
@@ -315,7 +315,7 @@ const OrderRecord = v.looseObject({
   detail: v.string(),
   atMs: Ms,
 });
-export type OrderRecord = DataOf<typeof OrderRecord>;
+export type OperatorCommandRecord = DataOf<typeof OperatorCommandRecord>;
 
 /** The phases in which the new group has its instances and the old group still has the traffic. */
 export const PREPARING_PHASES = ['form', 'copy', 'isolate', 'level', 'restore', 'verify'] as const;
@@ -343,19 +343,19 @@ export const FAILOVER_PHASES = [...FORWARD_PHASES, 'undo'] as const;
 export type FailoverPhase = (typeof FAILOVER_PHASES)[number];
 
 /** One change that a failover made, with the earlier value. It is removed once the revert has been observed. */
-const Changed = v.variant('what', [
-  v.looseObject({ what: v.literal('processes'), side: SideName, processes: v.array(v.string()) }),
+const FailoverChange = v.variant('what', [
+  v.looseObject({ what: v.literal('processes'), side: GroupColor, processes: v.array(v.string()) }),
   v.looseObject({
     what: v.literal('size'),
-    side: SideName,
+    side: GroupColor,
     min: v.number(),
     desired: v.number(),
     /** The group's members hold outdated sessions, so all of them are replaced. */
     isStale: OptionalTrue,
   }),
   /** The instance was in Standby for a graceful replacement when traffic left, so scaling down does not remove it. */
-  v.looseObject({ what: v.literal('standby'), side: SideName, node: Target }),
-  v.looseObject({ what: v.literal('preview'), side: SideName }),
+  v.looseObject({ what: v.literal('standby'), side: GroupColor, node: Target }),
+  v.looseObject({ what: v.literal('preview'), side: GroupColor }),
   v.looseObject({
     what: v.literal('courier'),
     job: v.number(),
@@ -365,7 +365,7 @@ const Changed = v.variant('what', [
     isToldToEnd: OptionalTrue,
   }),
 ]);
-export type Changed = DataOf<typeof Changed>;
+export type FailoverChange = DataOf<typeof FailoverChange>;
 
 const inEveryPhase = {
   /** The fence number, which is also the id of the session replication job. */
@@ -384,15 +384,15 @@ const inEveryPhase = {
   isForced: v.exactOptional(v.boolean()),
   /** Present in a failback after an `abort`: whether the original failover had copied every session. */
   wasCopied: v.exactOptional(v.boolean()),
-  from: SideName,
+  from: GroupColor,
   /** Equal to `from` in a rebuild. */
-  to: SideName,
+  to: GroupColor,
   /** The number of members of the new cluster. */
   size: v.number(),
   startedAtMs: Ms,
   phaseSinceMs: Ms,
   /** Oldest first, and reverted in reverse order. */
-  changed: v.array(Changed),
+  changed: v.array(FailoverChange),
   /** The last new heartbeat of the session replication job, and when it was seen. */
   courier: v.nullable(
     v.looseObject({
@@ -432,7 +432,7 @@ export const reasonToUndo = (failover: Failover): string | null =>
   failover.phase === 'undo' ? failover.undoneFor : null;
 
 /** Moves a failover into a forward phase, and drops the fields of a rollback. */
-export const onward = (
+export const toForwardPhase = (
   failover: Omit<Failover, 'phase'> & Partial<Omit<Undoing, 'phase'>>,
   phase: ForwardPhase,
 ): Failover => {
@@ -446,16 +446,16 @@ export const onward = (
   return { ...rest, phase };
 };
 
-const VaultMemory = v.looseObject({
+const SnapshotState = v.looseObject({
   /** When a snapshot was last requested; 0: never. `word` is the last snapshot report. */
   askedAtMs: Ms,
-  word: v.nullable(VaultReport),
+  word: v.nullable(SnapshotReport),
 });
-export type VaultMemory = DataOf<typeof VaultMemory>;
+export type SnapshotState = DataOf<typeof SnapshotState>;
 
 /** The previous group, left running after a failover without a verified copy of its sessions (failover/retained.ts). */
 const Retained = v.looseObject({
-  side: SideName,
+  side: GroupColor,
   sinceMs: Ms,
   /** The Auto Scaling processes that Quorate keeps suspended there. */
   processes: v.array(v.string()),
@@ -469,19 +469,19 @@ const Retained = v.looseObject({
 export type Retained = DataOf<typeof Retained>;
 
 /** The stored state of a fleet, apart from its groups: everything that Quorate has started. */
-export const FleetMemory = v.looseObject({
+export const StoredFleetState = v.looseObject({
   /** The group that serves the traffic. */
-  active: v.optional(SideName, 'blue'),
+  active: v.optional(GroupColor, 'blue'),
   fence: Integer,
   /** Deregistered members that may recover by themselves. */
-  aside: v.optional(v.array(Aside), []),
-  still: v.optional(v.nullable(Still), null),
-  asked: v.exactOptional(v.array(AskedHost)),
+  aside: v.optional(v.array(DeregisteredMember), []),
+  still: v.optional(v.nullable(HealthCheckSuspension), null),
+  asked: v.exactOptional(v.array(HostRecord)),
   kills: v.array(Kill),
   failedLaunches: v.exactOptional(FailedLaunches),
   attempts: v.exactOptional(v.array(Attempt)),
   remedy: v.exactOptional(Remedy),
-  retirement: v.optional(v.nullable(Retirement), null),
+  retirement: v.optional(v.nullable(GracefulReplacement), null),
   /** No graceful replacement starts before this time, because the last one could not get a spare. */
   retireAfterMs: v.optional(Ms, 0),
   fences: v.optional(v.array(Fence), []),
@@ -492,22 +492,22 @@ export const FleetMemory = v.looseObject({
   /** Until this time the fleet is rebuilt in place, because the last failover to the standby failed. */
   standbyAfterMs: v.optional(Ms, 0),
   /** The status of session snapshots; `null`: unknown. */
-  vault: v.optional(v.nullable(VaultMemory), null),
+  vault: v.optional(v.nullable(SnapshotState), null),
   /** Newest last. */
-  orders: v.optional(v.array(OrderRecord), []),
+  orders: v.optional(v.array(OperatorCommandRecord), []),
   /** Absent in rows of versions that did not write it. */
   summary: v.exactOptional(Summary),
   /** The incident that is open, or that ended in the last tick. Absent: none. */
   incident: v.exactOptional(Incident),
   /** The notifications sent. Absent while nothing is wrong. */
-  told: v.exactOptional(Told),
+  told: v.exactOptional(NotificationState),
   /** When each standing reminder is due next (report/reminders.ts). Absent: there is none. */
   reminders: v.exactOptional(v.record(v.string(), Ms)),
 });
 
-export interface State extends DataOf<typeof FleetMemory> {
+export interface State extends DataOf<typeof StoredFleetState> {
   /** The state of the group without traffic is kept only during a failover. */
-  readonly sides: Readonly<Record<SideName, SideMemory>>;
+  readonly sides: Readonly<Record<GroupColor, GroupState>>;
   /** All unfinished evictions, oldest first. The one in flight is the last. */
   readonly evictions: readonly Eviction[];
 }
@@ -521,7 +521,7 @@ export const isUnderWay = (state: State): boolean =>
 
 export const INITIAL_STATE: State = {
   active: 'blue',
-  sides: { blue: EMPTY_SIDE, green: EMPTY_SIDE },
+  sides: { blue: EMPTY_GROUP_STATE, green: EMPTY_GROUP_STATE },
   fence: 0,
   evictions: [],
   aside: [],
@@ -537,12 +537,14 @@ export const INITIAL_STATE: State = {
   vault: null,
 };
 
-export const rungOf = (eviction: Eviction, name: RungName): Rung | undefined =>
-  eviction.rungs.find(({ rung }) => rung === name);
+export const evictionStepOf = (
+  eviction: Eviction,
+  name: EvictionStepName,
+): EvictionStep | undefined => eviction.rungs.find(({ rung }) => rung === name);
 
 /** The id of the kill's SSM command, while its result is pending. */
 export const commandInFlight = (eviction: Eviction): string | null => {
-  const kill = rungOf(eviction, 'kill');
+  const kill = evictionStepOf(eviction, 'kill');
   return kill?.outcome === 'pending' ? kill.commandId : null;
 };
 
@@ -555,24 +557,24 @@ export const asUnconfirmed = (eviction: Eviction): Eviction => ({
 });
 
 /** Records how an accepted command ended. */
-export const withEnd = (
+export const withCommandResult = (
   orders: State['orders'],
   orderId: string | null,
-  end: Pick<OrderRecord, 'status' | 'detail' | 'atMs'>,
+  end: Pick<OperatorCommandRecord, 'status' | 'detail' | 'atMs'>,
 ): State['orders'] =>
   orders.map((order) =>
     order.id === orderId && order.status === 'accepted' ? { ...order, ...end } : order,
   );
 
-export const hostOf = ({ asked = [] }: State, instanceId: InstanceId): AskedHost | undefined =>
+export const hostOf = ({ asked = [] }: State, instanceId: InstanceId): HostRecord | undefined =>
   asked.find((each) => each.instanceId === instanceId);
 
-export const activeSide = ({ active, sides }: Pick<State, 'active' | 'sides'>): SideMemory =>
+export const activeGroupState = ({ active, sides }: Pick<State, 'active' | 'sides'>): GroupState =>
   sides[active];
 
 /** The first of the targets' addresses that a member of the group lists; `undefined`: none is listed. */
 export const listedOn = (
-  { nodes }: Pick<SideMemory, 'nodes'>,
+  { nodes }: Pick<GroupState, 'nodes'>,
   targets: readonly { readonly address: string }[],
 ): string | undefined =>
   Object.values(nodes)
@@ -583,16 +585,22 @@ export const listedOn = (
 export const withNode = (
   state: State,
   instanceId: InstanceId,
-  change: Partial<SideMemory['nodes'][InstanceId]>,
+  change: Partial<GroupState['nodes'][InstanceId]>,
 ): State => {
-  const { nodes } = activeSide(state);
+  const { nodes } = activeGroupState(state);
   const node = nodes[instanceId];
   return node === undefined
     ? state
-    : withSide(state, state.active, { nodes: { ...nodes, [instanceId]: { ...node, ...change } } });
+    : withGroupState(state, state.active, {
+        nodes: { ...nodes, [instanceId]: { ...node, ...change } },
+      });
 };
 
-export const withSide = (state: State, side: SideName, change: Partial<SideMemory>): State => ({
+export const withGroupState = (
+  state: State,
+  side: GroupColor,
+  change: Partial<GroupState>,
+): State => ({
   ...state,
   sides: { ...state.sides, [side]: { ...state.sides[side], ...change } },
 });

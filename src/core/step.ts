@@ -10,12 +10,12 @@
 import {
   blocksOf,
   type Change,
+  type HostQuery,
   type Plan,
   type Planned,
-  type Question,
   type Situation,
 } from './acts.ts';
-import { askHosts } from './evict/ask-hosts.ts';
+import { planHostQueries } from './evict/host-queries.ts';
 import type { Summary } from './history.ts';
 import { impactSummaryOf } from './impact.ts';
 import { incidentAfter } from './incident.ts';
@@ -33,14 +33,14 @@ import type { Policy } from './policy.ts';
 import { blocksKept } from './safety/operator-intent.ts';
 import { withRemedy } from './safety/remedy.ts';
 import {
-  activeSide,
+  activeGroupState,
   type ClusterDiagnosis,
   type Diagnosis,
   type State,
   toleratedSuspicion,
 } from './state.ts';
 
-export interface Stepped {
+export interface StepResult {
   readonly state: State;
   /** The state after this tick's diagnosis and before planning. */
   readonly learnt: State;
@@ -48,7 +48,7 @@ export interface Stepped {
   /** In shadow mode, when the plan is blocked: the plan in mode `act` and without a pause. Otherwise `null`. */
   readonly unheld: Planned | null;
   /** Read-only queries to hosts, sent in addition to the plan. */
-  readonly questions: readonly Question[];
+  readonly questions: readonly HostQuery[];
   readonly nodes: readonly Diagnosis[];
   readonly cluster: ClusterDiagnosis;
   readonly changes: readonly Change[];
@@ -56,7 +56,7 @@ export interface Stepped {
   readonly symptoms: readonly InstanceId[];
 }
 
-export const step = (policy: Policy, before: State, observed: Observation): Stepped => {
+export const step = (policy: Policy, before: State, observed: Observation): StepResult => {
   const { inventory } = observed;
   const observation = inventory.ok
     ? {
@@ -72,7 +72,7 @@ export const step = (policy: Policy, before: State, observed: Observation): Step
   const situation = withRemedy(withHostReports(diagnosed));
   const planned = planNext(situation);
   const { plan } = planned;
-  const { state, questions } = askHosts(situation, planned);
+  const { state, questions } = planHostQueries(situation, planned);
   const { state: learnt, nodes, cluster } = situation;
   const summary = {
     ...summaryOf({ ...situation, state }, plan),
@@ -106,7 +106,7 @@ const withDeadlineExtendedByGap = (
   state: State,
   { startedAtMs }: Observation,
 ): State => {
-  const gapMs = startedAtMs - activeSide(state).lastTickMs;
+  const gapMs = startedAtMs - activeGroupState(state).lastTickMs;
   const { failover } = state;
   if (failover === null || gapMs <= blindGapMs) return state;
   const phaseSinceMs = failover.phaseSinceMs + gapMs;
@@ -119,7 +119,7 @@ const changesSince = (
   nodes: readonly Diagnosis[],
   cluster: ClusterDiagnosis,
 ): readonly Change[] => {
-  const { nodes: known, cluster: was } = activeSide(before);
+  const { nodes: known, cluster: was } = activeGroupState(before);
   const ofNodes = nodes.map(({ instanceId, condition, because }) => {
     return { instanceId, from: known[instanceId]?.condition ?? null, to: condition, because };
   });
@@ -137,7 +137,7 @@ const summaryOf = (situation: Situation, plan: Plan): Summary => {
   const holds = blocksOf(plan);
   const mayNeedOperator =
     holds.length > 0 ||
-    activeSide(state).loss !== null ||
+    activeGroupState(state).loss !== null ||
     nodes.some(({ slow }) => slow !== undefined);
   const { nowMs, inventory } = observation;
   const instances = inventory.ok ? inventory.value.instances : [];
@@ -150,7 +150,7 @@ const summaryOf = (situation: Situation, plan: Plan): Summary => {
     )
     .toSorted((a, b) => a.atMs - b.atMs);
   return {
-    atMs: activeSide(state).lastTickMs,
+    atMs: activeGroupState(state).lastTickMs,
     mode: policy.mode,
     failover: policy.failover,
     because: cluster.because,

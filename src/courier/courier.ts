@@ -4,7 +4,7 @@
  *
  *   listen for changes -> take the row -> read the journal -> passes, changes and reports, in parallel -> end
  */
-import type { CourierReport, Reading } from '../core/observation.ts';
+import type { Reading, ReplicationReport } from '../core/observation.ts';
 import type { Clock } from '../loop/ports.ts';
 import { type Carrier, createCarrier } from './carrier.ts';
 import { type Changes, createChanges } from './changes.ts';
@@ -58,7 +58,7 @@ const UNREADABLE_PASS_MS = 15_000;
 const OLD_PARTS = 32;
 
 /** The courier's last report, or why it carried nothing. */
-export type Carried = CourierReport | { readonly stoodBack: string };
+export type Carried = ReplicationReport | { readonly stoodBack: string };
 
 /** Never rejects. */
 export const carry = async (parts: CourierParts, job: CourierJob): Promise<Carried> => {
@@ -98,9 +98,14 @@ const giveUp = async (
   row: CourierRow,
   own: Standing,
   why: { readonly error: string } | Nothing,
-): Promise<CourierReport> => {
+): Promise<ReplicationReport> => {
   const phase = 'isFinal' in why ? 'ended' : 'failed';
-  const word: CourierReport = { ...own.word, beat: own.word.beat + 1, phase, detail: why.error };
+  const word: ReplicationReport = {
+    ...own.word,
+    beat: own.word.beat + 1,
+    phase,
+    detail: why.error,
+  };
   await row.report({ ...own, word, isResting: true });
   return word;
 };
@@ -108,7 +113,7 @@ const giveUp = async (
 const ownStanding = (own: CourierJob, before: Standing | null): Standing => {
   const { job, holder, to: members } = own;
   const same = before?.job === job ? before : null;
-  const word: CourierReport = same?.word ?? {
+  const word: ReplicationReport = same?.word ?? {
     job,
     beat: before?.word.beat ?? 0,
     phase: 'copying',
@@ -149,7 +154,7 @@ interface Work {
   readonly hasEnded: WasEnded | null;
 }
 
-const carryOn = async (slice: Slice, standing: Standing): Promise<CourierReport> => {
+const carryOn = async (slice: Slice, standing: Standing): Promise<ReplicationReport> => {
   const { clock } = slice;
   const work = workOf(slice, standing);
   const { reporter } = work;

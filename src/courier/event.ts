@@ -1,6 +1,6 @@
 /** The courier's request. It is checked here, because other callers could invoke the function too. */
 import * as v from 'valibot';
-import { type DataOf, type Reading, SideName } from '../core/observation.ts';
+import { type DataOf, GroupColor, type Reading } from '../core/observation.ts';
 
 /** A larger cluster is read through the first 100 of its members. */
 const NODES_MAX = 100;
@@ -10,7 +10,7 @@ const Node = v.strictObject({
   address: v.pipe(v.string(), v.ipv4()),
 });
 const End = v.strictObject({
-  side: SideName,
+  side: GroupColor,
   /** The members to connect to: of the old side only those that can be read. */
   nodes: v.pipe(v.array(Node), v.minLength(1), v.maxLength(NODES_MAX)),
 });

@@ -2,10 +2,10 @@
 import * as v from 'valibot';
 import {
   Count,
-  CourierReport,
   type DataOf,
   type Reading,
-  type VaultReport,
+  ReplicationReport,
+  type SnapshotReport,
 } from '../core/observation.ts';
 
 export type Bytes = Buffer;
@@ -125,7 +125,7 @@ export type EarlierJob = DataOf<typeof EarlierJob>;
 export const Standing = v.looseObject({
   job: Count,
   holder: v.string(),
-  word: CourierReport,
+  word: ReplicationReport,
   cursor: Cursor,
   /** It is past its time and waits for its successor, which can take over at once. */
   isResting: v.boolean(),
@@ -187,9 +187,9 @@ export interface KeeperRow {
     holder: string,
     nowMs: number,
     untilMs: number,
-  ) => Promise<Reading<'taken' | { readonly before: VaultReport | null }>>;
+  ) => Promise<Reading<'taken' | { readonly before: SnapshotReport | null }>>;
   /** Writes the result, and frees the row. */
-  readonly finish: (holder: string, word: VaultReport) => Promise<Reading<null>>;
+  readonly finish: (holder: string, word: SnapshotReport) => Promise<Reading<null>>;
 }
 
 /** A schema of compact values, stored with the entries. */

@@ -1,5 +1,5 @@
 /** Writes the courier's report about once a second, and reads the answer from the row: go on, end, or another courier holds it. */
-import type { CourierReport } from '../core/observation.ts';
+import type { ReplicationReport } from '../core/observation.ts';
 import type { Clock } from '../loop/ports.ts';
 import type { Tally } from './carrier.ts';
 import type { Changes } from './changes.ts';
@@ -19,9 +19,9 @@ export interface CourierReporter {
   readonly why: () => Over | null;
   /** `true`: the row is certainly ours. `false`: this courier is over. */
   readonly mayWrite: () => Promise<boolean>;
-  readonly word: () => CourierReport;
+  readonly word: () => ReplicationReport;
   /** Writes the last report. */
-  readonly end: (phase: 'ended' | 'failed' | 'rest', detail: string) => Promise<CourierReport>;
+  readonly end: (phase: 'ended' | 'failed' | 'rest', detail: string) => Promise<ReplicationReport>;
 }
 
 /** `end`: it was told to. `lost`: another courier holds the row. `time`: no successor came in time. */
@@ -49,7 +49,7 @@ export const createCourierReporter = (telling: ReporterParts): CourierReporter =
   let over: Over | null = null;
   let heldAtMs = clock.nowMs();
   let last = telling.standing.word;
-  const standingOf = (word: CourierReport, isResting: boolean): Standing => ({
+  const standingOf = (word: ReplicationReport, isResting: boolean): Standing => ({
     ...telling.standing,
     word,
     cursor: { segments: recorder.segments(), ...partitions.text() },
@@ -117,7 +117,7 @@ export const createCourierReporter = (telling: ReporterParts): CourierReporter =
   };
 };
 
-const wordOf = (telling: ReporterParts, beat: number): CourierReport => {
+const wordOf = (telling: ReporterParts, beat: number): ReplicationReport => {
   const { clock, job, tally, status, source, changes, partitions } = telling;
   const { stuck, oldestMs } = changes.waiting(readyWith(source));
   const lacking = partitions.unreachable();

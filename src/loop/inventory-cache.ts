@@ -2,32 +2,32 @@
 
 import { judgedRound } from '../adapters/hazelcast/judge/findings.ts';
 import { knownOf } from '../core/judge/process.ts';
-import type { MoveNeeds } from '../core/judge/questions.ts';
+import type { RequiredFailoverReads } from '../core/judge/questions.ts';
 import type {
   Address,
+  ExtraProbes,
+  GroupColor,
   Inventory,
   Observation,
-  Order,
-  Questions,
+  OperatorCommand,
   Reading,
   Round,
-  SideName,
   Target,
 } from '../core/observation.ts';
 import type { Policy } from '../core/policy.ts';
-import type { SideMemory } from '../core/side.ts';
+import type { GroupState } from '../core/side.ts';
 import type { Deps } from './ports.ts';
 
-export interface LookContext {
+export interface ObserveContext {
   readonly fleet: string;
   readonly policy: Policy;
   readonly deps: Deps;
   readonly dueAtMs: number;
   readonly pause: Observation['pause'];
-  readonly orders: readonly Order[];
+  readonly orders: readonly OperatorCommand[];
   readonly cache: InventoryCache;
   /** What to read for a failover. Absent: what the state requires. */
-  readonly needs?: MoveNeeds;
+  readonly needs?: RequiredFailoverReads;
 }
 
 const INVENTORY_DEADLINE_MS = 5_000;
@@ -36,20 +36,20 @@ const PROBE_MARGIN_MS = 4_000;
 
 interface ProbeOptions {
   readonly probeDeadlineMs: number;
-  readonly questions: Questions;
+  readonly questions: ExtraProbes;
   /** What is already known about the members of the probed group. */
-  readonly before: Pick<SideMemory, 'nodes'>;
+  readonly before: Pick<GroupState, 'nodes'>;
 }
 
 /** Caches the last inventory of each group between ticks. */
 export class InventoryCache {
-  readonly #inventories = new Map<SideName, Reading<Inventory>>();
+  readonly #inventories = new Map<GroupColor, Reading<Inventory>>();
   /** The groups that have not been read since the last action. */
-  readonly #changed = new Set<SideName>();
+  readonly #changed = new Set<GroupColor>();
 
   async inventory(
-    { deps }: LookContext,
-    { side, nodes }: { readonly side: SideName; readonly nodes: SideMemory['nodes'] },
+    { deps }: ObserveContext,
+    { side, nodes }: { readonly side: GroupColor; readonly nodes: GroupState['nodes'] },
     maxAgeMs: number,
   ): Promise<Reading<Inventory>> {
     const known = this.#inventories.get(side);
@@ -75,7 +75,7 @@ export class InventoryCache {
   }
 
   /** The last reading, however old. */
-  known(side: SideName): Reading<Inventory> {
+  known(side: GroupColor): Reading<Inventory> {
     return this.#inventories.get(side) ?? { ok: false, error: 'it was not read yet' };
   }
 
@@ -89,8 +89,8 @@ export class InventoryCache {
   }
 
   async look(
-    { fleet, deps }: LookContext,
-    side: SideName,
+    { fleet, deps }: ObserveContext,
+    side: GroupColor,
     nodes: readonly Target[],
     { before, ...asked }: ProbeOptions,
   ): Promise<readonly Round[]> {
@@ -113,7 +113,7 @@ export class InventoryCache {
  */
 export const targetsOf = (
   inventory: Reading<Inventory>,
-  { nodes }: Pick<SideMemory, 'nodes'>,
+  { nodes }: Pick<GroupState, 'nodes'>,
 ): readonly Target[] =>
   inventory.ok
     ? inventory.value.instances.map(({ instanceId, address }) => ({ instanceId, address }))

@@ -4,21 +4,26 @@
  */
 
 import { impactOf } from '../core/impact.ts';
-import { type MoveNeeds, moveNeeds, openCommands, questionsFor } from '../core/judge/questions.ts';
+import {
+  failoverReadsFor,
+  openCommands,
+  questionsFor,
+  type RequiredFailoverReads,
+} from '../core/judge/questions.ts';
 import {
   type CommandResult,
+  type FailoverObservation,
+  type GroupColor,
   type Inventory,
-  type MoveSight,
   type Observation,
-  otherSide,
+  oppositeGroup,
   type Preview,
   type Reading,
   type Round,
-  type SideName,
 } from '../core/observation.ts';
-import { GONE_AFTER_MS, type SideMemory } from '../core/side.ts';
-import { activeSide, evictionsOf, type FailoverPhase, type State } from '../core/state.ts';
-import { type LookContext, targetsOf } from './inventory-cache.ts';
+import { GONE_AFTER_MS, type GroupState } from '../core/side.ts';
+import { activeGroupState, evictionsOf, type FailoverPhase, type State } from '../core/state.ts';
+import { type ObserveContext, targetsOf } from './inventory-cache.ts';
 import type { MoveReader } from './ports.ts';
 
 /** The inventory is read this often, and again before each action. */
@@ -33,27 +38,29 @@ const COMMAND_AGE_MS = 250;
 /** The snapshot report is a single row, and changes only every few minutes. */
 const VAULT_DEADLINE_MS = 1_000;
 
-export const observe = async (context: LookContext, state: State): Promise<Observation> => {
+export const observe = async (context: ObserveContext, state: State): Promise<Observation> => {
   const { deps, dueAtMs, pause, orders, cache, policy } = context;
-  const needs = context.needs ?? moveNeeds(state, orders);
+  const needs = context.needs ?? failoverReadsFor(state, orders);
   const reader = needs.move ? deps.move : null;
   const maxAgeMs = needsFreshInventory(state) ? INVENTORY_SUSPECT_AGE_MS : INVENTORY_MAX_AGE_MS;
   const isVerifying = state.failover !== null && VERIFYING.includes(state.failover.phase);
   const otherMaxAgeMs = isVerifying ? INVENTORY_VERIFY_AGE_MS : maxAgeMs;
-  const seen = (side: SideName) => ({ side, nodes: state.sides[side].nodes });
+  const seen = (side: GroupColor) => ({ side, nodes: state.sides[side].nodes });
   const begunAtMs = deps.clock.nowMs();
   const [inventory, other] = await Promise.all([
     cache.inventory(context, seen(state.active), maxAgeMs),
-    reader === null ? null : cache.inventory(context, seen(otherSide(state.active)), otherMaxAgeMs),
+    reader === null
+      ? null
+      : cache.inventory(context, seen(oppositeGroup(state.active)), otherMaxAgeMs),
   ]);
   const startedAtMs = deps.clock.nowMs();
-  const questions = questionsFor(activeSide(state), inventory, startedAtMs);
+  const questions = questionsFor(activeGroupState(state), inventory, startedAtMs);
   const { probeDeadlineMs } = policy;
   const [rounds, told, move, vault] = await Promise.all([
-    cache.look(context, state.active, targetsOf(inventory, activeSide(state)), {
+    cache.look(context, state.active, targetsOf(inventory, activeGroupState(state)), {
       probeDeadlineMs,
       questions,
-      before: activeSide(state),
+      before: activeGroupState(state),
     }),
     readCommands(context, state),
     reader === null || other === null
@@ -88,12 +95,12 @@ const needsFreshInventory = (state: State): boolean =>
   evictionsOf(state).length > 0 ||
   state.retirement !== null ||
   state.failover !== null ||
-  activeSide(state).loss !== null ||
-  hasSuspectMember(activeSide(state)) ||
+  activeGroupState(state).loss !== null ||
+  hasSuspectMember(activeGroupState(state)) ||
   // A page must not be based on a single reading of the target health.
-  activeSide(state).lastTickMs < (impactOf(state.summary, 'unrouted')?.notifyAtMs ?? 0);
+  activeGroupState(state).lastTickMs < (impactOf(state.summary, 'unrouted')?.notifyAtMs ?? 0);
 
-const hasSuspectMember = ({ nodes, lastTickMs }: SideMemory): boolean =>
+const hasSuspectMember = ({ nodes, lastTickMs }: GroupState): boolean =>
   Object.values(nodes).some(
     ({ failingSinceMs, missingSinceMs, strayingSinceMs, condition }) =>
       failingSinceMs !== null ||
@@ -104,7 +111,7 @@ const hasSuspectMember = ({ nodes, lastTickMs }: SideMemory): boolean =>
   );
 
 const readCommands = async (
-  { deps }: LookContext,
+  { deps }: ObserveContext,
   state: State,
 ): Promise<readonly CommandResult[]> => {
   const open = openCommands(state);
@@ -128,17 +135,17 @@ const PREVIEW_MARGIN_MS = 4_000;
 
 interface FailoverReads {
   readonly reader: MoveReader;
-  readonly needs: MoveNeeds;
+  readonly needs: RequiredFailoverReads;
   /** The other group's inventory, as read in this tick. */
   readonly inventory: Reading<Inventory>;
   readonly startedAtMs: number;
 }
 
 const readForFailover = async (
-  context: LookContext,
+  context: ObserveContext,
   state: State,
   { reader, needs, inventory, startedAtMs }: FailoverReads,
-): Promise<MoveSight> => {
+): Promise<FailoverObservation> => {
   const [rounds, routing, courier, previews] = await Promise.all([
     probeOtherGroup(context, state, inventory, startedAtMs),
     reader.routing(AbortSignal.timeout(ROUTING_DEADLINE_MS)),
@@ -150,12 +157,12 @@ const readForFailover = async (
 
 /** Probes the other group's members in the same way as the active group's. */
 const probeOtherGroup = async (
-  { cache, policy, ...context }: LookContext,
+  { cache, policy, ...context }: ObserveContext,
   state: State,
   inventory: Reading<Inventory>,
   startedAtMs: number,
 ): Promise<readonly Round[]> => {
-  const side = otherSide(state.active);
+  const side = oppositeGroup(state.active);
   const there = state.sides[side];
   const targets = targetsOf(inventory, there);
   // A round without members would only repeat the probers' self-test.
@@ -173,7 +180,7 @@ const callPreview = async ({
   deps,
   cache,
   policy,
-}: LookContext): Promise<readonly Preview[]> => {
+}: ObserveContext): Promise<readonly Preview[]> => {
   const deadlineMs = policy.probeDeadlineMs;
   const balancerAddresses = cache.balancerAddresses();
   if (balancerAddresses === null) {

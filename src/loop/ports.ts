@@ -1,25 +1,33 @@
 /** The interfaces between a tick and the outside. They are minimal, so that real and simulated adapters behave alike. */
 import type { SightedRound } from '../adapters/hazelcast/judge/sight.ts';
-import type { Act, Change, Hold, Outcome, Performed, Plan, Question } from '../core/acts.ts';
+import type {
+  Act,
+  Change,
+  HostQuery,
+  Outcome,
+  Performed,
+  Plan,
+  SafetyBlock,
+} from '../core/acts.ts';
 import type { Incident, Summary } from '../core/history.ts';
 import type {
   Address,
   CommandResult,
-  CourierReport,
+  ExtraProbes,
+  GroupColor,
   InstanceId,
   Inventory,
-  Known,
+  MemberProbeHistory,
   Observation,
-  Order,
+  OperatorCommand,
   Pause,
   Preview,
-  Questions,
   Reading,
+  ReplicationReport,
   Round,
   Routing,
-  SideName,
+  SnapshotReport,
   Target,
-  VaultReport,
 } from '../core/observation.ts';
 import type { Policy } from '../core/policy.ts';
 import type {
@@ -27,8 +35,8 @@ import type {
   Diagnosis,
   Eviction,
   Failover,
+  SnapshotState,
   State,
-  VaultMemory,
 } from '../core/state.ts';
 
 export interface Clock {
@@ -44,7 +52,7 @@ export interface InventoryReader {
    * @param known instances that were seen before. EC2 is asked about any that the group no longer lists.
    */
   read(
-    side: SideName,
+    side: GroupColor,
     signal: AbortSignal,
     known?: readonly InstanceId[],
   ): Promise<Reading<Inventory>>;
@@ -55,23 +63,23 @@ export interface MoveReader {
   /** Where the load balancer routes traffic. Never rejects. */
   routing(signal: AbortSignal): Promise<Reading<Routing>>;
   /** The status row of session replication. Never rejects. */
-  courier(signal: AbortSignal): Promise<Reading<CourierReport | null>>;
+  courier(signal: AbortSignal): Promise<Reading<ReplicationReport | null>>;
   /** The latest report on session snapshots. Never rejects. */
-  vault(signal: AbortSignal): Promise<Reading<VaultReport | null>>;
+  vault(signal: AbortSignal): Promise<Reading<SnapshotReport | null>>;
 }
 
 export interface LookRequest {
   readonly fleet: string;
   /** The group that the members belong to. Each group has its own cluster name. */
-  readonly side: SideName;
+  readonly side: GroupColor;
   readonly nodes: readonly Target[];
   /** The load balancer's addresses, which the prober uses for its self-test. */
   readonly balancerAddresses: readonly Address[];
   /** Deadline of each probe, in ms. */
   readonly probeDeadlineMs: number;
-  readonly questions: Questions;
+  readonly questions: ExtraProbes;
   /** What is already known about the members, which a prober needs to evaluate its own round. */
-  readonly known?: Readonly<Record<InstanceId, Known>>;
+  readonly known?: Readonly<Record<InstanceId, MemberProbeHistory>>;
 }
 
 /** A prober in one zone. */
@@ -101,12 +109,12 @@ export interface Actuator {
    * another. Never rejects: a rejected call is `failed`, and a lost response is `unknown`. `signal` aborts before the
    * lease expires.
    */
-  perform(act: Act, side: SideName, signal: AbortSignal): Promise<Performed>;
+  perform(act: Act, side: GroupColor, signal: AbortSignal): Promise<Performed>;
   /**
    * Sends a host query (the action `ask`, which `perform` never gets). The host's answer is the result of the SSM
    * command. Absent: hosts cannot be queried.
    */
-  ask?(question: Question, side: SideName, signal: AbortSignal): Promise<Performed>;
+  ask?(question: HostQuery, side: GroupColor, signal: AbortSignal): Promise<Performed>;
   /** The result of an SSM command on each of its hosts. Never rejects. */
   commandResults(command: AskedHosts, signal: AbortSignal): Promise<readonly CommandResult[]>;
 }
@@ -137,7 +145,7 @@ export interface Row {
   readonly watcher: Watcher | null;
   readonly pause: Pause | null;
   /** Operator commands, oldest first. */
-  readonly orders: readonly Order[];
+  readonly orders: readonly OperatorCommand[];
 }
 
 /** The incident history. It is stored separately, because the row keeps nothing about past incidents. */
@@ -160,7 +168,7 @@ export interface Notes {
   /** Replaces the previous note. @throws StoreUnavailable */
   write(fleet: string, topic: Topic, text: string, signal?: AbortSignal): Promise<void>;
 }
-/** `memory`: members' memory trends (loop/filling.ts). `audit`: the findings already notified (audit/daily.ts). */
+/** `memory`: members' memory trends (loop/memory-trends.ts). `audit`: the findings already notified (audit/daily.ts). */
 export type Topic = 'memory' | 'audit';
 
 export interface StateStore {
@@ -197,7 +205,7 @@ export interface StateStore {
     expectedVersion?: number,
   ): Promise<'conflict' | undefined>;
   /** Adds an operator command. A duplicate id changes nothing. @throws StoreUnavailable */
-  addOrder(fleet: string, order: Order, signal?: AbortSignal): Promise<void>;
+  addOrder(fleet: string, order: OperatorCommand, signal?: AbortSignal): Promise<void>;
 }
 
 export interface StateWrite {
@@ -227,8 +235,8 @@ export interface Report {
   readonly failoverBefore: Failover | null;
   readonly failover: Failover | null;
   /** The session replication report in this tick. `null`: it was not read, or there is none. */
-  readonly carried: CourierReport | null;
-  readonly vault: VaultMemory | null;
+  readonly carried: ReplicationReport | null;
+  readonly vault: SnapshotState | null;
   readonly plan: Plan;
   /** The blocks of the previous tick, even if another invocation ran it. Absent: no previous tick is known. */
   readonly heldBefore?: Summary['holds'];
@@ -285,7 +293,7 @@ export interface Message {
   readonly sinceMs: number;
   readonly victims: readonly InstanceId[];
   /** The blocks that make an operator necessary. */
-  readonly holds: readonly Hold[];
+  readonly holds: readonly SafetyBlock[];
   readonly state: State;
   /** The state including what `act` mode would have begun. In `act` mode it equals `state`. */
   readonly planned: State;

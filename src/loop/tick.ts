@@ -9,36 +9,36 @@
 import { isDeepStrictEqual } from 'node:util';
 import {
   type Act,
-  type ActOutcome,
+  type ActionOutcome,
   blocksOf,
-  type Hold,
+  type HostQuery,
   type Outcome,
   type Performed,
   type Plan,
-  type Question,
+  type SafetyBlock,
 } from '../core/acts.ts';
-import { withCommands } from '../core/evict/ask-hosts.ts';
+import { withQueryCommandIds } from '../core/evict/host-queries.ts';
 import { finishingOf, inFlightOf } from '../core/evictions.ts';
 import { isScaledToZero } from '../core/impact.ts';
-import { lastLook } from '../core/judge/last-look.ts';
-import { lastQuestions } from '../core/judge/questions.ts';
-import { usersFailSince } from '../core/judge/users.ts';
-import type { InstanceId, Observation, SideName, Target } from '../core/observation.ts';
+import { finalCheckVerdict } from '../core/judge/final-check.ts';
+import { finalCheckQuestions } from '../core/judge/questions.ts';
+import { requestsFailingSince } from '../core/judge/request-failures.ts';
+import type { GroupColor, InstanceId, Observation, Target } from '../core/observation.ts';
 import type { Policy } from '../core/policy.ts';
 import { withAttempts } from '../core/safety/back-off.ts';
 import { settle } from '../core/settle.ts';
-import { activeSide, type State } from '../core/state.ts';
-import { type Stepped, step } from '../core/step.ts';
+import { activeGroupState, type State } from '../core/state.ts';
+import { type StepResult, step } from '../core/step.ts';
 import { tellPeople } from '../report/notifications.ts';
 import { describeTick } from '../report/tick-words.ts';
 import { StoreUnavailable } from './errors.ts';
 import type { InventoryCache } from './inventory-cache.ts';
 import { observe } from './observe.ts';
 import type { Actuator, Deps, Lease, Message, Report } from './ports.ts';
-import { isReleasing, type Refusal, readAgain, refusalFor } from './second-look.ts';
+import { isRestoringAction, type Refusal, readAgain, refusalFor } from './preconditions.ts';
 
 /** What the loop keeps between ticks: the row's version and lease as last read or written, and the current state. */
-export interface Held {
+export interface LeasedRow {
   readonly version: number;
   readonly state: State;
   readonly lease: Lease;
@@ -57,9 +57,9 @@ export interface TickContext {
   readonly orders: Observation['orders'];
 }
 
-export interface Ticked {
+export interface TickResult {
   /** `null` after a write conflict: the row must be loaded again. */
-  readonly held: Held | null;
+  readonly held: LeasedRow | null;
   readonly report: Report;
 }
 
@@ -76,7 +76,7 @@ const ACT_DEADLINE_MS = 3_000;
 /** Short, because the next tick waits for this call. */
 const HOST_QUERY_DEADLINE_MS = 1_000;
 
-export const tick = async (context: TickContext, held: Held): Promise<Ticked> => {
+export const tick = async (context: TickContext, held: LeasedRow): Promise<TickResult> => {
   const { deps, policy } = context;
   const observation = await observe(context, held.state);
   const stepped = step(policy, held.state, observation);
@@ -103,13 +103,13 @@ export const tick = async (context: TickContext, held: Held): Promise<Ticked> =>
   }
   const asking = queryHosts(context, committed, stepped.questions);
   if (plan.kind !== 'act') {
-    const state = withCommands(committed.state, await asking);
+    const state = withQueryCommandIds(committed.state, await asking);
     return { held: { ...committed, state }, report: report(null, state, next.message) };
   }
   const inFlight = inFlightOf(committed.state);
   const isNew = held.state.evictions.every(({ fence }) => fence !== inFlight?.fence);
   const outcome = await act(context, isNew, committed, plan);
-  const state = withCommands(committed.state, await asking);
+  const state = withQueryCommandIds(committed.state, await asking);
   const settled = settle(policy, state, outcome, deps.clock.nowMs());
   const told = tellPeople(telling, withAttempts(settled, plan, outcome, observation.nowMs));
   const saved = await saveOutcome(context, committed, told.state);
@@ -127,7 +127,7 @@ export const tickWithoutStore = async (
 ): Promise<{ readonly report: Report; readonly state: State }> => {
   const observation = await observe(context, before);
   const stepped = step(context.policy, before, observation);
-  const hold: Hold = { rail: 'I6', instanceId: null, reason, untilMs: null };
+  const hold: SafetyBlock = { rail: 'I6', instanceId: null, reason, untilMs: null };
   const holds = [...blocksOf(stepped.plan), hold];
   const { nextCheckAtMs } = stepped.plan;
   const state = stepped.learnt;
@@ -141,9 +141,9 @@ export const tickWithoutStore = async (
 /** Saves the state before an action, after a change, and to renew the lease. Otherwise the state stays in memory. */
 const commit = async (
   context: TickContext,
-  held: Held,
-  { state, plan }: Pick<Stepped, 'state' | 'plan'>,
-): Promise<Held | null> => {
+  held: LeasedRow,
+  { state, plan }: Pick<StepResult, 'state' | 'plan'>,
+): Promise<LeasedRow | null> => {
   const nowMs = context.deps.clock.nowMs();
   const due = nowMs - held.savedAtMs >= RENEW_MS;
   if (plan.kind !== 'act' && !due && !needsSaving(held.state, state)) return { ...held, state };
@@ -176,9 +176,9 @@ const withoutVolatileFields = ({ sides, failover, incident, ...state }: State): 
 
 const save = async (
   { fleet, deps }: TickContext,
-  held: Held,
+  held: LeasedRow,
   state: State,
-): Promise<Held | null> => {
+): Promise<LeasedRow | null> => {
   const nowMs = deps.clock.nowMs();
   const lease = { holder: held.lease.holder, untilMs: nowMs + LEASE_MS };
   const write = { expectedVersion: held.version, state, lease };
@@ -193,9 +193,9 @@ const save = async (
  */
 const saveOutcome = async (
   context: TickContext,
-  held: Held,
+  held: LeasedRow,
   state: State,
-): Promise<Held | null> => {
+): Promise<LeasedRow | null> => {
   try {
     const saved = await save(context, held, state);
     if (saved !== null) return saved;
@@ -220,7 +220,7 @@ const prevented = (
 const act = async (
   context: TickContext,
   untouched: boolean,
-  { lease, state }: Held,
+  { lease, state }: LeasedRow,
   plan: Extract<Plan, { kind: 'act' }>,
 ): Promise<Outcome> => {
   const [first] = plan.acts;
@@ -233,7 +233,7 @@ const act = async (
     return { kind: 'stoodDown', reason: 'the final check found it healthy', untouched };
   }
   const refusal = look === 'unclear' ? UNCLEAR : refusalFor(fresh, state, plan);
-  if (refusal !== null && !plan.acts.some(isReleasing)) {
+  if (refusal !== null && !plan.acts.some(isRestoringAction)) {
     return prevented(refusal.rail, refusal.reason, untouched);
   }
   if (leaseRemainingMs(context, lease) <= 0) {
@@ -250,8 +250,8 @@ const act = async (
  */
 const queryHosts = async (
   { deps: { actuator } }: TickContext,
-  { state }: Held,
-  questions: readonly Question[],
+  { state }: LeasedRow,
+  questions: readonly HostQuery[],
 ): Promise<Readonly<Record<InstanceId, string | null>>> => {
   const asked = questions.map(async (question) => {
     const signal = AbortSignal.timeout(HOST_QUERY_DEADLINE_MS);
@@ -270,19 +270,19 @@ const runFinalCheck = async (
   context: TickContext,
   state: State,
   target: Target,
-): Promise<ReturnType<typeof lastLook>> => {
+): Promise<ReturnType<typeof finalCheckVerdict>> => {
   const { cache, policy, deps } = context;
   const victim = { ...target, condition: inFlightOf(state)?.condition ?? ('Unknown' as const) };
-  const questions = lastQuestions(
-    activeSide(state),
+  const questions = finalCheckQuestions(
+    activeGroupState(state),
     cache.known(state.active),
     target,
     deps.clock.nowMs(),
   );
   const probeDeadlineMs = policy.lastLookDeadlineMs;
-  const asked = { probeDeadlineMs, questions, before: activeSide(state) };
+  const asked = { probeDeadlineMs, questions, before: activeGroupState(state) };
   const rounds = await cache.look(context, state.active, [target], asked);
-  return lastLook(activeSide(state), victim, rounds);
+  return finalCheckVerdict(activeGroupState(state), victim, rounds);
 };
 
 /** The actions to perform, and the refusal from the fresh AWS readings, if any. */
@@ -297,13 +297,14 @@ const perform = async (
   lease: Lease,
   { active }: State,
   { acts, refusal }: CheckedActions,
-): Promise<readonly ActOutcome[]> => {
+): Promise<readonly ActionOutcome[]> => {
   const { actuator, clock } = context.deps;
-  const outcomes: ActOutcome[] = [];
+  const outcomes: ActionOutcome[] = [];
   for (const each of acts) {
     const ms = Math.min(leaseRemainingMs(context, lease), ACT_DEADLINE_MS);
     const late = ms > 0 ? null : 'the lease was about to end';
-    const why = refusal === null || isReleasing(each) ? late : `${refusal.rail}: ${refusal.reason}`;
+    const why =
+      refusal === null || isRestoringAction(each) ? late : `${refusal.rail}: ${refusal.reason}`;
     const performed =
       why === null
         ? await performOne(actuator, each, active, AbortSignal.timeout(ms))
@@ -318,7 +319,7 @@ const perform = async (
 const performOne = async (
   actuator: Actuator,
   each: Act,
-  side: SideName,
+  side: GroupColor,
   signal: AbortSignal,
 ): Promise<Performed> => {
   if (each.kind !== 'ask') return await actuator.perform(each, side, signal);
@@ -344,20 +345,20 @@ interface TickEnding {
 const reportOf = (
   { fleet, policy, deps }: TickContext,
   observation: Observation,
-  { state, nodes, cluster, changes, symptoms, plan }: Stepped,
+  { state, nodes, cluster, changes, symptoms, plan }: StepResult,
   { outcome, before, message }: TickEnding,
 ): Report => {
   const nowMs = deps.clock.nowMs();
   const courier = observation.move?.courier;
   const carried = courier?.ok === true ? courier.value : null;
-  const usersFailMs = usersFailSince(activeSide(state));
+  const usersFailMs = requestsFailingSince(activeGroupState(state));
   return {
     fleet,
     atMs: observation.nowMs,
     tookMs: nowMs - observation.startedAtMs,
     mode: policy.mode,
     cluster,
-    seats: activeSide(state).seats.length,
+    seats: activeGroupState(state).seats.length,
     nodes,
     changes,
     symptoms,
@@ -385,7 +386,10 @@ const reportOf = (
       outcome,
     }),
     ...(usersFailMs !== null && {
-      usersFail: { sinceMs: usersFailMs, isNew: usersFailSince(activeSide(before)) === null },
+      usersFail: {
+        sinceMs: usersFailMs,
+        isNew: requestsFailingSince(activeGroupState(before)) === null,
+      },
     }),
     ...(isScaledToZero(observation) && { isScaledToZero: true }),
     ...(message !== null && { message }),

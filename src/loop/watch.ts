@@ -10,11 +10,11 @@
 import type { Policy } from '../core/policy.ts';
 import { INITIAL_STATE } from '../core/state.ts';
 import { StateUnreadable, StoreUnavailable } from './errors.ts';
-import { createFillingNotes } from './filling.ts';
 import { InventoryCache } from './inventory-cache.ts';
 import { isLive } from './lease.ts';
+import { createMemoryTrendStore } from './memory-trends.ts';
 import type { Deps, Report, Row } from './ports.ts';
-import { type Held, type TickContext, tick, tickWithoutStore } from './tick.ts';
+import { type LeasedRow, type TickContext, tick, tickWithoutStore } from './tick.ts';
 
 export interface WatchOptions {
   readonly fleet: string;
@@ -50,8 +50,8 @@ export const watch = async (deps: Deps, options: WatchOptions): Promise<Watched>
 const runTicks = async (deps: Deps, options: WatchOptions): Promise<Watched> => {
   const { clock } = deps;
   const cache = new InventoryCache();
-  const filling = createFillingNotes(deps.store, options.fleet);
-  let held: Held | null = null;
+  const filling = createMemoryTrendStore(deps.store, options.fleet);
+  let held: LeasedRow | null = null;
   // The state of the last tick, used for reporting while the store is unavailable.
   let known = INITIAL_STATE;
   let dueAtMs = clock.nowMs();
@@ -115,7 +115,7 @@ const isLeasedByOther = ({ lease }: Row, id: string, nowMs: number): boolean =>
  * the lease is ours, because then no other invocation has written a state. A pause or a successor's registration does
  * not invalidate it.
  */
-const leasedRowFrom = (row: Row, held: Held | null, id: string): Held => {
+const leasedRowFrom = (row: Row, held: LeasedRow | null, id: string): LeasedRow => {
   const isOurs = row.lease?.holder === id;
   return {
     version: row.version,
@@ -139,7 +139,7 @@ const releaseLease = async (
   { store }: Deps,
   { fleet, id }: WatchOptions,
   row: Row,
-  held: Held | null,
+  held: LeasedRow | null,
 ): Promise<void> => {
   if (row.lease?.holder !== id || row.state === null) return;
   // A conflict means that another invocation already has the lease.
@@ -154,7 +154,7 @@ const releaseLease = async (
 const releaseOnExit = async (
   deps: Deps,
   options: WatchOptions,
-  held: Held | null,
+  held: LeasedRow | null,
 ): Promise<void> => {
   try {
     const row = await deps.store.load(options.fleet, AbortSignal.timeout(STORE_DEADLINE_MS));

@@ -1,5 +1,5 @@
 /** Fetches the output of kill commands in the background. The loop stops asking for it as soon as the member has left the cluster. */
-import { evictionsOf, rungOf } from '../core/state.ts';
+import { evictionStepOf, evictionsOf } from '../core/state.ts';
 import type { Clock, TickRecord } from '../loop/ports.ts';
 import { parseEvidence } from './evidence.ts';
 import type { Evidence } from './format.ts';
@@ -93,7 +93,7 @@ export const createEvidenceCollector = (
 const killsIn = ({ before, report }: TickRecord): readonly Omit<Pending, 'waiting'>[] => {
   const outcomes = report.outcome?.kind === 'acted' ? report.outcome.outcomes : [];
   const inherited = evictionsOf(before).flatMap((eviction) => {
-    const kill = rungOf(eviction, 'kill');
+    const kill = evictionStepOf(eviction, 'kill');
     return kill === undefined ? [] : [{ ...kill, instanceId: eviction.instanceId }];
   });
   return [...outcomes.filter(({ kind }) => kind === 'kill'), ...inherited].flatMap(

@@ -5,9 +5,9 @@ import * as v from 'valibot';
 import { evictionsFrom } from '../core/evictions.ts';
 import type { Observation } from '../core/observation.ts';
 import { DEFAULT_POLICY, type Policy } from '../core/policy.ts';
-import { SideMemory } from '../core/side.ts';
-import { Eviction, FleetMemory, type State } from '../core/state.ts';
-import { type Stepped, step } from '../core/step.ts';
+import { GroupState } from '../core/side.ts';
+import { Eviction, type State, StoredFleetState } from '../core/state.ts';
+import { type StepResult, step } from '../core/step.ts';
 import { type Block, blocksIn, type Header, type Tick } from './format.ts';
 import { gapBetween } from './gaps.ts';
 import type { Entry } from './read.ts';
@@ -43,8 +43,8 @@ export interface Replay {
 
 /** The same schemas as for a stored row, so fields that an older version did not write get their defaults. */
 const RecordedState = v.looseObject({
-  ...FleetMemory.entries,
-  sides: v.object({ blue: SideMemory, green: SideMemory }),
+  ...StoredFleetState.entries,
+  sides: v.object({ blue: GroupState, green: GroupState }),
   evictions: v.array(Eviction),
 });
 
@@ -83,7 +83,7 @@ export const replay = async (
 };
 
 /** @returns `null` when the installed version cannot read the tick. */
-const stepOver = (policy: Policy, tick: Tick, carried: State | null): Stepped | null => {
+const stepOver = (policy: Policy, tick: Tick, carried: State | null): StepResult | null => {
   try {
     // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- An observation has no schema; a malformed one throws in `step`.
     const observation = tick.observation as unknown as Observation;
@@ -157,7 +157,7 @@ const isSameDecision = (recorded: object, replayed: object): boolean => {
   );
 };
 
-const differenceAt = (tick: Tick, { plan }: Stepped): Difference => ({
+const differenceAt = (tick: Tick, { plan }: StepResult): Difference => ({
   atMs: tick.atMs,
   recorded: decisionOf(tick.plan),
   replayed: decisionOf(plan),

@@ -1,7 +1,7 @@
 /** Turns a tick of the loop into its line in a recording. This is the recorder's only dependency on the shape of the state. */
 import { blocksOf } from '../core/acts.ts';
-import { otherSide } from '../core/observation.ts';
-import { activeSide, type State } from '../core/state.ts';
+import { oppositeGroup } from '../core/observation.ts';
+import { activeGroupState, type State } from '../core/state.ts';
 import type { TickRecord } from '../loop/ports.ts';
 import type { Tick, Verdict } from './format.ts';
 
@@ -12,7 +12,7 @@ export const tickLine = (tick: TickRecord, previous: State | null): Tick => {
   return {
     type: 'tick',
     atMs: report.atMs,
-    previousAtMs: activeSide(before).lastTickMs,
+    previousAtMs: activeGroupState(before).lastTickMs,
     nextAtMs: Math.max(report.plan.nextCheckAtMs, observation.startedAtMs + report.tookMs),
     changed: previous === null ? undefined : changedFields(previous, before),
     state: { ...before },
@@ -31,7 +31,7 @@ const changedFields = (previous: State, next: State): string[] => {
 
 const verdictOf = ({ before, stepped, report }: TickRecord): Verdict => {
   const { cluster, nodes, incident, message, failover } = report;
-  const other = otherSide(before.active);
+  const other = oppositeGroup(before.active);
   const standby = failover === null ? [] : Object.entries(stepped.state.sides[other].nodes);
   return {
     cluster: cluster.condition,

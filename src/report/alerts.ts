@@ -1,8 +1,8 @@
 /** Turns impact (core/impact.ts) into notifications and pages. Nothing here looks at the mode or the plan. */
-import type { Impact, Summary, Told } from '../core/history.ts';
+import type { Impact, NotificationState, Summary } from '../core/history.ts';
 import { confirmedImpacts, impactOf } from '../core/impact.ts';
-import { failureOf, LOST } from '../core/incident.ts';
-import { activeSide, type State } from '../core/state.ts';
+import { failureOf, NO_QUORUM_CONDITIONS } from '../core/incident.ts';
+import { activeGroupState, type State } from '../core/state.ts';
 import type { Message } from '../loop/ports.ts';
 
 /** A reason for a message. */
@@ -30,7 +30,7 @@ interface Alerts {
   readonly others: readonly Concern[];
 }
 
-export const alertsOf = (state: State, told: Told, nowMs: number): Alerts => {
+export const alertsOf = (state: State, told: NotificationState, nowMs: number): Alerts => {
   const { summary, failover } = state;
   const confirmed = confirmedImpacts(summary?.impacts ?? [], nowMs);
   const isLost =
@@ -54,7 +54,7 @@ export const alertsOf = (state: State, told: Told, nowMs: number): Alerts => {
 /** A loss of quorum pages again when it becomes certain, needs a decision or turns out to be a stall, because the operator's options change. */
 export const lostQuorum = (state: State): Concern => {
   const { summary, failover } = state;
-  const isCertain = LOST.includes(activeSide(state).cluster);
+  const isCertain = NO_QUORUM_CONDITIONS.includes(activeGroupState(state).cluster);
   const isStalled = summary?.isStalled === true;
   const needsDecision =
     summary?.failover === 'tell' ||
@@ -98,7 +98,11 @@ const TOPICS: Readonly<Record<string, Message['topic']>> = {
   slow: 'slow',
 };
 
-const concernOf = (impact: Impact, { topics, victims }: Told, nowMs: number): Concern | null => {
+const concernOf = (
+  impact: Impact,
+  { topics, victims }: NotificationState,
+  nowMs: number,
+): Concern | null => {
   const { kind, instanceIds, pageAtMs } = impact;
   const topic = TOPICS[kind];
   if (topic === undefined) return null;
@@ -119,7 +123,11 @@ const rollback = ({ failover }: State): readonly Concern[] =>
     : [{ topic: 'rollback', key: `rollback ${failover?.fence}`, needsPerson: true }];
 
 /** A person who was paged already reads of the loss in the closing message. */
-const lostSessions = ({ incident }: State, { topics }: Told, nowMs: number): readonly Concern[] => {
+const lostSessions = (
+  { incident }: State,
+  { topics }: NotificationState,
+  nowMs: number,
+): readonly Concern[] => {
   const loss = incident?.loss;
   const isNews =
     loss !== undefined && loss.extent !== 'unknown' && nowMs - loss.atMs < LOSS_NEWS_MS;

@@ -1,13 +1,13 @@
 /** What a single look cannot know. Said with every report that rests on one, instead of being left out. */
 
 import type { Summary } from '../core/history.ts';
-import { UNTOLD } from '../core/judge/memory.ts';
-import { isSighted } from '../core/observation.ts';
+import { EMPTY_MEMORY_HISTORY } from '../core/judge/memory.ts';
+import { passedSelfTest } from '../core/observation.ts';
 import { seconds } from '../core/seconds.ts';
-import type { Filling, SideMemory } from '../core/side.ts';
-import { activeSide } from '../core/state.ts';
+import type { GroupState, MemoryTrend } from '../core/side.ts';
+import { activeGroupState } from '../core/state.ts';
+import type { FleetEvaluation } from '../loop/evaluate-once.ts';
 import { isLive } from '../loop/lease.ts';
-import type { Look } from '../loop/look-once.ts';
 import { describeHold } from './tick-words.ts';
 
 export const caveatsOf = ({
@@ -16,10 +16,10 @@ export const caveatsOf = ({
   before,
   observation,
   stepped,
-}: Look): readonly string[] => {
+}: FleetEvaluation): readonly string[] => {
   const { rounds, inventory, startedAtMs, nowMs } = observation;
-  const blind = rounds.filter((round) => !isSighted(round)).map(({ observer }) => observer);
-  const ageMs = startedAtMs - activeSide(before).lastTickMs;
+  const blind = rounds.filter((round) => !passedSelfTest(round)).map(({ observer }) => observer);
+  const ageMs = startedAtMs - activeGroupState(before).lastTickMs;
   const tookMs = nowMs - startedAtMs;
   const caveats: (string | null)[] = [
     row.state === null ? 'this fleet was never watched: nothing is known of earlier ticks' : null,
@@ -31,8 +31,8 @@ export const caveatsOf = ({
       : 'the controller is not running now: due actions wait for the next scheduled run',
     inventory.ok ? null : `the inventory cannot be read: ${inventory.error}`,
     blind.length === 0 ? null : `${blind.join(' and ')} saw nothing`,
-    canaryCaveat(activeSide(stepped.state)),
-    ...memoryCaveats(activeSide(stepped.state), nowMs),
+    canaryCaveat(activeGroupState(stepped.state)),
+    ...memoryCaveats(activeGroupState(stepped.state), nowMs),
     tookMs > policy.lateAfterMs + SLOW_PROBES * policy.probeDeadlineMs
       ? `probing took ${seconds(tookMs)}: the controller would not act on results that old`
       : null,
@@ -57,7 +57,7 @@ export const keptWords = (summary: Summary | undefined, nowMs: number): readonly
 export const canaryCaveat = ({
   muteSinceMs,
   lastTickMs,
-}: Pick<SideMemory, 'muteSinceMs' | 'lastTickMs'>): string | null => {
+}: Pick<GroupState, 'muteSinceMs' | 'lastTickMs'>): string | null => {
   const lastedMs = muteSinceMs === null ? 0 : lastTickMs - muteSinceMs;
   return lastedMs < CONNECTING_MS
     ? null
@@ -66,13 +66,13 @@ export const canaryCaveat = ({
 
 /** Members of which nobody can foresee when their memory is full. */
 export const memoryCaveats = (
-  { nodes }: Pick<SideMemory, 'nodes'>,
+  { nodes }: Pick<GroupState, 'nodes'>,
   nowMs: number,
 ): readonly string[] => {
   const settled = Object.entries(nodes).filter(
     ([, { worksSinceMs }]) => worksSinceMs != null && nowMs - worksSinceMs >= TOLD_AFTER_MS,
   );
-  const gaps = settled.flatMap(([id, { filling = UNTOLD }]) =>
+  const gaps = settled.flatMap(([id, { filling = EMPTY_MEMORY_HISTORY }]) =>
     gapsIn(filling, nowMs).map((gap) => ({ id, gap })),
   );
   return [...Map.groupBy(gaps, ({ gap }) => gap)].map(([gap, members]) => {
@@ -97,7 +97,7 @@ const GAPS = {
 } as const;
 
 const gapsIn = (
-  { isFree, classes: [newest], heap, collections }: Filling,
+  { isFree, classes: [newest], heap, collections }: MemoryTrend,
   nowMs: number,
 ): readonly (keyof typeof GAPS)[] => {
   const ofHeap = heap.length === 0 ? (['heap'] as const) : [];
@@ -107,7 +107,7 @@ const gapsIn = (
   return isRead ? ofHeap : ['classes', ...ofHeap];
 };
 
-/** Hosts are asked after five minutes (core/evict/ask-hosts.ts), and may have to be asked again. */
+/** Hosts are asked after five minutes (core/evict/host-queries.ts), and may have to be asked again. */
 const TOLD_AFTER_MS = 900_000;
 
 /** A canary that could not connect tries again within 30 s (hazelcast/client/lines.ts). */

@@ -1,7 +1,7 @@
 /** One observer's sight of a node in words: the same for `probe` and `explain`. */
 import * as v from 'valibot';
 import { verdictOf } from '../core/judge/round.ts';
-import { type InstanceId, isSighted, type Round } from '../core/observation.ts';
+import { type InstanceId, passedSelfTest, type Round } from '../core/observation.ts';
 import { list } from './list.ts';
 
 export const Evidence = v.object({
@@ -25,7 +25,7 @@ export const evidenceOf = (
   const { byObserver } = verdictOf(instanceId, rounds, as);
   return rounds.map((round): Evidence => {
     const { observer } = round;
-    if (!isSighted(round)) {
+    if (!passedSelfTest(round)) {
       const answer = 'failed' in round ? round.failed : 'it reaches no member';
       return { observer, says: 'blind', answers: [{ probe: 'observer', answer }] };
     }

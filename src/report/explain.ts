@@ -9,9 +9,9 @@ import { suspicionOf } from '../core/judge/timers.ts';
 import { type Instance, type InstanceId, instanceIn } from '../core/observation.ts';
 import type { Policy } from '../core/policy.ts';
 import { evictionLoss } from '../core/safety/expected-loss.ts';
-import { CLUSTER_CONDITIONS, NODE_CONDITIONS, type NodeMemory } from '../core/side.ts';
-import { activeSide, type Diagnosis, evictionsOf } from '../core/state.ts';
-import type { Look } from '../loop/look-once.ts';
+import { CLUSTER_CONDITIONS, type MemberState, NODE_CONDITIONS } from '../core/side.ts';
+import { activeGroupState, type Diagnosis, evictionsOf } from '../core/state.ts';
+import type { FleetEvaluation } from '../loop/evaluate-once.ts';
 import { caveatsOf } from './caveats.ts';
 import { Evidence, evidenceOf } from './evidence.ts';
 import { list } from './list.ts';
@@ -66,7 +66,10 @@ export const ExplainReport = v.object({
 export type ExplainReport = v.InferOutput<typeof ExplainReport>;
 
 /** @param instanceId `null`: all nodes. @returns `null` when the fleet has no such node */
-export const explain = (look: Look, instanceId: InstanceId | null): ExplainReport | null => {
+export const explain = (
+  look: FleetEvaluation,
+  instanceId: InstanceId | null,
+): ExplainReport | null => {
   const { fleet, observation, stepped } = look;
   const { condition, because } = stepped.cluster;
   const wanted = stepped.nodes.filter(
@@ -84,10 +87,10 @@ export const explain = (look: Look, instanceId: InstanceId | null): ExplainRepor
   };
 };
 
-const nodeReport = (look: Look, node: Diagnosis): NodeReport => {
+const nodeReport = (look: FleetEvaluation, node: Diagnosis): NodeReport => {
   const { policy, observation, stepped } = look;
   const { instanceId, address, condition, because } = node;
-  const memory = activeSide(stepped.state).nodes[instanceId];
+  const memory = activeGroupState(stepped.state).nodes[instanceId];
   const { rounds, nowMs } = observation;
   const instance = instanceIn(observation, instanceId);
   const holds = railsAgainst(look, instanceId);
@@ -106,11 +109,11 @@ const nodeReport = (look: Look, node: Diagnosis): NodeReport => {
     evidence: evidenceOf(
       instanceId,
       rounds,
-      memory && judgementFor(activeSide(look.before).nodes[instanceId], answeredOf(memory)),
+      memory && judgementFor(activeGroupState(look.before).nodes[instanceId], answeredOf(memory)),
     ),
     streaks: memory === undefined ? [] : streaksOf(policy, memory, nowMs),
     lists: memory?.view ?? null,
-    listedBy: Object.entries(activeSide(stepped.state).nodes)
+    listedBy: Object.entries(activeGroupState(stepped.state).nodes)
       .filter(([id, { view }]) => id !== instanceId && view?.includes(address) === true)
       .map(([id]) => id),
     aws: instance === undefined ? ['not in the group'] : awsWord(instance, nowMs),
@@ -123,7 +126,7 @@ const nodeReport = (look: Look, node: Diagnosis): NodeReport => {
 /** Each observer's tolerance as if it were alone: the node is ripe when the last of them is over. */
 const streaksOf = (
   policy: Policy,
-  memory: NodeMemory,
+  memory: MemberState,
   nowMs: number,
 ): readonly v.InferOutput<typeof Streak>[] =>
   Object.entries(memory.streaks).flatMap(([observer, streak]) => {

@@ -1,14 +1,14 @@
 /** `failover --dry-run`: what an order would do now, step by step, and what would be lost. One look, of which nothing is stored. */
 
 import * as v from 'valibot';
-import { wayOut } from '../core/failover/begin.ts';
+import { chooseRecoveryPath } from '../core/failover/begin.ts';
 import { diagnose } from '../core/judge/diagnose.ts';
-import { type Order, otherSide } from '../core/observation.ts';
+import { type OperatorCommand, oppositeGroup } from '../core/observation.ts';
 import type { Policy } from '../core/policy.ts';
 import { CLUSTER_CONDITIONS } from '../core/side.ts';
-import { activeSide, type Failover, type State } from '../core/state.ts';
+import { activeGroupState, type Failover, type State } from '../core/state.ts';
 import { step } from '../core/step.ts';
-import type { Look } from '../loop/look-once.ts';
+import type { FleetEvaluation } from '../loop/evaluate-once.ts';
 import { caveatsOf } from './caveats.ts';
 import { list } from './list.ts';
 import { Held } from './rails.ts';
@@ -41,15 +41,16 @@ export type FailoverReport = v.InferOutput<typeof FailoverReport>;
 
 /** @param maps what the fleets file says is carried */
 export const failoverReport = (
-  look: Look,
+  look: FleetEvaluation,
   kind: FailoverReport['kind'],
   maps: readonly string[],
 ): FailoverReport => {
   const { fleet, policy, before, observation, stepped } = look;
   const { cluster } = stepped;
   const diagnosed = diagnose(policy, before, observation);
-  const way = wayOut(diagnosed, 'order');
-  const byItself = activeSide(diagnosed.state).loss === null ? null : wayOut(diagnosed, 'loss');
+  const way = chooseRecoveryPath(diagnosed, 'order');
+  const byItself =
+    activeGroupState(diagnosed.state).loss === null ? null : chooseRecoveryPath(diagnosed, 'loss');
   const path = way.path === 'move' ? 'move' : 'rebuild';
   const answer = answerTo(look, kind);
   return {
@@ -89,10 +90,10 @@ const VERDICTS: Readonly<Record<FailoverReport['answer']['status'], Verdict>> = 
 
 /** Asked of the same code that decides it: the order as if it had been placed just now. */
 const answerTo = (
-  { policy, before, observation }: Look,
+  { policy, before, observation }: FleetEvaluation,
   kind: FailoverReport['kind'],
 ): FailoverReport['answer'] => {
-  const order: Order = {
+  const order: OperatorCommand = {
     id: 'dry-run',
     kind,
     instanceId: null,
@@ -116,9 +117,9 @@ const moveSteps = (
   kind: FailoverReport['kind'],
   isCarried: boolean,
 ): readonly string[] => {
-  const [old, new_] = [state.active, otherSide(state.active)];
-  const size = activeSide(state).seats.length;
-  const isolates = kind === 'failover' && activeSide(state).loss !== null;
+  const [old, new_] = [state.active, oppositeGroup(state.active)];
+  const size = activeGroupState(state).seats.length;
+  const isolates = kind === 'failover' && activeGroupState(state).loss !== null;
   return [
     `launch: ${size} instances start in the ${new_} group; Auto Scaling health checks are suspended in both groups`,
     'form: the new members form a separate cluster',
@@ -129,7 +130,7 @@ const moveSteps = (
         ]
       : []),
     ...(isCarried ? ['level: session replication catches up'] : []),
-    ...(vault !== null && activeSide(state).cluster === 'Down'
+    ...(vault !== null && activeGroupState(state).cluster === 'Down'
       ? [`restore: the latest session snapshot is restored to the ${new_} group`]
       : []),
     verifyBy === 'balancer'

@@ -4,11 +4,11 @@
  */
 
 import { type ImpactKind, impactOf } from '../core/impact.ts';
-import { failureOf, isWhole } from '../core/incident.ts';
+import { failureOf, isFullyRecovered } from '../core/incident.ts';
 import { ruleName } from '../core/safety/names.ts';
 import { seconds } from '../core/seconds.ts';
 import type { NodeCondition } from '../core/side.ts';
-import { activeSide, evictionsOf, type State } from '../core/state.ts';
+import { activeGroupState, evictionsOf, type State } from '../core/state.ts';
 import type { Advice, Message, Report } from '../loop/ports.ts';
 import { isoSecond } from '../postmortem/units.ts';
 import { printable } from '../text/printable.ts';
@@ -141,7 +141,7 @@ const overTitle = ({ state: { incident } }: Message): string => {
 const dataWords = (state: State): string => {
   const loss = state.incident?.loss;
   if (loss !== undefined) return describeLoss(loss);
-  return activeSide(state).resync === null
+  return activeGroupState(state).resync === null
     ? 'no session loss expected'
     : 'no session loss expected, but the members have not confirmed that backups are in sync';
 };
@@ -399,7 +399,7 @@ const WORDS: Readonly<
   },
   short: (told, { state }) => {
     const severed = told.nodes.filter(({ condition }) => condition === 'Severed');
-    if (severed.length === 0 && isWhole(told, state)) {
+    if (severed.length === 0 && isFullyRecovered(told, state)) {
       return {
         title: `the application fails on ${told.symptoms.join(', ')}`,
         why: ['it has failed for 10 min, although every member is healthy'],
@@ -494,7 +494,7 @@ const harmBy = ({ nodes, symptoms }: Told, ids: readonly string[], state: State)
   const others = nodes.filter(({ condition }) => condition === 'Healthy');
   // A path that was never right in the fleets file says nothing of users.
   const areServed =
-    activeSide(state).usersFail === undefined ||
+    activeGroupState(state).usersFail === undefined ||
     others.some(({ instanceId }) => !symptoms.includes(instanceId));
   return harm?.[1] ?? (areServed ? 'are served by the other members' : 'requests fail');
 };

@@ -1,12 +1,16 @@
 /** What happens to a node next, and when. Derived from the plan, so that it cannot disagree with what is done. */
-import type { Hold, Plan } from '../core/acts.ts';
+import type { Plan, SafetyBlock } from '../core/acts.ts';
 import type { InstanceId } from '../core/observation.ts';
 import { seconds } from '../core/seconds.ts';
 import { type Diagnosis, EVICTABLE, type Eviction, evictionsOf } from '../core/state.ts';
-import type { Look } from '../loop/look-once.ts';
+import type { FleetEvaluation } from '../loop/evaluate-once.ts';
 import { describeAside, describeFailover, heldWords, PHASES } from './tick-words.ts';
 
-export const whatIsNext = (look: Look, node: Diagnosis, holds: readonly Hold[]): string => {
+export const whatIsNext = (
+  look: FleetEvaluation,
+  node: Diagnosis,
+  holds: readonly SafetyBlock[],
+): string => {
   const { before, observation, stepped } = look;
   const { instanceId } = node;
   const { retirement } = before;
@@ -52,9 +56,9 @@ const actsOn = (plan: Plan, instanceId: InstanceId): string | null => {
 
 /** For a node without an act: when its tolerance is over, and which rails would hold an eviction then. */
 const ripening = (
-  { observation, stepped }: Look,
+  { observation, stepped }: FleetEvaluation,
   { suspicion, condition }: Diagnosis,
-  holds: readonly Hold[],
+  holds: readonly SafetyBlock[],
 ): string => {
   const { nowMs } = observation;
   const again = `checked again in ${seconds(Math.max(0, stepped.plan.nextCheckAtMs - nowMs))}`;
@@ -74,5 +78,5 @@ const inFlightWords = ({ fence, rungs, evictedAtMs }: Eviction): string => {
   return `eviction ${fence} is in progress: ${rung}${evictedAtMs === null ? '' : ', removed from all member lists'}`;
 };
 
-const heldBack = (holds: readonly Hold[], nowMs: number): string =>
+const heldBack = (holds: readonly SafetyBlock[], nowMs: number): string =>
   holds.length === 0 ? '' : `; blocked by ${heldWords(holds, nowMs).join('; ')}`;

@@ -6,17 +6,17 @@
  * doing. Alarms report that Quorate is not running (infra/alarms.cjs).
  */
 
-import { blocksOf, type Hold, type Planned } from '../core/acts.ts';
+import { blocksOf, type Planned, type SafetyBlock } from '../core/acts.ts';
 import { isLeftToAutoScaling } from '../core/auto-scaling.ts';
-import type { Told } from '../core/history.ts';
+import type { NotificationState } from '../core/history.ts';
 import { impactOf, isScaledToZero } from '../core/impact.ts';
-import { isWhole, LOST, UNSURE } from '../core/incident.ts';
-import { isPartlyServed, usersFailSince } from '../core/judge/users.ts';
+import { isFullyRecovered, NO_QUORUM_CONDITIONS, UNCERTAIN_CONDITIONS } from '../core/incident.ts';
+import { isPartlyServed, requestsFailingSince } from '../core/judge/request-failures.ts';
 import type { Observation } from '../core/observation.ts';
 import type { Policy } from '../core/policy.ts';
 import type { NodeCondition } from '../core/side.ts';
-import { activeSide, evictionsOf, type State } from '../core/state.ts';
-import type { Stepped } from '../core/step.ts';
+import { activeGroupState, evictionsOf, type State } from '../core/state.ts';
+import type { StepResult } from '../core/step.ts';
 import type { Message } from '../loop/ports.ts';
 import { alertsOf, type Concern, lostQuorum, memberKeys, PAGED, protectsData } from './alerts.ts';
 import { remind } from './reminders.ts';
@@ -34,7 +34,7 @@ const KEPT_MAX = 40;
 
 export interface Tick {
   readonly policy: Policy;
-  readonly stepped: Pick<Stepped, 'plan' | 'unheld' | 'cluster' | 'nodes'>;
+  readonly stepped: Pick<StepResult, 'plan' | 'unheld' | 'cluster' | 'nodes'>;
   readonly observation: Pick<Observation, 'nowMs' | 'pause' | 'inventory'>;
 }
 
@@ -95,13 +95,13 @@ const tellOfIncident = (tick: Tick, { told: before, ...state }: State): Telling 
   };
 };
 
-const keyOf = ({ rail, instanceId }: Hold): string => `${rail} ${instanceId ?? ''}`;
+const keyOf = ({ rail, instanceId }: SafetyBlock): string => `${rail} ${instanceId ?? ''}`;
 
-const isRecovered = (tick: Tick, state: State, { topics }: Told): boolean => {
+const isRecovered = (tick: Tick, state: State, { topics }: NotificationState): boolean => {
   const { observation, stepped } = tick;
   if ((state.summary?.impacts ?? []).length > 0) return false;
   if (isScaledToZero(observation)) return true;
-  const { usersFail, symptomsSinceMs } = activeSide(state);
+  const { usersFail, symptomsSinceMs } = activeGroupState(state);
   const isServed = usersFail === undefined || (usersFail ?? symptomsSinceMs) === null;
   // After a failed launch, the next instance that boots proves nothing until it has joined.
   const { inventory } = observation;
@@ -109,7 +109,7 @@ const isRecovered = (tick: Tick, state: State, { topics }: Told): boolean => {
   return isServed && isMended(tick, state) && !(isShort && topics.includes('launch'));
 };
 
-const NOTHING: Omit<Told, 'sinceMs'> = {
+const NOTHING: Omit<NotificationState, 'sinceMs'> = {
   heldSinceMs: null,
   atMs: null,
   topics: [],
@@ -122,7 +122,7 @@ const added = (known: readonly string[], more: readonly string[]): readonly stri
 
 const momentOf = (
   { policy, observation: { nowMs } }: Tick,
-  { atMs, topics }: Told,
+  { atMs, topics }: NotificationState,
   concern: Concern | null,
 ): Message['moment'] | null => {
   if (concern === null) return null;
@@ -149,7 +149,7 @@ export const TOLD_ONCE: readonly Message['topic'][] = [
 const plannedBy = ({ stepped: { plan, unheld } }: Tick, state: State): Planned =>
   unheld ?? { plan, state };
 
-interface Lasted extends Pick<Told, 'sinceMs'> {
+interface Lasted extends Pick<NotificationState, 'sinceMs'> {
   readonly heldForMs: number;
 }
 
@@ -157,7 +157,8 @@ const concernOf = (tick: Tick, state: State, { heldForMs, sinceMs }: Lasted): Co
   const { stepped } = tick;
   const planned = plannedBy(tick, state);
   // Without a judgement of the cluster, only its impact and a failover are reported.
-  if (UNSURE.includes(stepped.cluster.condition)) return state.failover && underWay(state, false);
+  if (UNCERTAIN_CONDITIONS.includes(stepped.cluster.condition))
+    return state.failover && underWay(state, false);
   // There is no last look in shadow mode: the next tick takes its place.
   const isBegun = stepped.unheld === null || heldForMs > 0;
   const filling = fillingOf(stepped.nodes);
@@ -177,7 +178,7 @@ const leftToAutoScaling = ({ still }: State): Concern | null =>
     : null;
 
 const partlyServed = (state: State): Concern | null =>
-  isPartlyServed(activeSide(state))
+  isPartlyServed(activeGroupState(state))
     ? { topic: 'short', key: 'partly served', needsPerson: true }
     : null;
 
@@ -196,7 +197,7 @@ const fillingOf = (nodes: Tick['stepped']['nodes']): Concern | null => {
 const heldBy = (
   { policy, stepped: { cluster, nodes }, observation: { nowMs } }: Tick,
   state: State,
-  blocks: readonly Hold[],
+  blocks: readonly SafetyBlock[],
   heldForMs: number,
 ): Concern | null => {
   const { summary } = state;
@@ -206,7 +207,7 @@ const heldBy = (
     .filter(({ rail, instanceId }) => rail !== 'I15' && !failedLaunches.includes(instanceId ?? ''))
     .filter(({ untilMs }) => untilMs === null || untilMs - nowMs > SOON_MS)
     .toSorted((a, b) => Number(protectsData(b)) - Number(protectsData(a)));
-  const isLost = LOST.includes(cluster.condition);
+  const isLost = NO_QUORUM_CONDITIONS.includes(cluster.condition);
   // Without a majority it is the failover that counts, and what holds single members is no news.
   const ofFleet = isLost ? lasting.filter(({ instanceId }) => instanceId === null) : [];
   const holds =
@@ -232,7 +233,7 @@ const heldBy = (
 };
 
 /** The page for a lost quorum may have gone out before such a rule blocked. The rule's reason then needs a page of its own. */
-const sparedWithoutQuorum = (blocks: readonly Hold[]): Concern | null => {
+const sparedWithoutQuorum = (blocks: readonly SafetyBlock[]): Concern | null => {
   const holds = blocks.filter(protectsData).toSorted((a, b) => b.rail.localeCompare(a.rail));
   const [first] = holds;
   if (first === undefined) return null;
@@ -256,7 +257,7 @@ const underWay = (state: State, isShadow: boolean): Concern | null => {
     )
     .filter(
       ({ instanceId, condition }) =>
-        condition !== 'Dead' || activeSide(state).nodes[instanceId]?.hasWorked !== false,
+        condition !== 'Dead' || activeGroupState(state).nodes[instanceId]?.hasWorked !== false,
     )
     .map(({ instanceId }) => instanceId);
   if (victims.length > 0)
@@ -273,12 +274,13 @@ const underWay = (state: State, isShadow: boolean): Concern | null => {
 
 /** A cut between two members is no reason to replace one, and fails calls. */
 const isMended = ({ stepped }: Tick, state: State): boolean =>
-  isWhole(stepped, state) && stepped.nodes.every(({ condition }) => condition !== 'Severed');
+  isFullyRecovered(stepped, state) &&
+  stepped.nodes.every(({ condition }) => condition !== 'Severed');
 
 /** What Quorate can do nothing about. */
 const unmended = (tick: Tick, state: State, sinceMs: number): Concern | null => {
-  const { clusterSinceMs } = activeSide(state);
-  if (usersFailSince(activeSide(state)) !== null) {
+  const { clusterSinceMs } = activeGroupState(state);
+  if (requestsFailingSince(activeGroupState(state)) !== null) {
     return { topic: 'users', key: 'users', needsPerson: true };
   }
   // A member that is silent for a moment is not missing, however long the cluster has been what it is.

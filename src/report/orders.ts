@@ -1,7 +1,7 @@
 /** Orders by people, and their results. */
 import * as v from 'valibot';
 import {
-  activeSide,
+  activeGroupState,
   type Eviction,
   evictionsOf,
   type Failover,
@@ -97,7 +97,7 @@ export const ordersOf = (fleet: string, { state, orders }: Row): OrdersReport =>
         ? null
         : { instanceId: retirement.instanceId, phase: PHASES[retirement.phase] },
     failover: storyOf(state?.failover ?? null),
-    lastTickMs: state === null ? null : activeSide(state).lastTickMs,
+    lastTickMs: state === null ? null : activeGroupState(state).lastTickMs,
   };
 };
 

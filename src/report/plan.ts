@@ -6,7 +6,7 @@ import { isPaused } from '../core/safety/operator-intent.ts';
 import { CLUSTER_CONDITIONS } from '../core/side.ts';
 import { type Diagnosis, EVICTABLE, evictionsOf, type State } from '../core/state.ts';
 import { step } from '../core/step.ts';
-import type { Look } from '../loop/look-once.ts';
+import type { FleetEvaluation } from '../loop/evaluate-once.ts';
 import { caveatsOf } from './caveats.ts';
 import { list } from './list.ts';
 import { Held, railsAgainst } from './rails.ts';
@@ -62,7 +62,7 @@ export const PlanReport = v.object({
 });
 export type PlanReport = v.InferOutput<typeof PlanReport>;
 
-export const planOf = (look: Look): PlanReport => {
+export const planOf = (look: FleetEvaluation): PlanReport => {
   const { fleet, policy, observation, stepped } = look;
   const { cluster, plan, nodes, symptoms, state } = stepped;
   const { nowMs, inventory, move } = observation;
@@ -97,7 +97,7 @@ export const planOf = (look: Look): PlanReport => {
 };
 
 /** Quorate and nothing to do is fine. */
-const verdictOf = ({ stepped }: Look): Verdict => {
+const verdictOf = ({ stepped }: FleetEvaluation): Verdict => {
   const verdict = verdictOfCluster(stepped.cluster.condition);
   const { plan, state } = stepped;
   const isBusy =
@@ -123,7 +123,7 @@ const stepOf = ({
   cluster,
   nodes,
   state,
-}: Pick<Look['stepped'], 'plan' | 'cluster' | 'nodes' | 'state'>): Step => {
+}: Pick<FleetEvaluation['stepped'], 'plan' | 'cluster' | 'nodes' | 'state'>): Step => {
   switch (plan.kind) {
     case 'watch': {
       const isBlind = verdictOfCluster(cluster.condition) === 'unknown';
@@ -162,7 +162,7 @@ const reasonOf = (
 };
 
 /** New fleets are in shadow so that people can compare: what would it have done? */
-const unheldOf = ({ policy, before, observation }: Look): Step | null => {
+const unheldOf = ({ policy, before, observation }: FleetEvaluation): Step | null => {
   if (policy.mode === 'act' && !isPaused(observation)) return null;
   return stepOf(step({ ...policy, mode: 'act' }, before, { ...observation, pause: null }));
 };
@@ -170,7 +170,7 @@ const unheldOf = ({ policy, before, observation }: Look): Step | null => {
 const isTrouble = ({ condition, suspicion }: Diagnosis): boolean =>
   suspicion !== null || (condition !== 'Healthy' && condition !== 'Starting');
 
-const troubleOf = (look: Look, node: Diagnosis): v.InferOutput<typeof Trouble> => {
+const troubleOf = (look: FleetEvaluation, node: Diagnosis): v.InferOutput<typeof Trouble> => {
   const { instanceId, address, condition, because, suspicion } = node;
   const suspected = describeSuspicion(node, look.observation.nowMs);
   return {

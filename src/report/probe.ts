@@ -4,8 +4,8 @@ import { verdictOf as roundVerdict } from '../core/judge/round.ts';
 import {
   type InstanceId,
   type Inventory,
-  isSighted,
   type Observation,
+  passedSelfTest,
 } from '../core/observation.ts';
 import { Evidence, evidenceOf } from './evidence.ts';
 import { list } from './list.ts';
@@ -53,7 +53,7 @@ export const probeReport = (
       evidence: evidenceOf(id, rounds, 'ifNew'),
     }));
   if (instanceId !== null && nodes.length === 0) return null;
-  const blind = rounds.filter((round) => !isSighted(round)).map(({ observer }) => observer);
+  const blind = rounds.filter((round) => !passedSelfTest(round)).map(({ observer }) => observer);
   // Without nodes there is no verdict.
   const verdicts =
     nodes.length === 0 ? ['unknown' as const] : nodes.map(({ round }) => VERDICTS[round]);

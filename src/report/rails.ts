@@ -1,14 +1,14 @@
 /** Which rails would hold back an eviction of one node and its replacement, even if none is planned. */
 
 import * as v from 'valibot';
-import { blocksOf, type Hold } from '../core/acts.ts';
+import { blocksOf, type SafetyBlock } from '../core/acts.ts';
 import { inFlightOf } from '../core/evictions.ts';
 import type { InstanceId } from '../core/observation.ts';
 import { blocksDestruction } from '../core/safety/gate.ts';
 import { blocksReplacement } from '../core/safety/operator-intent.ts';
 import { blocksEviction } from '../core/safety/rules.ts';
 import { blocksDroppedMember } from '../core/safety/stale-member.ts';
-import type { Look } from '../loop/look-once.ts';
+import type { FleetEvaluation } from '../loop/evaluate-once.ts';
 
 export const Held = v.object({
   rail: v.string(),
@@ -20,9 +20,9 @@ export const Held = v.object({
 
 /** Of a node that is on its way out already: what holds its next step. */
 export const railsAgainst = (
-  { policy, before, observation, stepped }: Look,
+  { policy, before, observation, stepped }: FleetEvaluation,
   instanceId: InstanceId,
-): readonly Hold[] => {
+): readonly SafetyBlock[] => {
   const { plan, state, nodes, cluster } = stepped;
   const busy = inFlightOf(before) ?? before.retirement;
   const isLeaving = [...before.evictions, busy].some((each) => each?.instanceId === instanceId);

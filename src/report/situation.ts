@@ -4,11 +4,17 @@ import { isLeftToAutoScaling } from '../core/auto-scaling.ts';
 import { inFlightOf } from '../core/evictions.ts';
 import type { Summary } from '../core/history.ts';
 import { confirmedImpacts, impactOf } from '../core/impact.ts';
-import { isPartlyServed, usersFailSince } from '../core/judge/users.ts';
+import { isPartlyServed, requestsFailingSince } from '../core/judge/request-failures.ts';
 import { ruleName } from '../core/safety/names.ts';
 import { seconds } from '../core/seconds.ts';
-import type { ClusterCondition, SideMemory } from '../core/side.ts';
-import { activeSide, EVICTABLE, evictionsOf, type Failover, type State } from '../core/state.ts';
+import type { ClusterCondition, GroupState } from '../core/side.ts';
+import {
+  activeGroupState,
+  EVICTABLE,
+  evictionsOf,
+  type Failover,
+  type State,
+} from '../core/state.ts';
 import { protectsData } from './alerts.ts';
 import { describeImpact, IMPACT_WORDS } from './impact-words.ts';
 import { SHORT_MS } from './notifications.ts';
@@ -140,7 +146,7 @@ const pausedOf = ({ pause }: Status): Situation | null =>
 
 const movingOf = (state: State): Situation | null => {
   const { retirement, evictions, summary } = state;
-  const { seats, nodes } = activeSide(state);
+  const { seats, nodes } = activeGroupState(state);
   // An instance that only drains is no news while something else is held back.
   const eviction =
     inFlightOf(state) ?? ((summary?.holds ?? []).length === 0 ? evictions.at(-1) : null);
@@ -163,7 +169,7 @@ const movingOf = (state: State): Situation | null => {
 };
 
 const unseenOf = (state: State): Situation | null => {
-  const { cluster, seats, nodes } = activeSide(state);
+  const { cluster, seats, nodes } = activeGroupState(state);
   const found = Object.values(nodes);
   if (state.summary?.isScaledToZero === true) return { now: 'the group is scaled to 0', you: null };
   const isNew = seats.length === 0 && found.length > 0;
@@ -187,7 +193,7 @@ const unseenOf = (state: State): Situation | null => {
 /** Without a majority evictions do not help, and a failover does. */
 const lostOf = ({ state, nowMs }: Known): Situation | null => {
   const { summary } = state;
-  const { cluster } = activeSide(state);
+  const { cluster } = activeGroupState(state);
   if (cluster !== 'QuorumLost' && cluster !== 'Down') return null;
   // A failover or a rebuild would discard data that the members still hold.
   if (summary?.isStalled === true) {
@@ -196,7 +202,7 @@ const lostOf = ({ state, nowMs }: Known): Situation | null => {
   }
   const isRepairing = evictionsOf(state).length > 0 && (summary?.holds ?? []).length === 0;
   if (isRepairing) return null;
-  if (summary?.mode === 'shadow') return inShadow(activeSide(state));
+  if (summary?.mode === 'shadow') return inShadow(activeGroupState(state));
   const order = { command: 'failover --reason "..."', why: 'asks you first' };
   const isOurs = summary?.failover === 'act';
   // Those about single members hold evictions.
@@ -211,7 +217,7 @@ const lostOf = ({ state, nowMs }: Known): Situation | null => {
   return { now: isOurs ? 'failover blocked, see below' : 'waiting for your decision', you: order };
 };
 
-const inShadow = ({ nodes }: SideMemory): Situation => {
+const inShadow = ({ nodes }: GroupState): Situation => {
   const sick = Object.entries(nodes).filter(([, { condition }]) => EVICTABLE.includes(condition));
   const [[first] = ['']] = sick;
   const who = sick.length === 1 ? `${first} is unhealthy` : `${sick.length} members are unhealthy`;
@@ -225,7 +231,7 @@ const heldOf = ({ state, nowMs }: Known): Situation | null => {
   const { summary } = state;
   const first = summary?.holds.find(protectsData) ?? summary?.holds[0];
   if (summary === undefined || first === undefined) return null;
-  if (summary.mode === 'shadow') return inShadow(activeSide(state));
+  if (summary.mode === 'shadow') return inShadow(activeGroupState(state));
   const { kept = [] } = summary;
   const isKept = summary.holds.every(({ reason }) => kept.some((each) => each.reason === reason));
   if (isKept) {
@@ -249,9 +255,9 @@ const heldOf = ({ state, nowMs }: Known): Situation | null => {
 };
 
 const usersOf = (state: State): Situation | null => {
-  const side = activeSide(state);
+  const side = activeGroupState(state);
   const now =
-    usersFailSince(side) === null
+    requestsFailingSince(side) === null
       ? isPartlyServed(side) && 'the application fails on some members'
       : 'requests are failing, but all members are healthy';
   if (now === false) return null;
@@ -276,7 +282,7 @@ const leftOf = (holds: Summary['holds'] = [], nowMs: number): number | null => {
 };
 
 const restOf = ({ state, nowMs }: Known): Situation => {
-  const { cluster, clusterSinceMs, nodes, seats } = activeSide(state);
+  const { cluster, clusterSinceMs, nodes, seats } = activeGroupState(state);
   const [suspect] = state.summary?.suspects ?? [];
   if (suspect !== undefined) {
     const left = seconds(Math.max(0, suspect.ripeAtMs - nowMs));

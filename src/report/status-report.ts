@@ -1,8 +1,8 @@
 /** `status` for machines, and what it amounts to. */
 import { confirmedImpacts, impactOf } from '../core/impact.ts';
-import { otherSide } from '../core/observation.ts';
+import { oppositeGroup } from '../core/observation.ts';
 import type { ClusterCondition } from '../core/side.ts';
-import { activeSide, evictionsOf, isCurable, type State } from '../core/state.ts';
+import { activeGroupState, clusterHasQuorum, evictionsOf, type State } from '../core/state.ts';
 import { canaryCaveat, keptWords } from './caveats.ts';
 import { isStale, type Status } from './status.ts';
 import { type Verdict, verdictOfCluster } from './verdict.ts';
@@ -12,7 +12,9 @@ export const statusVerdict = (told: Status): Verdict => {
   if (told.state === null || isStale(told)) return 'unknown';
   const { state, nowMs } = told;
   const { retirement, failover, summary } = state;
-  const verdict = isOnlyDraining(state) ? 'fine' : verdictOfCluster(activeSide(state).cluster);
+  const verdict = isOnlyDraining(state)
+    ? 'fine'
+    : verdictOfCluster(activeGroupState(state).cluster);
   const impacts = confirmedImpacts(summary?.impacts ?? [], nowMs);
   const hasImpact =
     impacts.some(({ kind }) => kind !== 'blind') ||
@@ -24,11 +26,11 @@ export const statusVerdict = (told: Status): Verdict => {
 
 /** Every expected member is healthy, and every other instance was evicted and only waits for its termination. */
 const isOnlyDraining = (state: State): boolean => {
-  const { cluster, seats, nodes } = activeSide(state);
+  const { cluster, seats, nodes } = activeGroupState(state);
   const evictions = evictionsOf(state);
   const isHealthy = (id: string | null): boolean => nodes[id ?? '']?.condition === 'Healthy';
   return (
-    isCurable({ condition: cluster }) &&
+    clusterHasQuorum({ condition: cluster }) &&
     evictions.length > 0 &&
     evictions.every(({ evictedAtMs }) => evictedAtMs !== null) &&
     seats.every(({ instanceId }) => isHealthy(instanceId)) &&
@@ -44,14 +46,14 @@ export const statusCaveats = ({
   nowMs,
   unwatched = [],
 }: Pick<Status, 'state' | 'nowMs' | 'unwatched'>): readonly string[] => {
-  const mute = state === null ? null : canaryCaveat(activeSide(state));
+  const mute = state === null ? null : canaryCaveat(activeGroupState(state));
   return [...(mute === null ? [] : [mute]), ...unwatched, ...keptWords(state?.summary, nowMs)];
 };
 
 /** With what is known of the side that a move leads to. */
 const failoverOf = (state: State | null) => {
   if (state === null || state.failover === null) return null;
-  const other = state.sides[otherSide(state.active)];
+  const other = state.sides[oppositeGroup(state.active)];
   // Scripts read these three fields in every phase; the state has them only while a failover is undone.
   const always = {
     undoneFor: null,
@@ -63,7 +65,7 @@ const failoverOf = (state: State | null) => {
 
 export const statusReport = (told: Status) => {
   const { fleet, nowMs, state, pause, lease, orders } = told;
-  const side = state === null ? null : activeSide(state);
+  const side = state === null ? null : activeGroupState(state);
   const evictions = state === null ? [] : evictionsOf(state);
   return {
     fleet,
@@ -110,7 +112,7 @@ export const statusReport = (told: Status) => {
 /** For a list: the lower, the more it needs attention. @param told `null`: it cannot be read */
 export const severityOf = (told: Status | null): number => {
   if (told === null || told.state === null || isStale(told)) return UNTOLD;
-  const rank = WORST_FIRST.indexOf(activeSide(told.state).cluster);
+  const rank = WORST_FIRST.indexOf(activeGroupState(told.state).cluster);
   return rank < 0 ? UNTOLD : rank;
 };
 

@@ -1,7 +1,7 @@
 /** `status`: what the last tick knew. It needs the row alone, so it works while everything else is down. */
-import { activeSide, type State } from '../core/state.ts';
-import { withFilling } from '../loop/filling.ts';
+import { activeGroupState, type State } from '../core/state.ts';
 import { isLive } from '../loop/lease.ts';
+import { withMemoryTrends } from '../loop/memory-trends.ts';
 import type { Row, StateStore } from '../loop/ports.ts';
 import { memoryCaveats } from './caveats.ts';
 import { type OrderStory, ordersOf } from './orders.ts';
@@ -40,15 +40,15 @@ export const withUnwatched = async (
   store: Pick<StateStore, 'notes'>,
 ): Promise<Status> => {
   if (told.state === null) return told;
-  const state = await withFilling(store, told.fleet, told.state);
+  const state = await withMemoryTrends(store, told.fleet, told.state);
   if (state === null) return { ...told, unwatched: ["the note on members' memory cannot be read"] };
-  const side = activeSide(state);
+  const side = activeGroupState(state);
   return { ...told, unwatched: memoryCaveats(side, side.lastTickMs) };
 };
 
 /** Without the summary of an earlier tick. */
 const withOwnSummary = ({ summary, ...state }: State): State =>
-  summary?.atMs === activeSide(state).lastTickMs ? { ...state, summary } : state;
+  summary?.atMs === activeGroupState(state).lastTickMs ? { ...state, summary } : state;
 
 export const isStale = ({ state, nowMs }: Pick<Status, 'state' | 'nowMs'>): boolean =>
-  state === null || nowMs - activeSide(state).lastTickMs > STALE_AFTER_MS;
+  state === null || nowMs - activeGroupState(state).lastTickMs > STALE_AFTER_MS;

@@ -1,33 +1,39 @@
 /** A tick in words: the same facts for the log, the event, the terminal and the person on call. */
 
-import { type ActOutcome, blocksOf, type Hold, type Outcome, type Plan } from '../core/acts.ts';
+import {
+  type ActionOutcome,
+  blocksOf,
+  type Outcome,
+  type Plan,
+  type SafetyBlock,
+} from '../core/acts.ts';
 import { finishingOf, inFlightOf } from '../core/evictions.ts';
-import { vaultAgeMs } from '../core/failover/sessions.ts';
+import { latestSnapshotAgeMs } from '../core/failover/sessions.ts';
 import { impactOf, outsidersOf } from '../core/impact.ts';
 import {
-  type CourierReport,
   type InstanceId,
   type Observation,
+  type ReplicationReport,
   SILENT,
 } from '../core/observation.ts';
 import { describeBlock, ruleName } from '../core/safety/names.ts';
 import { notOptedIn } from '../core/safety/ownership.ts';
 import { seconds } from '../core/seconds.ts';
-import type { SideMemory } from '../core/side.ts';
+import type { GroupState } from '../core/side.ts';
 import {
-  type Aside,
-  activeSide,
+  activeGroupState,
   type ClusterDiagnosis,
+  type DeregisteredMember,
   type Diagnosis,
   type Eviction,
   type Failover,
   type FailoverPhase,
-  type Retirement,
+  type GracefulReplacement,
   reasonToUndo,
+  type SnapshotState,
   type State,
   type Suspicion,
   toleratedSuspicion,
-  type VaultMemory,
 } from '../core/state.ts';
 import { IMPACT_WORDS } from './impact-words.ts';
 
@@ -75,13 +81,13 @@ const describeSilence = ({ courier, phase, phaseSinceMs }: Failover, nowMs: numb
 };
 
 /** How far the other side has come. */
-const countOf = ({ path, phase, size }: Failover, side: SideMemory): string => {
+const countOf = ({ path, phase, size }: Failover, side: GroupState): string => {
   if (path === 'rebuild' || side.lastTickMs === 0) return '';
   if (phase === 'launch') return `, ${Object.keys(side.nodes).length} of ${size} launched`;
   return phase === 'form' ? `, ${side.core.length} of ${size} joined` : '';
 };
 
-const describeCarried = ({ moved, unreachable, phase, detail }: CourierReport): string => {
+const describeCarried = ({ moved, unreachable, phase, detail }: ReplicationReport): string => {
   const lacking = unreachable > 0 ? `, ${unreachable} cannot be read` : '';
   const failed = phase === 'failed' ? `, and failed: ${detail}` : '';
   return `session replication has copied ${moved} sessions${lacking}${failed}`;
@@ -95,7 +101,7 @@ export interface TickFacts {
   readonly symptoms: readonly InstanceId[];
   readonly state: State;
   /** The courier's last report. */
-  readonly carried: CourierReport | null;
+  readonly carried: ReplicationReport | null;
   readonly plan: Plan;
   readonly outcome: Outcome | null;
 }
@@ -119,7 +125,7 @@ export const describeTick = (facts: TickFacts): string => {
 
 /** A member outside the group may be the one that hangs, and no prober looks at it. */
 export const outsiderWords = (state: State): readonly string[] => {
-  const outsiders = outsidersOf(activeSide(state));
+  const outsiders = outsidersOf(activeGroupState(state));
   return outsiders.length === 0
     ? []
     : [
@@ -188,7 +194,7 @@ export const describeEviction = (eviction: Eviction): string =>
   `eviction ${eviction.fence} of ${eviction.instanceId} ${progress(eviction)}`;
 
 export const describeAside = (
-  { instanceId, service, untilMs, isOut }: Aside,
+  { instanceId, service, untilMs, isOut }: DeregisteredMember,
   nowMs: number,
 ): string => {
   const leftMs = untilMs - nowMs;
@@ -217,7 +223,7 @@ const describeWatching = ({ state, carried, inventory, nowMs }: TickFacts): stri
 };
 
 /** What a replacement in good order waits for. */
-export const PHASES: Readonly<Record<Retirement['phase'], string>> = {
+export const PHASES: Readonly<Record<GracefulReplacement['phase'], string>> = {
   spare: 'waiting for its replacement to join the cluster',
   safe: 'waiting for backups to be in sync',
   drain: 'draining its requests',
@@ -256,16 +262,16 @@ const describeOutcome = (plan: Extract<Plan, { kind: 'act' }>, outcome: Outcome)
   }
 };
 
-const describeAct = ({ kind, outcome, detail }: ActOutcome): string =>
+const describeAct = ({ kind, outcome, detail }: ActionOutcome): string =>
   `${kind} ${outcome}${detail === '' ? '' : ` (${detail})`}`;
 
 const verbs = (plan: Extract<Plan, { kind: 'act' }>): string =>
   plan.acts.map(({ kind }) => kind).join(' and ');
 
 /** How the vault stands, for people; `null`: nothing of one is known. */
-export const describeVault = (vault: VaultMemory | null, nowMs: number): string | null => {
+export const describeVault = (vault: SnapshotState | null, nowMs: number): string | null => {
   if (vault === null) return null;
-  const ageMs = vaultAgeMs(vault, nowMs);
+  const ageMs = latestSnapshotAgeMs(vault, nowMs);
   const { entries = 0, error = null } = vault.word ?? {};
   const age =
     ageMs === null
@@ -275,11 +281,11 @@ export const describeVault = (vault: VaultMemory | null, nowMs: number): string 
 };
 
 /** What holds several nodes in the same way is told once. */
-export const heldWords = (holds: readonly Hold[], nowMs: number): readonly string[] => [
+export const heldWords = (holds: readonly SafetyBlock[], nowMs: number): readonly string[] => [
   ...new Set(holds.map((hold) => describeHold(hold, nowMs))),
 ];
 
-export const describeHold = ({ rail, reason, untilMs }: Hold, nowMs: number): string => {
+export const describeHold = ({ rail, reason, untilMs }: SafetyBlock, nowMs: number): string => {
   if (untilMs === null || untilMs <= nowMs) return describeBlock({ rail, reason });
   // What a person can do about it comes last, to be copied.
   const [why = '', command = ''] = reason.split(/(?=: npx quorate )/);

@@ -5,10 +5,10 @@
  * All of them may be repeated: an order is known by its request id, pauses as pauses.ts says; a test message comes again.
  */
 import * as v from 'valibot';
-import { type InstanceId, type Order, RETAINED_GROUP } from '../core/observation.ts';
-import { activeSide, INITIAL_STATE, type State } from '../core/state.ts';
+import { type InstanceId, type OperatorCommand, RETAINED_GROUP } from '../core/observation.ts';
+import { activeGroupState, INITIAL_STATE, type State } from '../core/state.ts';
 import { QuorateError } from '../loop/errors.ts';
-import { loadRow, type Watchable } from '../loop/look-once.ts';
+import { loadRow, type Watchable } from '../loop/evaluate-once.ts';
 import type { Row } from '../loop/ports.ts';
 import { type DecideContext, decide } from './decide.ts';
 import { PauseRequest, pause, ResumeRequest, resume } from './pauses.ts';
@@ -118,7 +118,7 @@ const STORE_DEADLINE_MS = 5_000;
  * @returns `null` when the row holds it, now or from before.
  * @throws StoreUnavailable, StateUnreadable
  */
-const placeOrder = async (fleet: Watchable, order: Order): Promise<Refusal | null> => {
+const placeOrder = async (fleet: Watchable, order: OperatorCommand): Promise<Refusal | null> => {
   const row = await loadRow(fleet);
   const known = knownAs(row, order);
   if (known !== 'new') return known === 'same' ? null : takenId(order);
@@ -134,7 +134,7 @@ const placeOrder = async (fleet: Watchable, order: Order): Promise<Refusal | nul
 };
 
 /** By its waiting order, which says everything, or by the record of what was decided. */
-const knownAs = ({ orders, state }: Row, order: Order): 'new' | 'same' | 'other' => {
+const knownAs = ({ orders, state }: Row, order: OperatorCommand): 'new' | 'same' | 'other' => {
   const waiting = orders.find(({ id }) => id === order.id);
   const decided = state?.orders.find(({ id }) => id === order.id);
   const known = waiting ?? decided;
@@ -146,7 +146,7 @@ const knownAs = ({ orders, state }: Row, order: Order): 'new' | 'same' | 'other'
   return isSame ? 'same' : 'other';
 };
 
-const takenId = ({ id }: Order): Refusal =>
+const takenId = ({ id }: OperatorCommand): Refusal =>
   refusal('refused', `request id ${id} was used for another command: choose a new one`);
 
 /** Ids come from AWS (I12): one that is neither in the group now nor was detached from it is never handed on. */
@@ -156,7 +156,7 @@ const refusalOfForeign = async (
   instanceId: InstanceId,
 ): Promise<Refusal | null> => {
   const signal = AbortSignal.timeout(INVENTORY_DEADLINE_MS);
-  const known = Object.keys(activeSide(state).nodes);
+  const known = Object.keys(activeGroupState(state).nodes);
   const inventory = await deps.inventory.read(state.active, signal, known);
   if (!inventory.ok) return refusal('unknown', `is it in the group? ${inventory.error}`);
   const ids = inventory.value.instances.map((instance) => instance.instanceId);

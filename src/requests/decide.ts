@@ -5,11 +5,11 @@
  */
 
 import { inFlightOf } from '../core/evictions.ts';
-import type { Order } from '../core/observation.ts';
-import type { OrderRecord } from '../core/state.ts';
+import type { OperatorCommand } from '../core/observation.ts';
+import type { OperatorCommandRecord } from '../core/state.ts';
 import { StoreUnavailable } from '../loop/errors.ts';
+import { loadRow, type Watchable } from '../loop/evaluate-once.ts';
 import { isLive } from '../loop/lease.ts';
-import { loadRow, type Watchable } from '../loop/look-once.ts';
 import type { Row } from '../loop/ports.ts';
 import { watch } from '../loop/watch.ts';
 import { type CommandReply, refusal } from './reply.ts';
@@ -30,7 +30,7 @@ const STAND_IN_AFTER_MS = 3_000;
 /** @throws StateUnreadable */
 export const decide = async (
   fleet: Watchable,
-  order: Order,
+  order: OperatorCommand,
   context: DecideContext,
 ): Promise<CommandReply> => {
   const standIn = createStandIn(fleet, context);
@@ -78,12 +78,12 @@ const createStandIn = (
 
 const untilDecided = async (
   fleet: Watchable,
-  order: Order,
+  order: OperatorCommand,
   { untilMs, signal, standIn }: DecideContext & { readonly standIn: StandIn },
 ): Promise<CommandReply> => {
   const { clock } = fleet.deps;
   let watchedAtMs = clock.nowMs();
-  let decided: OrderRecord | null = null;
+  let decided: OperatorCommandRecord | null = null;
   const isOver = (): boolean => signal?.aborted === true || clock.nowMs() >= untilMs;
   while (!isOver()) {
     const row = await lookAtRow(fleet);
@@ -108,7 +108,10 @@ const lookAtRow = async (fleet: Watchable): Promise<Row | null> => {
   }
 };
 
-const isUnderWay = (row: Row | null, { id, status, instanceId }: OrderRecord): boolean => {
+const isUnderWay = (
+  row: Row | null,
+  { id, status, instanceId }: OperatorCommandRecord,
+): boolean => {
   const state = row?.state ?? null;
   if (instanceId === null) return state?.failover?.orderId === id;
   if (state?.retained?.retiring?.orderId === id) return true;
@@ -116,7 +119,7 @@ const isUnderWay = (row: Row | null, { id, status, instanceId }: OrderRecord): b
   return status === 'accepted' && busy?.instanceId === instanceId;
 };
 
-const replyOf = ({ id }: Order, decided: OrderRecord | null): CommandReply => {
+const replyOf = ({ id }: OperatorCommand, decided: OperatorCommandRecord | null): CommandReply => {
   if (decided === null) {
     return refusal('unknown', `not decided in time: retry with the same request id, ${id}`);
   }

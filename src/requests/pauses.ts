@@ -5,7 +5,7 @@
  * All of it may be repeated: a pause is the same pause, and a resume that says which one it means does not lift another.
  */
 import * as v from 'valibot';
-import type { Pause, SideName } from '../core/observation.ts';
+import type { GroupColor, Pause } from '../core/observation.ts';
 import { StoreUnavailable } from '../loop/errors.ts';
 import type { Clock, Row, StateStore } from '../loop/ports.ts';
 import { pauseOf, pausesInForce, withPause } from './pause-list.ts';
@@ -58,7 +58,7 @@ export interface Paused {
   /** By a resume. */
   readonly lifted: readonly Pause[];
   /** The active group, if Auto Scaling replaces its instances when they fail the load balancer's check. A pause does not stop that. */
-  readonly elbHealthChecksOn?: SideName;
+  readonly elbHealthChecksOn?: GroupColor;
 }
 
 /** The fleets that can be paused, by name. */

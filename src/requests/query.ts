@@ -1,7 +1,7 @@
 /** Read-only requests, answered from the row, from one look, or from both. Nothing is written. */
 import * as v from 'valibot';
 import type { InstanceId } from '../core/observation.ts';
-import { loadRow, lookOnce, see, type Watchable } from '../loop/look-once.ts';
+import { evaluateOnce, loadRow, observeOnce, type Watchable } from '../loop/evaluate-once.ts';
 import { type ExplainReport, explain } from '../report/explain.ts';
 import { type FailoverReport, failoverReport } from '../report/failover.ts';
 import { type OrdersReport, ordersOf } from '../report/orders.ts';
@@ -67,14 +67,14 @@ const answer = async (query: Query, fleet: Watchable): Promise<QueryReply> => {
     case 'orders':
       return { ok: true, kind, report: ordersOf(fleet.name, await loadRow(fleet)) };
     case 'plan':
-      return { ok: true, kind, report: planOf(await lookOnce(fleet)) };
+      return { ok: true, kind, report: planOf(await evaluateOnce(fleet)) };
     case 'failover': {
-      const look = await lookOnce(fleet, { move: true, preview: false });
+      const look = await evaluateOnce(fleet, { move: true, preview: false });
       const report = failoverReport(look, query.order, fleet.sessions?.maps ?? []);
       return { ok: true, kind, report };
     }
     case 'explain': {
-      const look = await lookOnce(fleet);
+      const look = await evaluateOnce(fleet);
       const report = explain(look, query.instanceId ?? null);
       return report === null ? noMembers(fleet, look.stepped.nodes) : { ok: true, kind, report };
     }
@@ -86,7 +86,7 @@ const answer = async (query: Query, fleet: Watchable): Promise<QueryReply> => {
 const NOTHING_KNOWN = { state: null, pause: null, orders: [] };
 
 const probe = async (fleet: Watchable, instanceId: InstanceId | null): Promise<QueryReply> => {
-  const observation = await see(fleet, NOTHING_KNOWN);
+  const observation = await observeOnce(fleet, NOTHING_KNOWN);
   const { inventory } = observation;
   if (!inventory.ok) return refusal('unknown', `no nodes to probe: ${inventory.error}`);
   const report = probeReport(fleet.name, observation, inventory.value, instanceId);

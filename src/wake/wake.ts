@@ -3,10 +3,10 @@
  * an invocation that already watches, so a repeated or forged alarm can at most make the loop look.
  */
 import type { InstanceId, Reading } from '../core/observation.ts';
-import { activeSide } from '../core/state.ts';
+import { activeGroupState } from '../core/state.ts';
 import { StateUnreadable, StoreUnavailable } from '../loop/errors.ts';
+import { loadRow, type Watchable } from '../loop/evaluate-once.ts';
 import { isLive } from '../loop/lease.ts';
-import { loadRow, type Watchable } from '../loop/look-once.ts';
 import type { Clock } from '../loop/ports.ts';
 import { type Watched, watch } from '../loop/watch.ts';
 import { readWakeUp, type Signs, type WakeUp } from './wake-up.ts';
@@ -112,7 +112,7 @@ const fleetsThatKnow = async (
       fleets.map(async (fleet) => ({ fleet, row: await loadRow(fleet) })),
     );
     const knowing = rows.filter(({ row: { state } }) =>
-      instanceIds.some((id) => state !== null && activeSide(state).nodes[id] !== undefined),
+      instanceIds.some((id) => state !== null && activeGroupState(state).nodes[id] !== undefined),
     );
     return { ok: true, value: knowing.map(({ fleet }) => fleet) };
   } catch (error) {

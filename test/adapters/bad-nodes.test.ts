@@ -2,7 +2,7 @@
 import { afterEach, describe, expect, it } from 'vitest';
 import { localObserver } from '../../src/adapters/hazelcast/local-observer.ts';
 import { INITIAL_STATE } from '../../src/core/state.ts';
-import type { Stepped } from '../../src/core/step.ts';
+import type { StepResult } from '../../src/core/step.ts';
 import { instance, inventoryOf, POLICY, T0 } from '../core/world.ts';
 import type { Observation } from '../judged.ts';
 import { step } from '../judged.ts';
@@ -78,9 +78,9 @@ describe('a node that answers nonsense', () => {
   const watch = async (
     port: number,
     [fromS, untilS]: readonly [number, number],
-    before?: Stepped,
+    before?: StepResult,
   ) => {
-    const steps: (Stepped & { atS: number })[] = [];
+    const steps: (StepResult & { atS: number })[] = [];
     let state = before?.state ?? INITIAL_STATE;
     for (let atS = fromS; atS <= untilS; atS += 1) {
       const stepped = step(POLICY, state, await observeAt(T0 + atS * 1_000, port));
@@ -91,7 +91,7 @@ describe('a node that answers nonsense', () => {
     return steps;
   };
   /** Ten seconds of its clock; on a machine that is too busy to answer all probes in time, some more. */
-  const whenHealthy = async (port: number): Promise<Stepped & { atS: number }> => {
+  const whenHealthy = async (port: number): Promise<StepResult & { atS: number }> => {
     let last = (await watch(port, [0, 12])).at(-1)!;
     while (last.cluster.condition !== 'Quorate' && last.atS < 60) {
       last = (await watch(port, [last.atS + 1, last.atS + 1], last)).at(-1)!;
@@ -99,7 +99,7 @@ describe('a node that answers nonsense', () => {
     expect(last.cluster.condition).toBe('Quorate');
     return last;
   };
-  const third = ({ nodes: judged }: Stepped) =>
+  const third = ({ nodes: judged }: StepResult) =>
     judged.find(({ instanceId }) => instanceId === 'i-3');
 
   const HEAD = 'HTTP/1.1 200 OK\r\n';

@@ -2,8 +2,8 @@
 import { afterEach, describe, expect, it } from 'vitest';
 import { createActuator } from '../../src/adapters/aws/actions/actuator.ts';
 import { createMoveReader } from '../../src/adapters/aws/actions/move-reader.ts';
-import type { MoveAct } from '../../src/core/acts.ts';
-import type { CourierReport } from '../../src/core/observation.ts';
+import type { GroupAction } from '../../src/core/acts.ts';
+import type { ReplicationReport } from '../../src/core/observation.ts';
 import { readCourierRequest } from '../../src/courier/event.ts';
 import { type LambdaEndpoint, lambdaEndpoint, refuse } from './lambda-endpoint.ts';
 import { useWire } from './use-wire.ts';
@@ -25,7 +25,7 @@ afterEach(async () => {
   endpoint = null;
 });
 
-const perform = async (act: MoveAct, given = settings) => {
+const perform = async (act: GroupAction, given = settings) => {
   const known = clients();
   const once = { ...known.once, ...(endpoint === null ? {} : { lambda: endpoint.client }) };
   const parts = { fleet: TWO_SIDES, settings: given, clients: { ...known, once }, clock };
@@ -35,7 +35,14 @@ const perform = async (act: MoveAct, given = settings) => {
 describe('carry', () => {
   const OLD = { instanceId: 'i-1', address: '10.0.0.1' };
   const NEW = { instanceId: 'i-9', address: '10.0.0.9' };
-  const act: MoveAct = { kind: 'carry', side: 'green', job: 7, from: [OLD], to: [NEW], undoes: 6 };
+  const act: GroupAction = {
+    kind: 'carry',
+    side: 'green',
+    job: 7,
+    from: [OLD],
+    to: [NEW],
+    undoes: 6,
+  };
 
   it('starts a courier with its source and target members', async () => {
     endpoint = await lambdaEndpoint(({ response }) => response.writeHead(202).end());
@@ -75,7 +82,7 @@ describe('carry', () => {
 describe('the vault', () => {
   const NODE = { instanceId: 'i-9', address: '10.0.0.9' };
 
-  it.each<[MoveAct, object]>([
+  it.each<[GroupAction, object]>([
     [
       { kind: 'keep', side: 'blue', nodes: [NODE] },
       { fleet: 'shop', keep: { side: 'blue', nodes: [NODE] } },
@@ -105,7 +112,7 @@ describe('the vault', () => {
 });
 
 describe('endCarry', () => {
-  const act: MoveAct = { kind: 'endCarry', side: 'green', job: 7 };
+  const act: GroupAction = { kind: 'endCarry', side: 'green', job: 7 };
 
   it("writes into the courier's own item, and never back to an earlier job", async () => {
     expect(await perform(act)).toMatchObject({ outcome: 'done' });
@@ -131,7 +138,7 @@ describe('endCarry', () => {
 });
 
 describe('the word of the courier', () => {
-  const WORD: CourierReport = {
+  const WORD: ReplicationReport = {
     job: 7,
     beat: 12,
     phase: 'level',

@@ -6,7 +6,7 @@ import { findingsOf, judgedRound } from '../../src/adapters/hazelcast/judge/find
 import type { Sights } from '../../src/adapters/hazelcast/judge/sight.ts';
 import { judgedLook } from '../../src/adapters/hazelcast/judged-look.ts';
 import { REFUSED, readReply, readRequest } from '../../src/adapters/observation-wire.ts';
-import type { Known } from '../../src/core/observation.ts';
+import type { MemberProbeHistory } from '../../src/core/observation.ts';
 import type { LookRequest } from '../../src/loop/ports.ts';
 import * as w from '../core/world.ts';
 import { hasFirstVersion, wireOfFirstVersion } from '../failover/first-version.ts';
@@ -30,7 +30,7 @@ const lists = (...members: number[]) =>
     tookMs: 3,
   }) as const;
 const well = { ...w.works(), view: lists(1, 2, 3) };
-const HEARD: Known = { answered: { health: true, view: true }, processMs: 90_000 };
+const HEARD: MemberProbeHistory = { answered: { health: true, view: true }, processMs: 90_000 };
 const KNOWN = { 'i-1': HEARD, 'i-2': HEARD, 'i-3': HEARD, 'i-4': HEARD };
 
 /** One of each kind that is judged in a way of its own. */

@@ -1,7 +1,7 @@
 /** What is done to a whole group, on the side that the act names. */
 import { describe, expect, it } from 'vitest';
 import { createActuator } from '../../src/adapters/aws/actions/actuator.ts';
-import type { MoveAct } from '../../src/core/acts.ts';
+import type { GroupAction } from '../../src/core/acts.ts';
 import { useWire } from './use-wire.ts';
 import { FLEET, SETTINGS } from './wire-fleet.ts';
 import { type WireAnswer, xml, xmlError } from './wire-server.ts';
@@ -10,12 +10,12 @@ import { sideAnswers, TWO_SIDES } from './wire-sides.ts';
 const { clients, inputsOf, answer } = useWire(sideAnswers);
 const clock = { nowMs: () => 1, sleep: async () => {} };
 
-const perform = async (act: MoveAct, fleet = TWO_SIDES) => {
+const perform = async (act: GroupAction, fleet = TWO_SIDES) => {
   const parts = { fleet, settings: SETTINGS, clients: clients(), clock };
   return await createActuator(parts).perform(act, 'blue', AbortSignal.timeout(10_000));
 };
 
-const ACTS: Readonly<Record<string, readonly [MoveAct, Readonly<Record<string, string>>]>> = {
+const ACTS: Readonly<Record<string, readonly [GroupAction, Readonly<Record<string, string>>]>> = {
   UpdateAutoScalingGroup: [
     { kind: 'scale', side: 'green', min: 2, desired: 3 },
     { MinSize: '2', DesiredCapacity: '3' },
@@ -62,13 +62,13 @@ describe.each(Object.entries(ACTS))('%s', (action, [act, input]) => {
 });
 
 it('resumes nothing when nothing is named: without names Auto Scaling would resume all', async () => {
-  const act: MoveAct = { kind: 'unsuspend', side: 'green', processes: [] };
+  const act: GroupAction = { kind: 'unsuspend', side: 'green', processes: [] };
   expect(await perform(act)).toMatchObject({ outcome: 'done' });
   expect(inputsOf('ResumeProcesses')).toEqual([]);
 });
 
 describe('a mark that is taken back', () => {
-  const act: MoveAct = {
+  const act: GroupAction = {
     kind: 'markHealthy',
     side: 'green',
     node: { instanceId: 'i-0a', address: '10.0.0.1' },

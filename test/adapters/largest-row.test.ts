@@ -9,8 +9,13 @@ import { describe, expect, it } from 'vitest';
 import { packed } from '../../src/adapters/aws/store/packed-text.ts';
 import { EMPTY_ROW, rowOf, textOfState } from '../../src/adapters/state-row.ts';
 import { inFlightOf } from '../../src/core/evictions.ts';
-import type { Order, Pause } from '../../src/core/observation.ts';
-import { activeSide, type OrderRecord, type State, withSide } from '../../src/core/state.ts';
+import type { OperatorCommand, Pause } from '../../src/core/observation.ts';
+import {
+  activeGroupState,
+  type OperatorCommandRecord,
+  type State,
+  withGroupState,
+} from '../../src/core/state.ts';
 import { withOrder } from '../../src/loop/order-list.ts';
 import { withPause } from '../../src/requests/pause-list.ts';
 import { BY_MAX, By, REASON_MAX, Reason } from '../../src/requests/words.ts';
@@ -36,7 +41,7 @@ const people = Array.from({ length: 30 }, (_, n) => ({
 
 /** As much as a version without a limit could leave there. */
 const refused = people.map(
-  ({ by }, n): OrderRecord => ({
+  ({ by }, n): OperatorCommandRecord => ({
     id: `${n}`.padEnd(64, 'x'),
     kind: 'evict',
     instanceId: `i-${textOf(40, `${n}`)}`,
@@ -62,7 +67,7 @@ const worstState = (): State => {
   }) as State;
   const { fences } = state;
   const inFlight = inFlightOf(state);
-  const { nodes } = activeSide(state);
+  const { nodes } = activeGroupState(state);
   const [rung] = inFlight?.rungs ?? [];
   const [fence] = fences;
   const [node] = Object.values(nodes);
@@ -73,7 +78,7 @@ const worstState = (): State => {
     Array.from({ length: count }, (_, n) => one(n));
   const addresses = many(NODES, (n) => `10.77.${n}.4`);
   return {
-    ...withSide(state, state.active, {
+    ...withGroupState(state, state.active, {
       nodes: Object.fromEntries(
         addresses.map((address, n) => [
           `i-${n}`,
@@ -118,7 +123,7 @@ describe('the row of a fleet', () => {
   const state = worstState();
 
   it('can be saved whatever people and AWS wrote', () => {
-    const orders = people.reduce<readonly Order[]>(
+    const orders = people.reduce<readonly OperatorCommand[]>(
       (known, { by, reason }, n) =>
         withOrder(known, {
           id: `${n}`.padEnd(64, 'x'),

@@ -3,7 +3,7 @@ import { afterEach, describe, expect, it } from 'vitest';
 import { findingsOf } from '../../src/adapters/hazelcast/judge/findings.ts';
 import type { Sights } from '../../src/adapters/hazelcast/judge/sight.ts';
 import { look } from '../../src/adapters/hazelcast/look.ts';
-import type { Known } from '../../src/core/observation.ts';
+import type { MemberProbeHistory } from '../../src/core/observation.ts';
 import type { LookRequest } from '../../src/loop/ports.ts';
 import { NO_QUESTIONS } from '../questions.ts';
 import { fleetAt, healthy, type Manners, Nodes } from './nodes.ts';
@@ -76,7 +76,7 @@ describe.each([
   ['host names', ['node1.internal', 'node2.internal']],
   ['public addresses', ['54.0.0.1', '54.0.0.2']],
 ] as const)('a member that moved, in a cluster that lists %s', (_name, hosts) => {
-  const known = (listedAs: string): Known => ({
+  const known = (listedAs: string): MemberProbeHistory => ({
     answered: { health: false, view: false },
     processMs: 9,
     listedAs,
@@ -126,7 +126,7 @@ describe.each<[string, Manners]>([
 });
 
 describe('a member that was found on the next port', () => {
-  const knownFrom = (sights: Sights): Record<string, Known> =>
+  const knownFrom = (sights: Sights): Record<string, MemberProbeHistory> =>
     Object.fromEntries(
       Object.entries(findingsOf(sights, {})).map(([id, { answered }]) => [
         id,

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { createActuator } from '../../src/adapters/aws/actions/actuator.ts';
 import { createMoveReader } from '../../src/adapters/aws/actions/move-reader.ts';
 import type { Fleet } from '../../src/config/fleet.ts';
-import type { MoveAct } from '../../src/core/acts.ts';
+import type { GroupAction } from '../../src/core/acts.ts';
 import { useWire } from './use-wire.ts';
 import { BLUE, GREEN, SETTINGS } from './wire-fleet.ts';
 import { type WireAnswer, xml, xmlError } from './wire-server.ts';
@@ -29,7 +29,7 @@ const read = async () => {
   const reader = createMoveReader({ fleet: FLEET, settings: SETTINGS, clients: clients(), clock });
   return await reader!.routing(AbortSignal.timeout(10_000));
 };
-const perform = async (act: MoveAct) => {
+const perform = async (act: GroupAction) => {
   const parts = { fleet: FLEET, settings: SETTINGS, clients: clients(), clock };
   return await createActuator(parts).perform(act, 'blue', AbortSignal.timeout(10_000));
 };
@@ -52,7 +52,7 @@ describe('where users are sent', () => {
 });
 
 describe('switch', () => {
-  const act: MoveAct = { kind: 'switch', side: 'green' };
+  const act: GroupAction = { kind: 'switch', side: 'green' };
 
   it('leads the listener to the one target group of the side', async () => {
     answer({ DescribeListeners: listener(BLUE) });

@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { createActuator } from '../../src/adapters/aws/actions/actuator.ts';
 import { createMoveReader } from '../../src/adapters/aws/actions/move-reader.ts';
-import type { MoveAct } from '../../src/core/acts.ts';
+import type { GroupAction } from '../../src/core/acts.ts';
 import { useWire } from './use-wire.ts';
 import { BLUE, GREEN, SETTINGS } from './wire-fleet.ts';
 import { xmlError } from './wire-server.ts';
@@ -33,7 +33,7 @@ const read = async () => {
   });
   return await reader!.routing(AbortSignal.timeout(10_000));
 };
-const perform = async (act: MoveAct) => {
+const perform = async (act: GroupAction) => {
   const parts = { fleet: TWO_SIDES, settings: SETTINGS, clients: clients(), clock };
   return await createActuator(parts).perform(act, 'blue', AbortSignal.timeout(10_000));
 };
@@ -49,7 +49,7 @@ const path = (weights: Readonly<Record<string, number>>) => ({
 });
 const withPath = { DescribeRules: rulesXml({}, path({ [BLUE]: 1 })) };
 const tagged = { DescribeTags: tagsXml({ [PATH_RULE]: 'shop' }) };
-const toGreen: MoveAct = { kind: 'switch', side: 'green' };
+const toGreen: GroupAction = { kind: 'switch', side: 'green' };
 
 describe('a path rule that leads to the same side', () => {
   it('is named while it may not be changed', async () => {

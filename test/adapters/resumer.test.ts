@@ -1,7 +1,7 @@
 /** Processes that are suspended for a time, and the schedule that ends it whatever becomes of Quorate. */
 import { describe, expect, it } from 'vitest';
 import { createActuator } from '../../src/adapters/aws/actions/actuator.ts';
-import type { MoveAct } from '../../src/core/acts.ts';
+import type { GroupAction } from '../../src/core/acts.ts';
 import { useWire } from './use-wire.ts';
 import { FLEET, SETTINGS } from './wire-fleet.ts';
 import { json, jsonError, xml, xmlError } from './wire-server.ts';
@@ -15,7 +15,7 @@ const { clients, wire, inputsOf, answer } = useWire(() => ({
   ResumeProcesses: xml('ResumeProcesses', ''),
 }));
 
-const perform = async (act: MoveAct, settings = SETTINGS, name = FLEET.name) => {
+const perform = async (act: GroupAction, settings = SETTINGS, name = FLEET.name) => {
   const clock = { nowMs: () => 1, sleep: async () => {} };
   const parts = { fleet: { ...FLEET, name }, settings, clients: clients(), clock };
   return await createActuator(parts).perform(act, 'blue', AbortSignal.timeout(10_000));
@@ -24,7 +24,7 @@ const actions = () => wire().calls.map(({ action }) => action);
 
 describe('processes that are suspended for a time', () => {
   const untilMs = Date.parse('2026-11-23T10:10:00.400Z');
-  const suspend: MoveAct = { kind: 'suspend', side: 'blue', processes: HELD, untilMs };
+  const suspend: GroupAction = { kind: 'suspend', side: 'blue', processes: HELD, untilMs };
 
   it('have a schedule first, which resumes them without a function', async () => {
     expect(await perform(suspend)).toMatchObject({ kind: 'suspend', outcome: 'done' });
@@ -91,7 +91,7 @@ describe('processes that are suspended for a time', () => {
   });
 
   it('are resumed before their schedule ends, whatever becomes of that', async () => {
-    const resume: MoveAct = {
+    const resume: GroupAction = {
       kind: 'unsuspend',
       side: 'blue',
       processes: HELD,
@@ -110,14 +110,14 @@ describe('processes that are suspended for a time', () => {
   });
 
   it('are resumed by a deployment that has no schedules', async () => {
-    const resume: MoveAct = { ...suspend, kind: 'unsuspend', isScheduled: true };
+    const resume: GroupAction = { ...suspend, kind: 'unsuspend', isScheduled: true };
     expect(await perform(resume, { ...SETTINGS, resumer: '' })).toMatchObject({ outcome: 'done' });
     expect(actions()).toEqual(['ResumeProcesses']);
   });
 
   it('keep their schedule while they cannot be resumed', async () => {
     answer({ ResumeProcesses: xmlError('Throttling', 'Rate exceeded') });
-    const resume: MoveAct = { ...suspend, kind: 'unsuspend', isScheduled: true };
+    const resume: GroupAction = { ...suspend, kind: 'unsuspend', isScheduled: true };
     expect(await perform(resume)).toMatchObject({ outcome: 'deferred' });
     expect(inputsOf('DeleteSchedule')).toEqual([]);
   });

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { createActuator } from '../../src/adapters/aws/actions/actuator.ts';
 import { createMoveReader } from '../../src/adapters/aws/actions/move-reader.ts';
 import type { Fleet } from '../../src/config/fleet.ts';
-import type { MoveAct } from '../../src/core/acts.ts';
+import type { GroupAction } from '../../src/core/acts.ts';
 import type { Routing } from '../../src/core/observation.ts';
 import { useWire } from './use-wire.ts';
 import { BLUE, GREEN, SETTINGS } from './wire-fleet.ts';
@@ -35,7 +35,7 @@ const read = async (fleet: Fleet = TWO_SIDES) => {
   return await reader.routing(AbortSignal.timeout(10_000));
 };
 
-const perform = async (act: MoveAct, fleet: Fleet = TWO_SIDES) => {
+const perform = async (act: GroupAction, fleet: Fleet = TWO_SIDES) => {
   const parts = { fleet, settings: SETTINGS, clients: clients(), clock };
   return await createActuator(parts).perform(act, 'blue', AbortSignal.timeout(10_000));
 };
@@ -112,7 +112,7 @@ describe('where users are sent', () => {
 });
 
 describe('switch', () => {
-  const act: MoveAct = { kind: 'switch', side: 'green' };
+  const act: GroupAction = { kind: 'switch', side: 'green' };
 
   it("changes the listener's forward, and nothing else of its default action", async () => {
     answer({ DescribeRules: rulesXml({ sticky: true, actions: AUTHENTICATE }) });
@@ -233,7 +233,7 @@ describe('with a target group for an admin port beside that of the users', () =>
 });
 
 describe('preview', () => {
-  const act: MoveAct = { kind: 'preview', side: 'green' };
+  const act: GroupAction = { kind: 'preview', side: 'green' };
   const known = (weights: Readonly<Record<string, number>>) =>
     ({ arn: PREVIEW, priority: '1', header: 'shop', weights }) as const;
 
@@ -312,7 +312,7 @@ describe('preview', () => {
   });
 
   it('ends with its rule, however often it is ended', async () => {
-    const end: MoveAct = { kind: 'endPreview', side: 'green' };
+    const end: GroupAction = { kind: 'endPreview', side: 'green' };
     answer({ DescribeRules: rulesXml({}, known({ [GREEN]: 1 })) });
     expect(await perform(end)).toMatchObject({ outcome: 'done' });
     expect(inputsOf('DeleteRule')).toMatchObject([{ RuleArn: PREVIEW }]);

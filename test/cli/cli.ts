@@ -4,7 +4,7 @@ import { inject } from 'vitest';
 import { createFileStore } from '../../src/adapters/system/file-store.ts';
 import { run } from '../../src/cli/program.ts';
 import type { Terminal } from '../../src/cli/shared/terminal.ts';
-import { EMPTY_SIDE, type NodeMemory, type SideMemory } from '../../src/core/side.ts';
+import { EMPTY_GROUP_STATE, type GroupState, type MemberState } from '../../src/core/side.ts';
 import { INITIAL_STATE, type State } from '../../src/core/state.ts';
 
 export const NOW_MS = Date.UTC(2026, 10, 23, 12, 0, 0);
@@ -32,7 +32,7 @@ fleets:
 /** A store in which fleet `api` has been watched, as `changes` say. */
 export const watched = async (
   changes: Partial<State> = {},
-  side: Partial<SideMemory> = {},
+  side: Partial<GroupState> = {},
 ): Promise<string> => {
   const where = `file:${newFile()}`;
   await save(where, 'api', changes, side);
@@ -44,10 +44,10 @@ export const save = async (
   where: string,
   fleet: string,
   changes: Partial<State>,
-  side: Partial<SideMemory> = {},
+  side: Partial<GroupState> = {},
 ): Promise<void> => {
   const store = createFileStore(where.slice('file:'.length));
-  const healthy = (address: string): NodeMemory => ({
+  const healthy = (address: string): MemberState => ({
     address,
     firstSeenMs: NOW_MS - 7_200_000,
     hasWorked: true,
@@ -68,8 +68,8 @@ export const save = async (
     conditionSinceMs: NOW_MS - 7_200_000,
     missingSinceMs: null,
   });
-  const blue: SideMemory = {
-    ...EMPTY_SIDE,
+  const blue: GroupState = {
+    ...EMPTY_GROUP_STATE,
     lastTickMs: NOW_MS - 2_000,
     cluster: 'Quorate',
     clusterSinceMs: NOW_MS - 7_200_000,

@@ -1,7 +1,7 @@
 /** `quorate rehearse` at AWS's wire and a row that a watching invocation writes. */
 import { describe, expect, it, vi } from 'vitest';
 import { createFileStore } from '../../src/adapters/system/file-store.ts';
-import type { SideMemory } from '../../src/core/side.ts';
+import type { GroupState } from '../../src/core/side.ts';
 import type { State } from '../../src/core/state.ts';
 import { readDocument } from '../adapters/documents.ts';
 import { useWire } from '../adapters/use-wire.ts';
@@ -26,7 +26,7 @@ const VICTIM = IDS.toSorted().at(-1) ?? '';
 
 const SUMMARY = { atMs: NOW_MS - 2_000, mode: 'act', failover: 'act', because: '', holds: [] };
 
-const watched = async (changes: Partial<State> = {}, side: Partial<SideMemory> = {}) => {
+const watched = async (changes: Partial<State> = {}, side: Partial<GroupState> = {}) => {
   const store = `file:${newFile()}`;
   const like = createFileStore(store.slice('file:'.length));
   await save(store, 'like', {});

@@ -23,7 +23,7 @@ import { createActuator } from '../../src/adapters/aws/actions/actuator.ts';
 import { createMoveReader } from '../../src/adapters/aws/actions/move-reader.ts';
 import { type AwsClients, createClients } from '../../src/adapters/aws/sdk/clients.ts';
 import type { Fleet, FleetRouting } from '../../src/config/fleet.ts';
-import type { Routing, SideName } from '../../src/core/observation.ts';
+import type { GroupColor, Routing } from '../../src/core/observation.ts';
 import { awsEnvironment } from '../adapters/listen.ts';
 import { FLEET, SETTINGS } from '../adapters/wire-fleet.ts';
 import { type Bench, clientsOf, skipWithoutMoto, startBench, until } from './cloud-bench.ts';
@@ -84,14 +84,14 @@ describe.skipIf(skipWithoutMoto)('what leads users to one of two sides', () => {
     const reading = await reader!.routing(AbortSignal.timeout(10_000));
     return reading.ok ? reading.value : reading.error;
   };
-  const lead = async (fleet: Fleet, side: SideName): Promise<string> => {
+  const lead = async (fleet: Fleet, side: GroupColor): Promise<string> => {
     const actuator = createActuator({ fleet, settings: SETTINGS, clients, clock });
     const act = { kind: 'switch', side } as const;
     return (await actuator.perform(act, 'blue', AbortSignal.timeout(10_000))).outcome;
   };
-  const led = (side: SideName): Routing => ({ side, preview: null });
+  const led = (side: GroupColor): Routing => ({ side, preview: null });
   /** As the loop does it: asked until it is seen, because on a busy machine a reply may come too late to be heard. */
-  const leads = async (fleet: Fleet, side: SideName): Promise<void> => {
+  const leads = async (fleet: Fleet, side: GroupColor): Promise<void> => {
     await until(async () => {
       await lead(fleet, side);
       const seen = await read(fleet);

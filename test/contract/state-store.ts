@@ -2,7 +2,7 @@
 import { beforeEach, describe, expect, it } from 'vitest';
 import { textOfState } from '../../src/adapters/state-row.ts';
 import type { Incident } from '../../src/core/history.ts';
-import type { Order, Pause } from '../../src/core/observation.ts';
+import type { OperatorCommand, Pause } from '../../src/core/observation.ts';
 import { StateUnreadable } from '../../src/loop/errors.ts';
 import type { StateStore } from '../../src/loop/ports.ts';
 import { stateWith } from './states.ts';
@@ -18,7 +18,7 @@ export interface StoreUnderTest {
 }
 
 const PAUSE: Pause = { by: 'ana', reason: 'maintenance', atMs: 5, untilMs: null };
-const ORDER: Order = {
+const ORDER: OperatorCommand = {
   id: 'request-1',
   kind: 'evict',
   instanceId: 'i-1',

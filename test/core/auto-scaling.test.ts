@@ -4,8 +4,8 @@ import type { Sight } from '../../src/adapters/hazelcast/judge/sight.ts';
 import type { Act } from '../../src/core/acts.ts';
 import { withReading } from '../../src/core/judge/memory.ts';
 import { settle } from '../../src/core/settle.ts';
-import type { Fullness } from '../../src/core/side.ts';
-import { activeSide, type State } from '../../src/core/state.ts';
+import type { MemorySample } from '../../src/core/side.ts';
+import { activeGroupState, type State } from '../../src/core/state.ts';
 import * as w from './world.ts';
 
 const { T0 } = w;
@@ -146,11 +146,11 @@ describe("Auto Scaling's health checks", () => {
   });
 
   it('replace no member that works, but whose memory will be full in hours', () => {
-    let classes: readonly Fullness[] = [];
+    let classes: readonly MemorySample[] = [];
     for (let s = -14_400; s < 0; s += 60) {
       classes = withReading(classes, 5_000 + Math.round((s + 14_400) / 6), atS(s));
     }
-    const { nodes } = activeSide(w.quorate());
+    const { nodes } = activeGroupState(w.quorate());
     const filling = { ...nodes['i-2']!, filling: { classes, heap: [] } };
     const before = w.withHere(w.quorate(), { nodes: { ...nodes, 'i-2': filling } });
     const [stepped] = w.play([{ fromMs: atS(1), scene: w.HEALTHY_THREE }], atS(1), {

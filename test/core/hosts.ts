@@ -1,8 +1,8 @@
 /** Hosts that answer the questions of a step, as the loop and SSM would bring it about. */
-import { withCommands } from '../../src/core/evict/ask-hosts.ts';
+import { withQueryCommandIds } from '../../src/core/evict/host-queries.ts';
 import type { CommandResult } from '../../src/core/observation.ts';
 import type { State } from '../../src/core/state.ts';
-import type { Stepped } from '../../src/core/step.ts';
+import type { StepResult } from '../../src/core/step.ts';
 import { result } from './world.ts';
 
 /** SSM dispatches and reports in 3 s. */
@@ -14,7 +14,7 @@ export const hostsThat = (says: (s: number, n: number) => string | undefined) =>
   return {
     answersAt: (s: number): readonly CommandResult[] =>
       answers.filter(({ atS }) => s >= atS + ANSWER_S),
-    asked: ({ state, questions }: Stepped, s: number): State => {
+    asked: ({ state, questions }: StepResult, s: number): State => {
       const commands = questions.map(({ target: { instanceId } }) => {
         const n = Number(instanceId.slice(2));
         const detail = says(s, n);
@@ -23,7 +23,7 @@ export const hostsThat = (says: (s: number, n: number) => string | undefined) =>
         answers.push({ ...result(n, commandId, { status: 'succeeded', detail }), atS: s });
         return [instanceId, commandId] as const;
       });
-      return withCommands(state, Object.fromEntries(commands));
+      return withQueryCommandIds(state, Object.fromEntries(commands));
     },
   };
 };

@@ -2,7 +2,7 @@
 
 import { describe, expect, it } from 'vitest';
 import { finishingOf, inFlightOf } from '../../src/core/evictions.ts';
-import type { Kept } from '../../src/core/observation.ts';
+import type { KeepProtection } from '../../src/core/observation.ts';
 import { settle } from '../../src/core/settle.ts';
 
 import { keptWords } from '../../src/report/caveats.ts';
@@ -12,7 +12,7 @@ import * as w from './world.ts';
 
 const { T0, POLICY } = w;
 
-const KEPT: Kept = { reason: 'ana@desk: heap dump', untilMs: T0 + 3_600_000 };
+const KEPT: KeepProtection = { reason: 'ana@desk: heap dump', untilMs: T0 + 3_600_000 };
 
 /** Five nodes; those that are named hang, and one of them is kept. */
 const scene = (hung: readonly number[], kept: number | null, gone = false): w.Scene => {

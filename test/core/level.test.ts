@@ -1,13 +1,17 @@
 /** Whether the new side is level: a courier that is dead, and its follower that has said nothing yet, say nothing of it. */
 import { describe, expect, it } from 'vitest';
-import { isLevel, withCourierAsked, withReport } from '../../src/core/failover/sessions.ts';
-import type { CourierReport } from '../../src/core/observation.ts';
+import {
+  hasReplicationCaughtUp,
+  withReplicationRequested,
+  withReport,
+} from '../../src/core/failover/sessions.ts';
+import type { ReplicationReport } from '../../src/core/observation.ts';
 import { stateWith } from '../contract/states.ts';
 import { judged } from '../judged.ts';
 import * as w from './world.ts';
 
 const { T0, POLICY } = w;
-const WORD: CourierReport = {
+const WORD: ReplicationReport = {
   job: 7,
   beat: 9,
   phase: 'level',
@@ -21,7 +25,7 @@ const WORD: CourierReport = {
 };
 
 const { failover } = stateWith(7);
-const seen = (nowMs: number, word: CourierReport) => ({
+const seen = (nowMs: number, word: ReplicationReport) => ({
   ...judged(w.quorate(), w.observationAt(nowMs, w.HEALTHY_THREE)),
   move: {
     other: null,
@@ -34,20 +38,29 @@ const seen = (nowMs: number, word: CourierReport) => ({
 describe('the new side is level', () => {
   it('when its courier says so now, and not when a dead one did', () => {
     const heard = withReport(failover!, seen(T0, WORD));
-    expect(isLevel({ policy: POLICY, observation: seen(T0 + 1_000, WORD) }, heard)).toBe(true);
-    expect(isLevel({ policy: POLICY, observation: seen(T0 + 20_000, WORD) }, heard)).toBe(false);
+    expect(
+      hasReplicationCaughtUp({ policy: POLICY, observation: seen(T0 + 1_000, WORD) }, heard),
+    ).toBe(true);
+    expect(
+      hasReplicationCaughtUp({ policy: POLICY, observation: seen(T0 + 20_000, WORD) }, heard),
+    ).toBe(false);
   });
 
   it('only once the follower of a dead one has said so itself', () => {
-    const asked = withCourierAsked(
+    const asked = withReplicationRequested(
       { observation: seen(T0 + 20_000, WORD) },
       withReport(failover!, seen(T0, WORD)),
     );
     const later = seen(T0 + 21_000, WORD);
-    expect(isLevel({ policy: POLICY, observation: later }, withReport(asked, later))).toBe(false);
+    expect(
+      hasReplicationCaughtUp({ policy: POLICY, observation: later }, withReport(asked, later)),
+    ).toBe(false);
     const followed = seen(T0 + 22_000, { ...WORD, beat: 10 });
-    expect(isLevel({ policy: POLICY, observation: followed }, withReport(asked, followed))).toBe(
-      true,
-    );
+    expect(
+      hasReplicationCaughtUp(
+        { policy: POLICY, observation: followed },
+        withReport(asked, followed),
+      ),
+    ).toBe(true);
   });
 });

@@ -1,5 +1,5 @@
 /** Ticks of a second in which AWS takes everything that is asked for, and hosts do it. */
-import type { ActOutcome } from '../../src/core/acts.ts';
+import type { ActionOutcome } from '../../src/core/acts.ts';
 import type { Policy } from '../../src/core/policy.ts';
 import { settle } from '../../src/core/settle.ts';
 import type { State } from '../../src/core/state.ts';
@@ -22,9 +22,9 @@ export const play = (
     readonly policy?: Policy;
     readonly isMute?: boolean;
     /** Acts that AWS refuses. */
-    readonly refused?: readonly ActOutcome['kind'][];
+    readonly refused?: readonly ActionOutcome['kind'][];
     /** Acts whose reply is lost. */
-    readonly lost?: readonly ActOutcome['kind'][];
+    readonly lost?: readonly ActionOutcome['kind'][];
     /** Every last look finds the victim at work again. */
     readonly isWellAtLast?: boolean;
   } = {},
@@ -48,7 +48,7 @@ export const play = (
       state = settle(policy, state, stoodDown, T0 + s * 1_000);
       continue;
     }
-    const outcomes = plan.acts.map((act): ActOutcome => {
+    const outcomes = plan.acts.map((act): ActionOutcome => {
       const commandId = act.kind === 'stop' || act.kind === 'kill' ? `c-${s}` : null;
       if (act.kind === 'stop') stops.push({ atS: s, commandId: `c-${s}` });
       const detail =

@@ -1,6 +1,6 @@
 /** What people ask for by hand. */
 import { describe, expect, it } from 'vitest';
-import type { Order } from '../../src/core/observation.ts';
+import type { OperatorCommand } from '../../src/core/observation.ts';
 import type { Policy } from '../../src/core/policy.ts';
 import type { State } from '../../src/core/state.ts';
 import { step } from '../judged.ts';
@@ -9,7 +9,7 @@ import * as w from './world.ts';
 
 const { T0, POLICY } = w;
 
-const order = (more: Partial<Order> = {}): Order => ({
+const order = (more: Partial<OperatorCommand> = {}): OperatorCommand => ({
   id: 'order-1',
   kind: 'evict',
   instanceId: 'i-3',
@@ -18,7 +18,7 @@ const order = (more: Partial<Order> = {}): Order => ({
   atMs: T0 + 1_000,
   ...more,
 });
-const withOrders = (...orders: readonly Order[]): w.Scene => ({
+const withOrders = (...orders: readonly OperatorCommand[]): w.Scene => ({
   ...w.HEALTHY_THREE,
   more: { orders },
 });

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { activeSide } from '../../src/core/state.ts';
+import { activeGroupState } from '../../src/core/state.ts';
 import { lastLook } from '../judged.ts';
 import * as w from './world.ts';
 
@@ -46,7 +46,7 @@ describe('a healthy cluster', () => {
     const steps = w.play([{ fromMs: T0 + 1_000, scene: draining }], T0 + 20_000, {
       state: w.quorate(),
     });
-    expect(steps.every(({ state }) => activeSide(state).seats.length === 3)).toBe(true);
+    expect(steps.every(({ state }) => activeGroupState(state).seats.length === 3)).toBe(true);
     expect(steps.at(-1)?.cluster).toMatchObject({ core: ['i-1', 'i-2', 'i-4'] });
     expect(
       w
@@ -162,7 +162,7 @@ describe('lastLook', () => {
     })
     .at(-1)!.state;
   const look = (rounds: Parameters<typeof lastLook>[2]) =>
-    lastLook(activeSide(state), { instanceId: 'i-3', condition: 'Zombie' }, rounds);
+    lastLook(activeGroupState(state), { instanceId: 'i-3', condition: 'Zombie' }, rounds);
 
   it('counts a member as working only if every observer that reached it got good answers', () => {
     const good = round('a', w.works(1, 2, 3));

@@ -5,16 +5,21 @@ import type { Act, Plan } from '../../src/core/acts.ts';
 import type {
   CommandResult,
   CommandStatus,
-  Crossing,
   Instance,
   InstanceId,
   Inventory,
+  PeerCheck,
   Probe,
 } from '../../src/core/observation.ts';
 import { DEFAULT_POLICY, type Policy } from '../../src/core/policy.ts';
-import type { SideMemory } from '../../src/core/side.ts';
-import { activeSide, INITIAL_STATE, type State, withSide } from '../../src/core/state.ts';
-import type { Stepped } from '../../src/core/step.ts';
+import type { GroupState } from '../../src/core/side.ts';
+import {
+  activeGroupState,
+  INITIAL_STATE,
+  type State,
+  withGroupState,
+} from '../../src/core/state.ts';
+import type { StepResult } from '../../src/core/step.ts';
 import type { Observation, Round } from '../judged.ts';
 import { step } from '../judged.ts';
 
@@ -159,7 +164,7 @@ export const observationAt = (
   ...more,
 });
 
-export const crossing = (via: number, to: number, answer: Crossing['answer']): Crossing => ({
+export const crossing = (via: number, to: number, answer: PeerCheck['answer']): PeerCheck => ({
   via: idOf(via),
   to: idOf(to),
   answer,
@@ -188,11 +193,11 @@ export const instanceOf = (act: Act): InstanceId | null =>
 /** The side that carries the traffic, after a step. */
 export const sideAfter = (
   stepped: { readonly state: State } | undefined,
-): SideMemory | undefined => (stepped === undefined ? undefined : activeSide(stepped.state));
+): GroupState | undefined => (stepped === undefined ? undefined : activeGroupState(stepped.state));
 
 /** With another memory of that side. */
-export const withHere = (state: State, change: Partial<SideMemory>): State =>
-  withSide(state, state.active, change);
+export const withHere = (state: State, change: Partial<GroupState>): State =>
+  withGroupState(state, state.active, change);
 
 /** What a plan does, in order. */
 export const actsOf = (plan: Plan | undefined): string[] =>
@@ -207,8 +212,8 @@ export const play = (
     state = INITIAL_STATE,
     everyMs = 1_000,
   }: { policy?: Policy; state?: State; everyMs?: number } = {},
-): readonly (Stepped & { nowMs: number })[] => {
-  const steps: (Stepped & { nowMs: number })[] = [];
+): readonly (StepResult & { nowMs: number })[] => {
+  const steps: (StepResult & { nowMs: number })[] = [];
   let current = state;
   for (let nowMs = scenes[0]?.fromMs ?? T0; nowMs <= untilMs; nowMs += everyMs) {
     const { scene } = scenes.findLast(({ fromMs }) => fromMs <= nowMs) ?? scenes[0]!;

@@ -1,5 +1,5 @@
 /** A courier and all that it needs, in memory, on a clock that jumps. */
-import type { CourierReport } from '../../src/core/observation.ts';
+import type { ReplicationReport } from '../../src/core/observation.ts';
 import { carry } from '../../src/courier/courier.ts';
 import type { CourierJob } from '../../src/courier/job.ts';
 import { createMemoryRow, type MemoryRow } from '../fakes/memory-row.ts';
@@ -16,7 +16,7 @@ export interface Bench {
   readonly invoke: (job?: Partial<CourierJob>, there?: World | null) => ReturnType<typeof carry>;
   /** Lets `ms` pass, then does something. */
   readonly later: (ms: number, what: () => void) => Promise<void>;
-  readonly word: () => CourierReport;
+  readonly word: () => ReplicationReport;
 }
 
 export const benchOf = (): Bench => {

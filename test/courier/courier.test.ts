@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest';
-import type { CourierReport } from '../../src/core/observation.ts';
+import type { ReplicationReport } from '../../src/core/observation.ts';
 import { benchOf, thereOf } from './bench.ts';
 import { entryOf } from './world.ts';
 
 describe('one courier', () => {
   it('carries everything, keeps both sides level, and ends when it shall', async () => {
     const { clock, world, memory, invoke, later, word } = benchOf();
-    const heard: CourierReport[] = [];
+    const heard: ReplicationReport[] = [];
     await clock.run(
       Promise.all([
         invoke(),
@@ -26,7 +26,7 @@ describe('one courier', () => {
 
   it('tells at once that the first pass is over', async () => {
     const { clock, memory, invoke, later, word } = benchOf();
-    const heard: CourierReport[] = [];
+    const heard: ReplicationReport[] = [];
     await clock.run(
       Promise.all([
         invoke(),
@@ -61,7 +61,7 @@ describe('one courier', () => {
       return await page(map, partition, place);
     };
     world.hang(1);
-    const heard: CourierReport[] = [];
+    const heard: ReplicationReport[] = [];
     const hear = (): void => void heard.push(word());
     await clock.run(
       Promise.all([

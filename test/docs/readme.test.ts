@@ -1,13 +1,13 @@
 /** The README shows what the product prints. */
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import type { NodeMemory, SideMemory } from '../../src/core/side.ts';
+import type { GroupState, MemberState } from '../../src/core/side.ts';
 import type { State } from '../../src/core/state.ts';
 import { NOW_MS, quorate, watched } from '../cli/cli.ts';
 
 const VICTIM = 'i-0a1b2c3d4e5f60002';
 
-const node = (condition: NodeMemory['condition'], address: string): NodeMemory => ({
+const node = (condition: MemberState['condition'], address: string): MemberState => ({
   address,
   firstSeenMs: 0,
   hasWorked: true,
@@ -29,7 +29,7 @@ const node = (condition: NodeMemory['condition'], address: string): NodeMemory =
   missingSinceMs: null,
 });
 
-const DEGRADED: Partial<SideMemory> = {
+const DEGRADED: Partial<GroupState> = {
   cluster: 'Degraded',
   clusterSinceMs: NOW_MS - 4_000,
   nodes: { [VICTIM]: node('Zombie', '10.77.2.4') },

@@ -1,5 +1,5 @@
 /** The load balancer between two sides: where it leads calls, and what its health checks find. */
-import type { Routing, SideName, TargetState } from '../../src/core/observation.ts';
+import type { GroupColor, Routing, TargetState } from '../../src/core/observation.ts';
 
 /** Two health checks: a target that fails both is unhealthy. */
 const FIRST_CHECKS_MS = 5_000;
@@ -7,7 +7,7 @@ const FIRST_CHECKS_MS = 5_000;
 const RECHECK_MS = 150_000;
 
 export interface Checked {
-  readonly side: SideName;
+  readonly side: GroupColor;
   readonly runsFromMs: number;
   readonly upAtMs: number;
   readonly isGood: boolean;
@@ -18,7 +18,7 @@ export class Balancer {
   /** It finds all targets healthy. */
   isBlind = false;
   /** Since when a rule leads to a side: only then are its targets checked. */
-  readonly #usedSinceMs: Record<SideName, number> = { blue: -Infinity, green: Infinity };
+  readonly #usedSinceMs: Record<GroupColor, number> = { blue: -Infinity, green: Infinity };
 
   lead(routing: Partial<Routing>, nowMs: number): 'done' {
     const { isHalf: _, ...whole } = this.routing;

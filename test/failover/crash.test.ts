@@ -4,7 +4,7 @@
  * and so is one after a call that changed nothing but times and counts in the row.
  */
 import { describe, expect, it } from 'vitest';
-import type { Order } from '../../src/core/observation.ts';
+import type { OperatorCommand } from '../../src/core/observation.ts';
 import { T0 } from '../core/world.ts';
 import { drive, type Script } from './drive.ts';
 import { asks, onceIn } from './play.ts';
@@ -23,7 +23,7 @@ const harmed =
 
 const moved: Script['happens'] = (world, store) => {
   world.at(FAULT_MS, () => {
-    const order: Order = {
+    const order: OperatorCommand = {
       id: 'order-1',
       kind: 'move',
       instanceId: null,

@@ -1,6 +1,6 @@
 /** What happens to two sides in these tests, and what came of it. */
 
-import type { Order } from '../../src/core/observation.ts';
+import type { OperatorCommand } from '../../src/core/observation.ts';
 import { type FailoverPhase, reasonToUndo } from '../../src/core/state.ts';
 import { T0 } from '../core/world.ts';
 import type { MemoryStore } from '../fakes/memory-store.ts';
@@ -22,7 +22,7 @@ export const strike =
 export const asks = (
   world: TwoSides,
   store: MemoryStore,
-  kind: Order['kind'],
+  kind: OperatorCommand['kind'],
   id: string = kind,
 ): void => {
   const { orders } = store.row('api');

@@ -1,6 +1,6 @@
 /** Something else goes wrong while a fleet moves: its standby finds the wrong members, its courier dies. */
 import { expect, it } from 'vitest';
-import { activeSide, withSide } from '../../src/core/state.ts';
+import { activeGroupState, withGroupState } from '../../src/core/state.ts';
 import { idOf, POLICY, T0 } from '../core/world.ts';
 import { asks, FAULT_MS, MINUTE_MS, onceIn, play, strike, undoneFor } from './play.ts';
 import { ended } from './told.ts';
@@ -144,13 +144,13 @@ it('gives the standby the time that its own boots need, whatever the old side ha
       there.at(FAULT_MS - 10_000, () => {
         const { state } = store.row('api');
         const boots = Array.from({ length: 5 }, () => 20_000);
-        store.put('api', { state: withSide(state!, 'blue', { boots }), lease: null });
+        store.put('api', { state: withGroupState(state!, 'blue', { boots }), lease: null });
       });
     },
   });
   expect(undoneFor({ world, ...played })).toEqual([]);
   expect(ended({ world, ...played })).toEqual({ active: 'green', serving: 3, left: [] });
-  const { boots } = activeSide(played.state);
+  const { boots } = activeGroupState(played.state);
   expect(boots).toHaveLength(3);
   expect(Math.min(...boots)).toBeGreaterThanOrEqual(100_000);
 });

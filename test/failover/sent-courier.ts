@@ -1,5 +1,5 @@
 /** A courier that was sent, and what it says. */
-import type { CourierReport } from '../../src/core/observation.ts';
+import type { ReplicationReport } from '../../src/core/observation.ts';
 import type { Story } from './story.ts';
 
 export interface SentCourier {
@@ -16,7 +16,7 @@ export const wordOf = (
   { job, isRestoring, startedAtMs, endAtMs, diedAtMs }: SentCourier,
   { vault = 'whole', unreachable = 0 }: Pick<Story, 'vault' | 'unreachable'>,
   nowMs: number,
-): CourierReport => {
+): ReplicationReport => {
   const untilMs = Math.min(nowMs, diedAtMs);
   if (isRestoring && vault !== 'whole') {
     const phase = vault === 'absent' ? ('ended' as const) : ('failed' as const);

@@ -1,4 +1,4 @@
-import type { SideName } from '../../src/core/observation.ts';
+import type { GroupColor } from '../../src/core/observation.ts';
 
 /** What is unusual about a small world of two sides. */
 export interface Story {
@@ -14,7 +14,7 @@ export interface Story {
   /** They never come up. */
   readonly cannotStart?: boolean;
   /** New members of that side close every connection of ours, and serve users. */
-  readonly cannotBeRead?: SideName;
+  readonly cannotBeRead?: GroupColor;
   /** Groups wait for a lifecycle hook that is never completed, also for the dead. */
   readonly hasHook?: true;
   /** All instances are protected from scale-in: a smaller size takes none out. */

@@ -1,6 +1,6 @@
 /** What came of a failover, in words that a test can compare. */
 
-import { activeSide } from '../../src/core/state.ts';
+import { activeGroupState } from '../../src/core/state.ts';
 import type { Played } from './drive.ts';
 
 /** The phases that it went through, in order. */
@@ -22,7 +22,10 @@ export const ended = ({ world, state }: Played) => {
     [world.groups.blue.suspended.length + world.groups.green.suspended.length > 0, 'suspended'],
     [world.groups[other].desired > 0 || world.staying(other).length > 0, 'both sides stand'],
     [!OVER.includes(world.word()?.phase ?? 'ended'), 'the courier goes on'],
-    [activeSide(state).cluster !== 'Quorate', `the cluster is ${activeSide(state).cluster}`],
+    [
+      activeGroupState(state).cluster !== 'Quorate',
+      `the cluster is ${activeGroupState(state).cluster}`,
+    ],
   ];
   const left = problems.flatMap(([isSo, words]) => (isSo ? [words] : []));
   return { active: state.active, serving: world.serving().length, left };

@@ -2,7 +2,7 @@
 
 import { describe, expect, it } from 'vitest';
 import { inFlightOf } from '../../src/core/evictions.ts';
-import type { Retirement } from '../../src/core/state.ts';
+import type { GracefulReplacement } from '../../src/core/state.ts';
 import { addressOf, idOf, T0 } from '../core/world.ts';
 import type { Script } from './drive.ts';
 import { asks, FAULT_MS, play } from './play.ts';
@@ -55,7 +55,7 @@ describe('an eviction that a failover takes over', () => {
 });
 
 it('takes a member that stood by out of the group that users have left', async () => {
-  const retirement: Retirement = {
+  const retirement: GracefulReplacement = {
     fence: 1,
     instanceId: idOf(3),
     address: addressOf(3),

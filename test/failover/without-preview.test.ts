@@ -1,6 +1,6 @@
 /** A move behind what cannot lead single calls to the new side, or takes two steps to lead users there. */
 import { describe, expect, it } from 'vitest';
-import type { Order } from '../../src/core/observation.ts';
+import type { OperatorCommand } from '../../src/core/observation.ts';
 import { T0 } from '../core/world.ts';
 import { drive, type Played, type Script } from './drive.ts';
 import { undoneFor } from './play.ts';
@@ -8,7 +8,7 @@ import { ended } from './told.ts';
 import type { TwoSides } from './two-sides.ts';
 
 const MINUTE_MS = 60_000;
-const MOVE: Order = {
+const MOVE: OperatorCommand = {
   id: 'order-1',
   kind: 'move',
   instanceId: null,

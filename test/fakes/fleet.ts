@@ -1,5 +1,5 @@
 /** A fleet for tests of the loop: what the nodes show is a scene, what the loop does is recorded. */
-import type { Act, ActOutcome } from '../../src/core/acts.ts';
+import type { Act, ActionOutcome } from '../../src/core/acts.ts';
 import type { CommandStatus } from '../../src/core/observation.ts';
 import type { Clock, Deps, Report } from '../../src/loop/ports.ts';
 import { instance, inventoryOf, round, type Scene } from '../core/world.ts';
@@ -10,7 +10,7 @@ export class FakeFleet {
   readonly reports: Report[] = [];
   readonly store = new MemoryStore();
   /** What each act answers; `done` unless set. */
-  outcomes: Partial<Record<Act['kind'], ActOutcome['outcome']>> = {};
+  outcomes: Partial<Record<Act['kind'], ActionOutcome['outcome']>> = {};
   /** Called by each act, after it was recorded. */
   onAct: (act: Act) => void = () => undefined;
   command: CommandStatus = { status: 'pending' };

@@ -1,5 +1,5 @@
 /** The store in memory, with the semantics that the contract suite asks of every store. */
-import type { Order } from '../../src/core/observation.ts';
+import type { OperatorCommand } from '../../src/core/observation.ts';
 import { StoreUnavailable } from '../../src/loop/errors.ts';
 import { withOrder } from '../../src/loop/order-list.ts';
 import type { Notes, Row, StateStore, StateWrite, Watcher } from '../../src/loop/ports.ts';
@@ -69,7 +69,7 @@ export class MemoryStore implements StateStore {
     return true;
   }
 
-  async addOrder(fleet: string, order: Order): Promise<void> {
+  async addOrder(fleet: string, order: OperatorCommand): Promise<void> {
     this.#check();
     const orders = withOrder(this.row(fleet).orders, order);
     if (orders !== null) this.put(fleet, { orders });

@@ -1,29 +1,30 @@
 /** How members' memory fills is known to the next invocation, beside the row. */
 import { beforeEach, describe, expect, it } from 'vitest';
 import { textOfState } from '../../src/adapters/state-row.ts';
-import type { Filling, NodeMemory } from '../../src/core/side.ts';
-import { activeSide, type State } from '../../src/core/state.ts';
-import { createFillingNotes } from '../../src/loop/filling.ts';
+import type { MemberState, MemoryTrend } from '../../src/core/side.ts';
+import { activeGroupState, type State } from '../../src/core/state.ts';
+import { createMemoryTrendStore } from '../../src/loop/memory-trends.ts';
 import * as w from '../core/world.ts';
 import { MemoryStore } from '../fakes/memory-store.ts';
 
-const reading = (full: number, atS = w.T0 / 1_000): Filling => ({
+const reading = (full: number, atS = w.T0 / 1_000): MemoryTrend => ({
   classes: [{ atS, full }],
   heap: [],
 });
 
-const withNode = (change: Partial<NodeMemory>): State => {
-  const { nodes } = activeSide(w.quorate());
+const withNode = (change: Partial<MemberState>): State => {
+  const { nodes } = activeGroupState(w.quorate());
   return w.withHere(w.quorate(), { nodes: { ...nodes, 'i-3': { ...nodes['i-3']!, ...change } } });
 };
-const fillingIn = (state: State): Filling | undefined => activeSide(state).nodes['i-3']?.filling;
+const fillingIn = (state: State): MemoryTrend | undefined =>
+  activeGroupState(state).nodes['i-3']?.filling;
 
 describe('how memory fills', () => {
   let store: MemoryStore;
   beforeEach(() => {
     store = new MemoryStore();
   });
-  const notes = () => createFillingNotes(store, 'api');
+  const notes = () => createMemoryTrendStore(store, 'api');
 
   it('is known to the next invocation, and is not in the row', async () => {
     const filling = reading(5_000);

@@ -1,8 +1,8 @@
 /** What a tick reads of the other side: nothing while all is well, and everything once it matters. */
 import { describe, expect, it } from 'vitest';
-import type { MoveNeeds } from '../../src/core/judge/questions.ts';
-import type { SideName } from '../../src/core/observation.ts';
-import { INITIAL_STATE, type State, withSide } from '../../src/core/state.ts';
+import type { RequiredFailoverReads } from '../../src/core/judge/questions.ts';
+import type { GroupColor } from '../../src/core/observation.ts';
+import { INITIAL_STATE, type State, withGroupState } from '../../src/core/state.ts';
 import { InventoryCache } from '../../src/loop/inventory-cache.ts';
 import { observe } from '../../src/loop/observe.ts';
 import type { Deps } from '../../src/loop/ports.ts';
@@ -18,7 +18,7 @@ const worldOf = (more: Partial<Deps> = {}, balancer: readonly string[] | null = 
   const deps: Pick<Deps, 'clock' | 'inventory' | 'move' | 'observers' | 'actuator'> = {
     clock: { nowMs: () => T0, sleep: async () => {} },
     inventory: {
-      read: async (side: SideName) => {
+      read: async (side: GroupColor) => {
         asked.push(`inventory ${side}`);
         const known = side === 'blue' ? [instance(1), instance(2)] : [instance(5)];
         const balancerAddresses = side === 'blue' ? balancer : [];
@@ -52,7 +52,7 @@ const worldOf = (more: Partial<Deps> = {}, balancer: readonly string[] | null = 
       commandResults: async () => await Promise.resolve([]),
     },
   };
-  const see = async (state: State, needs?: MoveNeeds) => {
+  const see = async (state: State, needs?: RequiredFailoverReads) => {
     const observation = await observe(
       {
         fleet: 'api',
@@ -71,7 +71,7 @@ const worldOf = (more: Partial<Deps> = {}, balancer: readonly string[] | null = 
   return { see };
 };
 
-const LOST: State = withSide(INITIAL_STATE, 'blue', {
+const LOST: State = withGroupState(INITIAL_STATE, 'blue', {
   loss: { sinceMs: T0, sureSinceMs: null },
 });
 const { failover, ...REST } = stateWith(1);
@@ -113,7 +113,7 @@ describe('of the other side', () => {
 
   it('is the one that carries no traffic', async () => {
     const { asked } = await worldOf().see({
-      ...withSide(LOST, 'green', LOST.sides.blue),
+      ...withGroupState(LOST, 'green', LOST.sides.blue),
       active: 'green',
     });
     expect(asked).toContain('look green i-5 10.0.0.250');

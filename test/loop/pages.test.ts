@@ -1,7 +1,7 @@
 /** Pages for faults that Quorate must not remediate, and the commands that pages advise. The whole loop runs. */
 import { describe, expect, it } from 'vitest';
-import type { Order } from '../../src/core/observation.ts';
-import { activeSide } from '../../src/core/state.ts';
+import type { OperatorCommand } from '../../src/core/observation.ts';
+import { activeGroupState } from '../../src/core/state.ts';
 import { writeMessage } from '../../src/report/message.ts';
 import { remind } from '../../src/report/reminders.ts';
 import { situationOf } from '../../src/report/situation.ts';
@@ -202,7 +202,7 @@ describe('the command in a page is read-only, or the decision code accepts it', 
     const afterMs = page!.afterMs + 22_000;
     const order = {
       id: 'paged',
-      kind: kind as Order['kind'],
+      kind: kind as OperatorCommand['kind'],
       instanceId: kind === 'failover' ? null : instanceId!,
       by: 'ana@desk',
       reason: 'the page says so',
@@ -244,7 +244,7 @@ it('a retained group is named in the closing message and in a reminder', async (
   );
   const status = {
     fleet: 'api',
-    nowMs: activeSide(state).lastTickMs,
+    nowMs: activeGroupState(state).lastTickMs,
     state,
     pause: null,
     lease: null,

@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Instance } from '../../src/core/observation.ts';
 import type { State } from '../../src/core/state.ts';
-import { refusalFor } from '../../src/loop/second-look.ts';
+import { refusalFor } from '../../src/loop/preconditions.ts';
 import { play } from '../core/orderly.ts';
 import * as w from '../core/world.ts';
 

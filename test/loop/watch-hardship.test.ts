@@ -3,7 +3,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Act } from '../../src/core/acts.ts';
 import { inFlightOf } from '../../src/core/evictions.ts';
-import { activeSide } from '../../src/core/state.ts';
+import { activeGroupState } from '../../src/core/state.ts';
 import { StoreUnavailable } from '../../src/loop/errors.ts';
 import type { Deps } from '../../src/loop/ports.ts';
 import { watch } from '../../src/loop/watch.ts';
@@ -143,7 +143,7 @@ describe('watch', () => {
     const { clock, fleet, start } = setUp();
     await clock.run(start(fleet.deps(), { untilMs: 35_500 }));
     const last = fleet.reports.at(-1);
-    expect(activeSide(fleet.store.row('api').state!).lastTickMs).toBe(last?.atMs);
+    expect(activeGroupState(fleet.store.row('api').state!).lastTickMs).toBe(last?.atMs);
   });
 
   it('registers a node again until AWS has said yes', async () => {

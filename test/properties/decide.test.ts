@@ -4,12 +4,12 @@ import { isDeepStrictEqual } from 'node:util';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Sight } from '../../src/adapters/hazelcast/judge/sight.ts';
-import type { ActOutcome, Outcome, Plan } from '../../src/core/acts.ts';
+import type { ActionOutcome, Outcome, Plan } from '../../src/core/acts.ts';
 import { inFlightOf } from '../../src/core/evictions.ts';
 import type { Instance } from '../../src/core/observation.ts';
 import { settle } from '../../src/core/settle.ts';
-import { activeSide, evictionsOf, INITIAL_STATE, type State } from '../../src/core/state.ts';
-import type { Stepped } from '../../src/core/step.ts';
+import { activeGroupState, evictionsOf, INITIAL_STATE, type State } from '../../src/core/state.ts';
+import type { StepResult } from '../../src/core/step.ts';
 import * as w from '../core/world.ts';
 import type { Observation, Round } from '../judged.ts';
 import { step } from '../judged.ts';
@@ -119,7 +119,7 @@ const outcomeOf = (
     return { kind: 'prevented', rail: 'I2', reason: 'unclear', untouched };
   }
   const outcomes = plan.acts.map(
-    (act): ActOutcome => ({
+    (act): ActionOutcome => ({
       kind: act.kind,
       instanceId: w.instanceOf(act),
       fence: 'fence' in act ? act.fence : null,
@@ -137,7 +137,7 @@ const outcomeOf = (
 interface Moved {
   readonly before: State;
   readonly observation: Observation;
-  readonly stepped: Stepped;
+  readonly stepped: StepResult;
 }
 
 const HEALTHY: w.Scene = {
@@ -285,11 +285,11 @@ describe('every decision', () => {
         ? acts.every(({ kind }) => kind === 'fence')
         : target?.tagged && !target.lifecycle.startsWith('Term');
       expect(mayAct).toBe(true);
-      const left = activeSide(state).seats.filter(
+      const left = activeGroupState(state).seats.filter(
         ({ instanceId }) =>
           instanceId !== null && instanceId !== id && cluster.core.includes(instanceId),
       );
-      expect(left.length * 2).toBeGreaterThan(activeSide(state).seats.length);
+      expect(left.length * 2).toBeGreaterThan(activeGroupState(state).seats.length);
     });
   });
 });

@@ -1,5 +1,5 @@
 /** SSM and the hosts behind it, which behave as infra/documents/ask-host.sh, kill-member.sh and stop-member.sh do. */
-import type { Act, NodeAct, Question } from '../../src/core/acts.ts';
+import type { Act, HostQuery, MemberAction } from '../../src/core/acts.ts';
 import type { CommandStatus } from '../../src/core/observation.ts';
 import { isHostUp, NEVER, type Node, SSM_MS } from './node.ts';
 import type { Nodes } from './nodes.ts';
@@ -13,7 +13,7 @@ const LATE = 11;
 const NEWER_PROCESS = 14;
 const STILL_RUNNING = 20;
 
-type HostAct = Question | Extract<NodeAct, { kind: 'kill' | 'stop' | 'fence' | 'lift' }>;
+type HostAct = HostQuery | Extract<MemberAction, { kind: 'kill' | 'stop' | 'fence' | 'lift' }>;
 
 export const isForHosts = (act: Act): act is HostAct =>
   ['ask', 'kill', 'stop', 'fence', 'lift'].includes(act.kind);

@@ -1,8 +1,8 @@
 /** Whether an act is right by ground truth: what the controller believed is no excuse. */
 import type { Act } from '../../src/core/acts.ts';
-import { SEATS_MIN } from '../../src/core/judge/quorum-loss.ts';
+import { MIN_MEMBERS_FOR_QUORUM } from '../../src/core/judge/quorum-loss.ts';
 import type { Policy } from '../../src/core/policy.ts';
-import { activeSide, evictionsOf, majorityOf, type State } from '../../src/core/state.ts';
+import { activeGroupState, evictionsOf, quorumOf, type State } from '../../src/core/state.ts';
 import { instanceOf, POLICY } from '../core/world.ts';
 import { UNSEEN_MS } from './guarantee.ts';
 import { isHarmful, isStall, type Node } from './node.ts';
@@ -121,13 +121,14 @@ const isLastingly = (node: Node, toleranceMs: number, nowMs: number): boolean =>
 const minority = (truth: Truth, victim: Node, record: State | null): string | null => {
   // No member lists it any more, so they lose nothing: a lost majority is repaired this way.
   if (victim.badSinceMs !== null && !truth.isListed(victim)) return null;
-  const seats = record === null ? 0 : activeSide(record).seats.length;
+  const seats = record === null ? 0 : activeGroupState(record).seats.length;
   const left = truth.nodes.filter((node) => {
     const goneMs = truth.nowMs - Math.min(node.badSinceMs ?? Infinity, node.terminatedAtMs);
     return node !== victim && (truth.isGood(node) || (goneMs >= 0 && goneMs < UNSEEN_MS));
   });
   // One of two may go when the other one works. A larger fleet counts as two once its last two members hold all backups.
   const { members, isInSync } = truth.groups[victim.side].data;
-  const needed = seats < SEATS_MIN || (members.length === 2 && isInSync) ? 1 : majorityOf(seats);
+  const needed =
+    seats < MIN_MEMBERS_FOR_QUORUM || (members.length === 2 && isInSync) ? 1 : quorumOf(seats);
   return left.length < needed ? `leaves ${left.length} of ${seats} seats (I3)` : null;
 };

@@ -1,5 +1,5 @@
 /** One instance and its member process as they really are. */
-import type { SideName } from '../../src/core/observation.ts';
+import type { GroupColor } from '../../src/core/observation.ts';
 import type { Strain } from './troubles.ts';
 
 export const NEVER = Number.POSITIVE_INFINITY;
@@ -10,7 +10,7 @@ export const SSM_MS = 2_000;
 
 export interface Node {
   readonly n: number;
-  readonly side: SideName;
+  readonly side: GroupColor;
   readonly instanceId: string;
   readonly address: string;
   readonly zone: string;

@@ -1,6 +1,6 @@
 /** Nodes as they really are: processes that hang, die and boot, hosts that get lost, zones that are cut off, and the group that replaces them. */
-import type { NodeAct } from '../../src/core/acts.ts';
-import type { SideName } from '../../src/core/observation.ts';
+import type { MemberAction } from '../../src/core/acts.ts';
+import type { GroupColor } from '../../src/core/observation.ts';
 import * as w from '../core/world.ts';
 import { Data } from './data.ts';
 import { Lists } from './lists.ts';
@@ -58,7 +58,7 @@ export class Nodes {
   suspended: readonly string[] = [];
   /** Users have been routed to this group since it was last empty. */
   hasHadUsers: boolean;
-  readonly #side: SideName;
+  readonly #side: GroupColor;
   /** Each strain that lasts, with the process that it is bound to, if any. */
   readonly #strains = new Map<Strain, Node | null>();
   /** The network partition that last made each member useless. */
@@ -73,7 +73,7 @@ export class Nodes {
   /** Nodes that have to merge, and when. */
   #merging: { readonly nodes: readonly Node[]; readonly atMs: number } | null = null;
 
-  constructor(side: SideName, nowMs: number, { nodes, bootMs, heartbeatMs, resyncMs }: Size) {
+  constructor(side: GroupColor, nowMs: number, { nodes, bootMs, heartbeatMs, resyncMs }: Size) {
     this.#side = side;
     this.data = new Data(resyncMs);
     this.desired = nodes;
@@ -421,7 +421,11 @@ export class Nodes {
     return this.#refusals.filter(({ fromMs, untilMs }) => fromMs <= nowMs && nowMs < untilMs);
   }
 
-  #fence(victim: Node, act: Extract<NodeAct, { kind: 'fence' | 'lift' }>, nowMs: number): void {
+  #fence(
+    victim: Node,
+    act: Extract<MemberAction, { kind: 'fence' | 'lift' }>,
+    nowMs: number,
+  ): void {
     for (const host of act.hosts) {
       const node = this.all.find(({ instanceId }) => instanceId === host);
       if (node === undefined || !isHostUp(node, nowMs)) continue;
@@ -456,7 +460,7 @@ export class Nodes {
   }
 
   /** What AWS and the peers' firewalls do. Commands for the member's own host are in hosts.ts. */
-  obey(node: Node, act: NodeAct, nowMs: number): void {
+  obey(node: Node, act: MemberAction, nowMs: number): void {
     if (act.kind === 'fence' || act.kind === 'lift') {
       this.#fence(node, act, nowMs);
       return;

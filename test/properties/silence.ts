@@ -1,5 +1,5 @@
 /** Impact that lasts 30 s has produced a message. Impact is taken from the ground truth, and never from the controller's diagnosis. */
-import { majorityOf } from '../../src/core/state.ts';
+import { quorumOf } from '../../src/core/state.ts';
 import type { Report } from '../../src/loop/ports.ts';
 import { POLICY, T0 } from '../core/world.ts';
 import { toleranceOf } from './judge.ts';
@@ -73,7 +73,7 @@ export class Silence {
     );
     const isBlind = new Set(truth.lasting('blind').map(({ observer }) => observer)).size > 1;
     const impacts: readonly (readonly [boolean, string])[] = [
-      [healthy.length < (desired < 3 ? 1 : majorityOf(desired)), 'quorum is lost'],
+      [healthy.length < (desired < 3 ? 1 : quorumOf(desired)), 'quorum is lost'],
       [failing.length > 1, 'requests fail on several members'],
       [isBlind || truth.lasting('inventoryError').length > 0, 'Quorate cannot see'],
       [!data.isInSync && truth.reportsBackups, BACKUPS],

@@ -6,16 +6,16 @@
  */
 
 import type { Sight } from '../../src/adapters/hazelcast/judge/sight.ts';
-import type { Act, MoveAct, Performed } from '../../src/core/acts.ts';
+import type { Act, GroupAction, Performed } from '../../src/core/acts.ts';
 import {
-  type CourierReport,
-  type Crossing,
+  type ExtraProbes,
+  type GroupColor,
   type Instance,
   type Inventory,
-  otherSide,
-  type Questions,
+  oppositeGroup,
+  type PeerCheck,
   type Reading,
-  type SideName,
+  type ReplicationReport,
   type TargetState,
 } from '../../src/core/observation.ts';
 import type { Policy } from '../../src/core/policy.ts';
@@ -66,7 +66,7 @@ export interface Story extends Fleet {
 interface Asked {
   readonly ids: readonly string[];
   readonly deadlineMs: number;
-  readonly questions: Pick<Questions, 'crossings' | 'safety'>;
+  readonly questions: Pick<ExtraProbes, 'crossings' | 'safety'>;
 }
 
 const WORKS = w.works();
@@ -75,14 +75,14 @@ const NO_SUCH_PAGE = { answer: 'wrong', cause: 'status', detail: '404', tookMs: 
 export class Truth {
   nowMs: number;
   readonly policy: Policy;
-  readonly groups: Readonly<Record<SideName, Nodes>>;
+  readonly groups: Readonly<Record<GroupColor, Nodes>>;
   readonly balancer = new Balancer();
   readonly hosts = new Hosts((node) => this.groups[node.side]);
   /** Called whenever time has passed. */
   onPass: (() => void) | null = null;
   readonly #canaries = new Canaries();
   readonly reportsBackups: boolean;
-  #courier: (SentCourier & { readonly from: SideName }) | null = null;
+  #courier: (SentCourier & { readonly from: GroupColor }) | null = null;
   readonly #troubles: readonly Trouble[];
   /** The nodes that a trouble struck. */
   readonly #struck = new Map<Trouble, readonly Node[]>();
@@ -91,7 +91,7 @@ export class Truth {
   #commands = 0;
   /** Partitions that gave no answer in the last pass of session replication. */
   #unreachable = 0;
-  #stale: Readonly<Record<SideName, readonly Instance[]>> = { blue: [], green: [] };
+  #stale: Readonly<Record<GroupColor, readonly Instance[]>> = { blue: [], green: [] };
   #answers: Extract<Trouble, { what: 'answer' }>[] = [];
   /** All of them are restarted, one after the other: those that are left. */
   #rolling: { readonly nodes: Node[]; readonly bootMs: number } | null = null;
@@ -110,7 +110,7 @@ export class Truth {
   }
 
   /** The group that users are routed to. Troubles strike there. */
-  get active(): SideName {
+  get active(): GroupColor {
     return this.balancer.routing.side ?? 'blue';
   }
 
@@ -258,7 +258,7 @@ export class Truth {
     if (trouble.what === 'answer') this.#answers.push(trouble);
     if (trouble.what === 'strain' && trouble.on !== 'member') {
       this.#nodes.strain(trouble, null);
-      if (trouble.on === 'all') this.groups[otherSide(this.active)].strain(trouble, null);
+      if (trouble.on === 'all') this.groups[oppositeGroup(this.active)].strain(trouble, null);
     }
     for (const node of struck) {
       if (trouble.what === 'strain' && trouble.on === 'member') this.#nodes.strain(trouble, node);
@@ -300,9 +300,9 @@ export class Truth {
   /** One member is asked for a key that another one owns. */
   #cross(
     observer: string,
-    { via, to }: Questions['crossings'][number],
+    { via, to }: ExtraProbes['crossings'][number],
     deadlineMs: number,
-  ): Crossing {
+  ): PeerCheck {
     const [from, target] = [via, to].map(({ instanceId }) =>
       this.nodes.find((node) => node.instanceId === instanceId && hasAddress(node, this.nowMs)),
     );
@@ -362,7 +362,7 @@ export class Truth {
     return { answer: 'ok', value: isInSync || !members.includes(node), tookMs: 2 };
   }
 
-  inventory(side: SideName): Reading<Inventory> {
+  inventory(side: GroupColor): Reading<Inventory> {
     if (this.lasting('inventoryError').length > 0) return { ok: false, error: 'Throttling' };
     const instances = this.lasting('stale').length > 0 ? this.#stale[side] : this.#instances(side);
     const omitted = this.lasting('leftOut').flatMap((each) => this.#struck.get(each) ?? []);
@@ -388,7 +388,7 @@ export class Truth {
     return { ok: true, value: w.inventoryOf(shown, more) };
   }
 
-  #instances(side: SideName): readonly Instance[] {
+  #instances(side: GroupColor): readonly Instance[] {
     return this.groups[side].all
       .filter(
         ({ launchedAtMs, terminatedAtMs, lifecycle }) =>
@@ -443,7 +443,7 @@ export class Truth {
   }
 
   /** The report of session replication, which copies the partitions whose owners work. */
-  courier(): CourierReport | null {
+  courier(): ReplicationReport | null {
     if (this.#courier === null) return null;
     const report = wordOf(this.#courier, {}, this.nowMs);
     if (report.phase !== 'level') return { ...report, unreachable: this.#unreachable };
@@ -475,7 +475,7 @@ export class Truth {
   }
 
   /** @returns the id of the SSM command; `null`: the action is a call to another service */
-  #touch(act: Exclude<Act, MoveAct>, isUseless: boolean = false): string | null {
+  #touch(act: Exclude<Act, GroupAction>, isUseless: boolean = false): string | null {
     const node = this.find(act.target.instanceId);
     if (node === undefined) return null;
     if (act.kind !== 'ask' && !isUseless) this.groups[node.side].obey(node, act, this.nowMs);
@@ -487,7 +487,7 @@ export class Truth {
     return commandId;
   }
 
-  #move(act: MoveAct): null {
+  #move(act: GroupAction): null {
     const { nowMs, balancer } = this;
     const group = this.groups[act.side];
     switch (act.kind) {
@@ -510,7 +510,12 @@ export class Truth {
         break;
       case 'carry': {
         const times = { startedAtMs: nowMs, endAtMs: NEVER, diedAtMs: NEVER };
-        this.#courier = { job: act.job, from: otherSide(act.side), isRestoring: false, ...times };
+        this.#courier = {
+          job: act.job,
+          from: oppositeGroup(act.side),
+          isRestoring: false,
+          ...times,
+        };
         break;
       }
       case 'endCarry':

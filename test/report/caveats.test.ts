@@ -1,8 +1,8 @@
 /** What cannot be foreseen of members' memory is said, with what helps. */
 import { describe, expect, it } from 'vitest';
-import type { Filling } from '../../src/core/side.ts';
-import { activeSide } from '../../src/core/state.ts';
-import { createFillingNotes } from '../../src/loop/filling.ts';
+import type { MemoryTrend } from '../../src/core/side.ts';
+import { activeGroupState } from '../../src/core/state.ts';
+import { createMemoryTrendStore } from '../../src/loop/memory-trends.ts';
 import { memoryCaveats } from '../../src/report/caveats.ts';
 import { statusOf, withUnwatched } from '../../src/report/status.ts';
 import { statusReport } from '../../src/report/status-report.ts';
@@ -11,11 +11,11 @@ import { MemoryStore } from '../fakes/memory-store.ts';
 
 const MINUTE_MS = 60_000;
 const readAt = (minute: number) => [{ atS: w.T0 / 1_000 + 60 * minute, full: 5_000 }];
-const told: Filling = { classes: readAt(10), heap: readAt(0) };
+const told: MemoryTrend = { classes: readAt(10), heap: readAt(0) };
 
 /** Of node 3, while the others tell everything. */
-const caveats = (filling: Filling | undefined, minutes = 20): readonly string[] => {
-  const nodes = Object.entries(activeSide(w.quorate()).nodes).map(([id, node]) => {
+const caveats = (filling: MemoryTrend | undefined, minutes = 20): readonly string[] => {
+  const nodes = Object.entries(activeGroupState(w.quorate()).nodes).map(([id, node]) => {
     const own = id === 'i-3' ? filling : told;
     return [id, { ...node, worksSinceMs: w.T0, ...(own !== undefined && { filling: own }) }];
   });
@@ -42,11 +42,11 @@ describe('a forecast of memory', () => {
     const store = new MemoryStore();
     const nowMs = w.T0 + 20 * MINUTE_MS;
     const state = w.withHere(w.quorate(), { lastTickMs: nowMs });
-    const nodes = Object.entries(activeSide(state).nodes).map(([id, node]) => [
+    const nodes = Object.entries(activeGroupState(state).nodes).map(([id, node]) => [
       id,
       { ...node, filling: { ...told, heap: [] } },
     ]);
-    await createFillingNotes(store, 'api').note(
+    await createMemoryTrendStore(store, 'api').note(
       w.withHere(state, { nodes: Object.fromEntries(nodes) }),
     );
     const status = statusOf('api', { ...(await store.load('api')), state }, nowMs);

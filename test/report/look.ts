@@ -3,18 +3,18 @@
 import type { Policy } from '../../src/core/policy.ts';
 import { INITIAL_STATE, type State } from '../../src/core/state.ts';
 import { step } from '../../src/core/step.ts';
-import type { Look } from '../../src/loop/look-once.ts';
+import type { FleetEvaluation } from '../../src/loop/evaluate-once.ts';
 import { observationAt, POLICY, quorate, type Scene, T0 } from '../core/world.ts';
 import { judged } from '../judged.ts';
 
 interface LookParts {
   readonly state?: State | null;
   readonly policy?: Policy;
-  readonly lease?: Look['row']['lease'];
+  readonly lease?: FleetEvaluation['row']['lease'];
   readonly nowMs?: number;
 }
 
-export const lookAt = (scene: Scene, parts: LookParts = {}): Look => {
+export const lookAt = (scene: Scene, parts: LookParts = {}): FleetEvaluation => {
   const { policy = POLICY, nowMs = T0 + 1_000 } = parts;
   const state = parts.state === undefined ? quorate() : parts.state;
   const lease = parts.lease === undefined ? { holder: 'one', untilMs: nowMs + 9_000 } : parts.lease;

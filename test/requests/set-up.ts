@@ -1,7 +1,7 @@
 /** A fleet to ask and to order of, on a clock that jumps. */
 
-import type { SideMemory } from '../../src/core/side.ts';
-import { INITIAL_STATE, type OrderRecord, type State } from '../../src/core/state.ts';
+import type { GroupState } from '../../src/core/side.ts';
+import { INITIAL_STATE, type OperatorCommandRecord, type State } from '../../src/core/state.ts';
 import { carryOut } from '../../src/requests/command.ts';
 import { answerQuery } from '../../src/requests/query.ts';
 import { HEALTHY_THREE, POLICY, quorate, type Scene, T0, withHere } from '../core/world.ts';
@@ -13,13 +13,13 @@ export const setUp = (scene: Scene = HEALTHY_THREE, policy = POLICY) => {
   const fleet = new FakeFleet(clock, scene);
   const fleets = [{ name: 'api', policy, sessions: null, deps: fleet.deps() }];
   /** As a watching invocation leaves the row: healthy until T0, with its lease. */
-  const watched = (state: Partial<State> = {}, side: Partial<SideMemory> = {}): void =>
+  const watched = (state: Partial<State> = {}, side: Partial<GroupState> = {}): void =>
     fleet.store.put('api', {
       state: { ...withHere(quorate(), side), ...state },
       lease: { holder: 'schedule-7', untilMs: T0 + 3_600_000 },
     });
   /** What the loop decides, `afterMs` from now. */
-  const decides = async (record: OrderRecord, afterMs: number): Promise<void> => {
+  const decides = async (record: OperatorCommandRecord, afterMs: number): Promise<void> => {
     await clock.sleep(afterMs);
     const state = fleet.store.row('api').state ?? INITIAL_STATE;
     fleet.store.put('api', { state: { ...state, orders: [...state.orders, record] } });
@@ -47,7 +47,10 @@ export const EVICT = {
   requestId: 'request-1',
 } as const;
 
-export const recordOf = (status: OrderRecord['status'], detail: string): OrderRecord => ({
+export const recordOf = (
+  status: OperatorCommandRecord['status'],
+  detail: string,
+): OperatorCommandRecord => ({
   id: 'request-1',
   kind: 'evict',
   instanceId: 'i-3',

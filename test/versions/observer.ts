@@ -5,7 +5,7 @@ import { look } from '../../src/adapters/hazelcast/look.ts';
 import { witnessesOf } from '../../src/adapters/hazelcast/witnesses.ts';
 import { type LookReply, readReply } from '../../src/adapters/observation-wire.ts';
 import type { Fleet } from '../../src/config/fleet.ts';
-import type { Questions, Target } from '../../src/core/observation.ts';
+import type { ExtraProbes, Target } from '../../src/core/observation.ts';
 import type { LookRequest } from '../../src/loop/ports.ts';
 import { fleetAt } from '../adapters/nodes.ts';
 import { NO_QUESTIONS } from '../questions.ts';
@@ -21,7 +21,7 @@ export interface Observer {
   /** One round over these members. @throws Error when it saw nothing, or the controller would not take its reply. */
   see(
     members: readonly Target[],
-    questions?: Partial<Questions>,
+    questions?: Partial<ExtraProbes>,
     known?: LookRequest['known'],
   ): Promise<Seen>;
   close(): void;
@@ -61,7 +61,7 @@ export const createObserver = (
 export const requestOf = (
   fleet: Fleet,
   members: readonly Target[],
-  questions: Partial<Questions> = {},
+  questions: Partial<ExtraProbes> = {},
 ): LookRequest => ({
   fleet: fleet.name,
   side: 'blue',
@@ -103,7 +103,7 @@ export const partitionOf = (canary: Canary): number => {
   return canary.partition;
 };
 
-export const crossingOf = ({ via, to }: Questions['crossings'][number]) => ({
+export const crossingOf = ({ via, to }: ExtraProbes['crossings'][number]) => ({
   via: { instanceId: via.instanceId, address: via.address },
   to: { instanceId: to.instanceId, address: to.address },
 });

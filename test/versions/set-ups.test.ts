@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { connect } from 'node:net';
 import { createServer, type SecureContextOptions, type Server } from 'node:tls';
 import { describe, expect, it } from 'vitest';
-import type { Stepped } from '../../src/core/step.ts';
+import type { StepResult } from '../../src/core/step.ts';
 import { makeCertificate } from '../adapters/certificate.ts';
 import { type Cluster, type Member, startCluster } from './cluster.ts';
 import { PORT, RELEASES, type Release, withoutRest, withPartitionThreads } from './lines.ts';
@@ -60,7 +60,7 @@ const within = async (
 };
 
 /** It is well for a while; then one member hangs, and is killed for it. @returns what was decided meanwhile */
-const isCured = async (watcher: Watcher, { members }: Cluster): Promise<readonly Stepped[]> => {
+const isCured = async (watcher: Watcher, { members }: Cluster): Promise<readonly StepResult[]> => {
   const well = await watcher.watch(40);
   expect(actsIn(well)).toEqual([]);
   expect(well.at(-1)?.cluster.condition).toBe('Quorate');
@@ -98,7 +98,7 @@ describe.skipIf(isMissing || !isThorough)('a cluster', () => {
       const [first, , third] = members as [Member, Member, Member];
       await first.tell('use', 'used');
       await watcher.watch(40);
-      const steps: Stepped[] = [];
+      const steps: StepResult[] = [];
       const gone = new AbortController();
       const left = third.tell('leave', 'left').finally(() => gone.abort());
       while (!gone.signal.aborted) steps.push(...(await watcher.watch(1)));

@@ -6,8 +6,8 @@ import { knownOf } from '../../src/core/judge/process.ts';
 import { questionsFor } from '../../src/core/judge/questions.ts';
 import type { Instance, Target } from '../../src/core/observation.ts';
 import type { Policy } from '../../src/core/policy.ts';
-import { activeSide, type Diagnosis, INITIAL_STATE } from '../../src/core/state.ts';
-import type { Stepped } from '../../src/core/step.ts';
+import { activeGroupState, type Diagnosis, INITIAL_STATE } from '../../src/core/state.ts';
+import type { StepResult } from '../../src/core/step.ts';
 import * as w from '../core/world.ts';
 import type { Round } from '../judged.ts';
 import { step } from '../judged.ts';
@@ -24,7 +24,7 @@ const LOOK_MS = 1_000;
 
 export interface Watcher {
   /** So many looks, a second apart. @returns what was decided in each */
-  watch(looks: number): Promise<readonly Stepped[]>;
+  watch(looks: number): Promise<readonly StepResult[]>;
   /** As a look at them is. */
   readonly observer: Observer;
   /** The same members on instances of other names, as after a deploy; the first is unhealthy to the load balancer. */
@@ -51,12 +51,12 @@ export const startWatcher = async (
   let targets: readonly Target[] = members;
   let instances = targets.map((each) => instanceOf(each, w.T0 - 3_600_000));
 
-  const lookOnce = async (): Promise<Stepped> => {
+  const lookOnce = async (): Promise<StepResult> => {
     const begunMs = performance.now();
     nowMs += LOOK_MS;
     const { inventory } = w.observationAt(nowMs, { sights: {}, instances });
-    const { turn, confirm, safety } = questionsFor(activeSide(state), inventory, nowMs);
-    const known = knownOf(activeSide(state), nowMs);
+    const { turn, confirm, safety } = questionsFor(activeGroupState(state), inventory, nowMs);
+    const known = knownOf(activeGroupState(state), nowMs);
     const { sighted, sights, crossings } = await observer.see(
       targets,
       { turn, confirm, safety },
@@ -82,7 +82,7 @@ export const startWatcher = async (
   return {
     observer,
     watch: async (looks) => {
-      const steps: Stepped[] = [];
+      const steps: StepResult[] = [];
       while (steps.length < looks) steps.push(await lookOnce());
       return steps;
     },
@@ -114,8 +114,8 @@ const serve = async (address: string): Promise<Server> => {
 };
 
 /** What was done in these looks, in order. */
-export const actsIn = (steps: readonly Stepped[]): readonly string[] =>
+export const actsIn = (steps: readonly StepResult[]): readonly string[] =>
   steps.flatMap(({ plan }) => w.actsOf(plan));
 
-export const nodesAfter = (steps: readonly Stepped[]): readonly Diagnosis[] =>
+export const nodesAfter = (steps: readonly StepResult[]): readonly Diagnosis[] =>
   steps.at(-1)?.nodes ?? [];

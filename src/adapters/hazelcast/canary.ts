@@ -6,7 +6,7 @@
  * to the threads that still run, and a member never holds more than one read per partition and connection.
  */
 
-import type { Questions, Target } from '../../core/observation.ts';
+import type { ExtraProbes, Target } from '../../core/observation.ts';
 import { isLine, type Line, PATIENCE_MS } from './client/line.ts';
 import type { Lines, Place } from './client/lines.ts';
 import { createPartitionReads, type PartitionReads } from './client/partition-reads.ts';
@@ -25,7 +25,7 @@ export interface CanaryBounds {
   readonly isSilent: boolean;
 }
 
-type CanaryQuestions = Pick<Questions, 'turn' | 'confirm'>;
+type CanaryQuestions = Pick<ExtraProbes, 'turn' | 'confirm'>;
 
 /** Never rejects, and takes no longer than the deadline. */
 export type AskCanary = (

@@ -1,5 +1,5 @@
 /** The peer witness: can a healthy member reach the suspect? Asked through one connection to it, for a key of the other. */
-import type { Crossing, Target } from '../../core/observation.ts';
+import type { PeerCheck, Target } from '../../core/observation.ts';
 import type { OpenQuestions, Told } from './client/open-questions.ts';
 
 /** Never rejects, and takes no longer than the deadline. */
@@ -11,7 +11,7 @@ export const askCrossing = async (
     port,
     deadlineMs,
   }: { readonly turn: number; readonly port: number; readonly deadlineMs: number },
-): Promise<Crossing> => {
+): Promise<PeerCheck> => {
   const question = {
     address: via.address,
     port,
@@ -27,7 +27,7 @@ export const askCrossing = async (
   return { via: via.instanceId, to: to.instanceId, answer: ANSWERS[told.says] };
 };
 
-const ANSWERS: Readonly<Record<Told['says'], Crossing['answer']>> = {
+const ANSWERS: Readonly<Record<Told['says'], PeerCheck['answer']>> = {
   ended: 'ok',
   silent: 'silent',
   absent: 'none',

@@ -3,7 +3,13 @@ import { isIPv4 } from 'node:net';
 import { monitorEventLoopDelay } from 'node:perf_hooks';
 import { setImmediate } from 'node:timers/promises';
 import type { Fleet } from '../../config/fleet.ts';
-import type { Address, Crossing, InstanceId, Questions, Target } from '../../core/observation.ts';
+import type {
+  Address,
+  ExtraProbes,
+  InstanceId,
+  PeerCheck,
+  Target,
+} from '../../core/observation.ts';
 import type { LookRequest } from '../../loop/ports.ts';
 import type { LookReply } from '../observation-wire.ts';
 import { attempt, type Bounds } from './attempt.ts';
@@ -150,7 +156,7 @@ const sightsOf = async (
 /** In the order in which they were asked for. Both ends have to be the fleet's. */
 const crossingsOf = async (
   witnesses: Witnesses,
-  questions: Questions,
+  questions: ExtraProbes,
   {
     deadlineMs,
     mayReach,
@@ -160,7 +166,7 @@ const crossingsOf = async (
     readonly mayReach: (address: Address) => boolean;
     readonly portOf: (target: Target) => number;
   },
-): Promise<readonly Crossing[]> =>
+): Promise<readonly PeerCheck[]> =>
   await Promise.all(
     questions.crossings.map(async (pair) =>
       mayReach(pair.via.address) && mayReach(pair.to.address)

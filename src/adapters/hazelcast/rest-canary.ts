@@ -18,7 +18,7 @@
  * all keys looks like a stuck member.
  */
 import { connect } from 'node:net';
-import type { Questions, Target } from '../../core/observation.ts';
+import type { ExtraProbes, Target } from '../../core/observation.ts';
 import type { Endpoint } from './attempt.ts';
 import type { CanaryBounds } from './canary.ts';
 import { startStopwatch } from './client/stopwatch.ts';
@@ -61,7 +61,7 @@ interface Asked {
 
 export type AskRestCanary = (
   target: Target,
-  questions: Pick<Questions, 'turn' | 'isLast'>,
+  questions: Pick<ExtraProbes, 'turn' | 'isLast'>,
   bounds: CanaryBounds,
 ) => Promise<Canary>;
 

@@ -6,13 +6,13 @@
  * Where lists have other addresses than EC2 gives, a node is looked for by the one at which its last process listed itself.
  */
 import type { Fleet } from '../../config/fleet.ts';
-import type { InstanceId, Known, Target } from '../../core/observation.ts';
+import type { InstanceId, MemberProbeHistory, Target } from '../../core/observation.ts';
 import type { Sight, Sights } from './judge/sight.ts';
 import { healthOf, namesOf, viewOf } from './judge/ways.ts';
 
 interface Look extends Pick<Fleet, 'member' | 'application'> {
   readonly nodes: readonly Target[];
-  readonly known?: Readonly<Record<InstanceId, Known>> | undefined;
+  readonly known?: Readonly<Record<InstanceId, MemberProbeHistory>> | undefined;
 }
 
 export const withShutPorts = (

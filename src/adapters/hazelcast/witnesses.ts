@@ -1,6 +1,6 @@
 /** Connections and open questions of one fleet: what a process keeps between its looks. */
 import type { Fleet } from '../../config/fleet.ts';
-import type { Crossing, Questions, Target } from '../../core/observation.ts';
+import type { ExtraProbes, PeerCheck, Target } from '../../core/observation.ts';
 import { askClient, askCopies } from './by-client.ts';
 import { type CanaryBounds, createCanary } from './canary.ts';
 import { createAsker, openLines } from './client/asker.ts';
@@ -13,18 +13,22 @@ import { createRestOff } from './rest-off.ts';
 
 export interface Witnesses {
   /** Never rejects, and takes no longer than the deadline. */
-  readonly canary: (target: Target, questions: Questions, bounds: CanaryBounds) => Promise<Canary>;
+  readonly canary: (
+    target: Target,
+    questions: ExtraProbes,
+    bounds: CanaryBounds,
+  ) => Promise<Canary>;
   /** `null`: this line of Hazelcast has no client that we could be, or the fleets file wants none. */
-  readonly client: (target: Target, questions: Pick<Questions, 'isLast'>) => ClientWay | null;
+  readonly client: (target: Target, questions: Pick<ExtraProbes, 'isLast'>) => ClientWay | null;
   /** Questions of ours hold up some of what else it is asked. */
   readonly isClogged: (target: Target) => boolean;
   /** Never rejects, and takes no longer than the deadline. */
   readonly crossing: (
-    pair: Questions['crossings'][number],
-    questions: Questions,
+    pair: ExtraProbes['crossings'][number],
+    questions: ExtraProbes,
     /** `port`: of the member that is asked. */
     bounds: { readonly port: number; readonly deadlineMs: number },
-  ) => Promise<Crossing>;
+  ) => Promise<PeerCheck>;
   /** Closes every connection. A process can end without it. */
   readonly close: () => void;
 }

@@ -1,6 +1,6 @@
 /** `quorate history`: what happened, incident by incident. It needs the table alone, so it works while everything else is down. */
 import { parseDuration } from '../../config/duration.ts';
-import { activeSide } from '../../core/state.ts';
+import { activeGroupState } from '../../core/state.ts';
 import { isStale, statusOf } from '../../report/status.ts';
 import { refusal } from '../../requests/reply.ts';
 import { tellAnswer } from '../shared/answer.ts';
@@ -29,7 +29,7 @@ export const history = async (options: HistoryOptions, terminal: Terminal): Prom
       const { state } = row;
       if (state === null) return fleet;
       const incidents = await readIncidents(store, { fleet, state }, sinceMs, nowMs);
-      const { lastTickMs } = activeSide(state);
+      const { lastTickMs } = activeGroupState(state);
       const unwatchedSinceMs = isStale(statusOf(fleet, row, nowMs)) ? lastTickMs : null;
       return { fleet, sinceMs, incidents, unwatchedSinceMs };
     });

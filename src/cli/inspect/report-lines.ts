@@ -1,6 +1,6 @@
 /** Lines that all reports share: the head, the rails that hold something back, and what a single look cannot know. */
 
-import type { Hold } from '../../core/acts.ts';
+import type { SafetyBlock } from '../../core/acts.ts';
 import { ruleName } from '../../core/safety/names.ts';
 import { labelled, listed, span, wrapped } from '../shared/layout.ts';
 import { paint, type Terminal } from '../shared/terminal.ts';
@@ -19,7 +19,7 @@ export const headLines = ({ fleet, cluster }: Head, terminal: Terminal): readonl
 /** Conditions of nodes that are left alone, whatever any rail says. */
 export const NEVER_EVICTED: readonly string[] = ['Starting', 'Unreachable', 'Unknown'];
 
-type Held = Pick<Hold, 'reason' | 'untilMs'> & { readonly rail: string };
+type Held = Pick<SafetyBlock, 'reason' | 'untilMs'> & { readonly rail: string };
 
 /** One below the other; the label stands beside the first. */
 export const heldLines = (

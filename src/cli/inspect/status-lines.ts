@@ -3,13 +3,13 @@
 import type { Pause } from '../../core/observation.ts';
 import type { NodeCondition } from '../../core/side.ts';
 import {
-  activeSide,
+  activeGroupState,
   type Eviction,
+  type EvictionStep,
   evictionsOf,
   type Failover,
   type Fence,
-  type Retirement,
-  type Rung,
+  type GracefulReplacement,
   reasonToUndo,
   type State,
 } from '../../core/state.ts';
@@ -76,7 +76,7 @@ export const statusLines = (told: Told, flags: string, terminal: Terminal): read
     told.lease === null
       ? 'lease      free'
       : `lease      ${told.lease.holder}, ${span(Math.max(0, told.lease.untilMs - nowMs))} left`,
-    `last tick  ${span(nowMs - activeSide(state).lastTickMs)} ago`,
+    `last tick  ${span(nowMs - activeGroupState(state).lastTickMs)} ago`,
     ...caveatLines(statusCaveats(told), terminal),
   ];
 };
@@ -89,10 +89,10 @@ const firstLines = (
 ): readonly string[] => {
   const { state, fleet, nowMs } = told;
   const situation = situationOf(told);
-  const age = span(nowMs - activeSide(state).lastTickMs);
+  const age = span(nowMs - activeGroupState(state).lastTickMs);
   const mode = state.summary === undefined ? '' : `, mode ${state.summary.mode}`;
   return [
-    `${paint(terminal, 'bold', fleet)}  ${paintCondition(terminal, activeSide(state).cluster)}${lasting(told)}${mode}`,
+    `${paint(terminal, 'bold', fleet)}  ${paintCondition(terminal, activeGroupState(state).cluster)}${lasting(told)}${mode}`,
     ...(isStale(told)
       ? [paint(terminal, 'red', `Not watched for ${age}: this status is out of date.`)]
       : labelled('now', situation.now)),
@@ -102,13 +102,13 @@ const firstLines = (
 
 /** A fleet whose condition never changed has been like that since before the first tick. */
 const lasting = ({ state, nowMs }: Status): string =>
-  state !== null && activeSide(state).clusterSinceMs > 0
-    ? ` for ${span(nowMs - activeSide(state).clusterSinceMs)}`
+  state !== null && activeGroupState(state).clusterSinceMs > 0
+    ? ` for ${span(nowMs - activeGroupState(state).clusterSinceMs)}`
     : '';
 
 const reasonLines = (state: State, nowMs: number): readonly string[] => {
   const { summary } = state;
-  const { seats } = activeSide(state);
+  const { seats } = activeGroupState(state);
   const held = seats.filter(({ instanceId }) => instanceId !== null).length;
   return [
     ...labelled(
@@ -133,7 +133,7 @@ export const overviewLines = (
     const { state } = told;
     if (state === null) return labelled(name, situationOf(told).now, width);
     const mode = state.summary === undefined ? '' : `, mode ${state.summary.mode}`;
-    const how = `${paintCondition(terminal, activeSide(state).cluster)}${lasting(told)}${mode}`;
+    const how = `${paintCondition(terminal, activeGroupState(state).cluster)}${lasting(told)}${mode}`;
     return labelled(name, `${how}: ${situationOf(told).now}`, width);
   });
 };
@@ -145,7 +145,7 @@ export interface Unreadable {
 }
 
 const nodeLines = (state: State, nowMs: number, terminal: Terminal): readonly string[] => {
-  const nodes = Object.entries(activeSide(state).nodes).toSorted(
+  const nodes = Object.entries(activeGroupState(state).nodes).toSorted(
     ([a, one], [b, other]) =>
       WORST_FIRST.indexOf(one.condition) - WORST_FIRST.indexOf(other.condition) ||
       a.localeCompare(b),
@@ -160,7 +160,7 @@ const nodeLines = (state: State, nowMs: number, terminal: Terminal): readonly st
       ? `${place}${word}${' '.repeat(13 - condition.length)}${span(nowMs - conditionSinceMs)}`
       : labelled(
           place,
-          `${word}, ${describeTolerance(suspect, activeSide(state).lastTickMs)}`,
+          `${word}, ${describeTolerance(suspect, activeGroupState(state).lastTickMs)}`,
           place.length,
         );
   });
@@ -178,7 +178,10 @@ const flightLines = (evictions: readonly Eviction[], nowMs: number): readonly st
   });
 };
 
-const retirementLines = (retirement: Retirement | null, nowMs: number): readonly string[] => {
+const retirementLines = (
+  retirement: GracefulReplacement | null,
+  nowMs: number,
+): readonly string[] => {
   if (retirement === null) return [];
   const { instanceId, phase, startedAtMs, because } = retirement;
   return [
@@ -240,7 +243,7 @@ const fenceLines = ({ fence, instanceId, hosts }: Fence): readonly string[] => {
   return labelled('fenced', `${instanceId} by number ${fence}: ${words || 'no peer yet'}`);
 };
 
-const rungText = ({ rung, outcome, detail, deadlineMs }: Rung, nowMs: number): string => {
+const rungText = ({ rung, outcome, detail, deadlineMs }: EvictionStep, nowMs: number): string => {
   const left = deadlineMs - nowMs;
   const end = left > 0 ? `, ${span(left)} left` : ', past its deadline';
   const text = `${rung.padEnd(10)} ${outcome}${outcome === 'pending' ? end : ''}`;

@@ -5,7 +5,7 @@
 import { randomUUID } from 'node:crypto';
 import * as v from 'valibot';
 import { isAbsent } from '../../adapters/aws/sdk/call.ts';
-import { Pause, SideName } from '../../core/observation.ts';
+import { GroupColor, Pause } from '../../core/observation.ts';
 import { QuorateError } from '../../loop/errors.ts';
 import {
   answerPause,
@@ -29,7 +29,7 @@ const Reply: v.GenericSchema<unknown, PauseReply> = v.union([
     message: v.string(),
     pause: v.nullable(Pause),
     lifted: v.array(Pause),
-    elbHealthChecksOn: v.exactOptional(SideName),
+    elbHealthChecksOn: v.exactOptional(GroupColor),
   }),
   v.object({ ok: v.literal(true), fleets: v.array(v.string()) }),
 ]);

@@ -1,5 +1,5 @@
 /** A pause stops Quorate, not Auto Scaling. An operator who then stops a service would lose its instance without this warning. */
-import type { SideName } from '../../core/observation.ts';
+import type { GroupColor } from '../../core/observation.ts';
 import { ConfigInvalid } from '../../loop/errors.ts';
 import { wrapped } from '../shared/layout.ts';
 import { chooseFleet, type GlobalOptions, WrongUsage } from '../shared/options.ts';
@@ -7,7 +7,7 @@ import { chooseFleet, type GlobalOptions, WrongUsage } from '../shared/options.t
 /** Commands stay on one line each, so that they can be copied. */
 export const elbWarning = (
   fleet: string,
-  side: SideName,
+  side: GroupColor,
   options: GlobalOptions,
 ): readonly string[] => {
   const flags = `--auto-scaling-group-name ${groupOf(fleet, side, options)} --scaling-processes HealthCheck ReplaceUnhealthy`;
@@ -22,7 +22,7 @@ export const elbWarning = (
 };
 
 /** A pause works without a readable fleets file, and only that file has the group's name. */
-const groupOf = (fleet: string, side: SideName, options: GlobalOptions): string => {
+const groupOf = (fleet: string, side: GroupColor, options: GlobalOptions): string => {
   try {
     const { group, standby } = chooseFleet({ ...options, fleet });
     return side === 'blue' ? group : (standby?.group ?? 'GROUP');

@@ -7,7 +7,7 @@ import { holdMemberStill } from '../../adapters/aws/ssm/hang-order.ts';
 import { parseDuration } from '../../config/duration.ts';
 import type { Fleet } from '../../config/fleet.ts';
 import type { InstanceId } from '../../core/observation.ts';
-import { activeSide } from '../../core/state.ts';
+import { activeGroupState } from '../../core/state.ts';
 import { QuorateError, StoreUnavailable } from '../../loop/errors.ts';
 import type { StateStore } from '../../loop/ports.ts';
 import { isStale, type Status, statusOf } from '../../report/status.ts';
@@ -133,17 +133,17 @@ const whyNot = (status: Status): string | null => {
   if (state.summary?.mode !== 'act')
     return 'the fleet is in shadow mode, so nothing would remediate the fault';
   if (pause !== null) return 'the fleet is paused: npx quorate resume';
-  const { cluster } = activeSide(state);
+  const { cluster } = activeGroupState(state);
   if (cluster !== 'Quorate') return `the cluster is ${cluster}, and must be Quorate`;
   if (state.incident !== undefined) {
     return 'the last incident was over less than 5 min ago: try again in 5 min';
   }
-  return activeSide(state).seats.length < 3 ? 'at least three members are required' : null;
+  return activeGroupState(state).seats.length < 3 ? 'at least three members are required' : null;
 };
 
 /** Members that AWS lists as well. */
 const workingIn = ({ state }: Status, listed: ReadonlySet<InstanceId>): readonly InstanceId[] =>
-  Object.entries(state === null ? {} : activeSide(state).nodes)
+  Object.entries(state === null ? {} : activeGroupState(state).nodes)
     .filter(([id, { condition }]) => condition === 'Healthy' && listed.has(id))
     .map(([id]) => id)
     .toSorted();

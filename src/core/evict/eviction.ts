@@ -1,6 +1,14 @@
 /** The life cycle of one eviction: how it begins, is resumed by a later invocation, and ends. */
 
-import { acting, type Hold, heldBy, holding, type Planned, type Tick, watching } from '../acts.ts';
+import {
+  actionPlan,
+  blockedBy,
+  blockedPlan,
+  idlePlan,
+  type Planned,
+  type SafetyBlock,
+  type Tick,
+} from '../acts.ts';
 import { withEviction, withoutEviction } from '../evictions.ts';
 import { NEWER_PROCESS } from '../judge/host-reports.ts';
 import { NO_ANSWERS } from '../judge/process.ts';
@@ -9,10 +17,10 @@ import {
   type InstanceId,
   instanceIn,
   isDetached,
+  isInOwnStandby,
   isLeaving,
   isReused,
   isSame,
-  isStandingBy,
   type Observation,
   type Target,
   targetOf,
@@ -25,30 +33,30 @@ import { blocksEviction, blocksNextEvictionStep } from '../safety/rules.ts';
 import { blocksDroppedMember } from '../safety/stale-member.ts';
 import { isOneOfTwo } from '../safety/two-members.ts';
 import {
-  activeSide,
+  activeGroupState,
   asUnconfirmed,
+  clusterHasQuorum,
   commandInFlight,
   type Diagnosis,
   type Eviction,
+  evictionStepOf,
   type Fence,
-  isCurable,
   isEvictable,
-  majorityOf,
-  rungOf,
+  quorumOf,
   type State,
-  withEnd,
+  withCommandResult,
   withNode,
 } from '../state.ts';
-import { asideOf } from './aside.ts';
-import { isHalf, type Peers, peerIds, refusalForFence } from './fence.ts';
+import { isPartialMasterFence, type Peers, peerIds, refusalForFence } from './fence.ts';
+import { restartRecordOf } from './restarts.ts';
 import {
-  climb,
   type EvictionContext,
-  firstRungs,
-  needsLook,
-  type Step,
-  terminated,
-} from './ladder.ts';
+  type EvictionProgress,
+  firstEvictionSteps,
+  needsFinalCheck,
+  nextEvictionStep,
+  withTerminationDone,
+} from './steps.ts';
 
 type Origin = Pick<Eviction, 'begunBy' | 'orderId'>;
 
@@ -63,7 +71,7 @@ export const beginEviction = (tick: Tick, node: Diagnosis, how: Origin): Planned
  * Begins the eviction of a member that was stopped gracefully. What remains is to confirm that it has left the cluster,
  * and to replace its instance.
  */
-export const takeOver = (tick: Tick, node: Diagnosis, how: Origin): Planned => {
+export const beginEvictionAfterStop = (tick: Tick, node: Diagnosis, how: Origin): Planned => {
   const { policy, state, observation } = tick;
   const startedAtMs = observation.nowMs;
   const deadlineMs = startedAtMs + policy.killDeadlineMs;
@@ -75,7 +83,7 @@ export const takeOver = (tick: Tick, node: Diagnosis, how: Origin): Planned => {
       { ...rung, rung: 'kill', detail: 'stopped gracefully' },
     ],
   };
-  return watching(tick, { ...withEviction(state, eviction), fence: eviction.fence });
+  return idlePlan(tick, { ...withEviction(state, eviction), fence: eviction.fence });
 };
 
 const recordOf = (
@@ -108,8 +116,8 @@ const diagnosisOf = (
 const evict = (tick: Tick, eviction: Eviction, reason: string): Planned => {
   const context = contextOf(tick, eviction);
   return context.isGone
-    ? planOfStep(tick, climb(confirmed(eviction, tick), context))
-    : planOfStep(tick, { ...firstRungs(eviction, context), reason });
+    ? planOfStep(tick, nextEvictionStep(confirmed(eviction, tick), context))
+    : planOfStep(tick, { ...firstEvictionSteps(eviction, context), reason });
 };
 
 /** Marks the eviction as confirmed. A victim whose instance is gone needs no final check. */
@@ -118,7 +126,7 @@ const confirmed = (eviction: Eviction, { observation: { nowMs } }: Tick): Evicti
   confirmedAtMs: eviction.confirmedAtMs ?? nowMs,
 });
 
-const planOfStep = (tick: Tick, step: Step): Planned => {
+const planOfStep = (tick: Tick, step: EvictionProgress): Planned => {
   const { state } = tick;
   const { eviction, fence } = step;
   const next = {
@@ -127,13 +135,13 @@ const planOfStep = (tick: Tick, step: Step): Planned => {
     fences: withFence(state.fences, fence),
   };
   const { acts, lastLook, reason } = step;
-  if (acts.length === 0) return watching(tick, next);
+  if (acts.length === 0) return idlePlan(tick, next);
   const plan = { kind: 'act', acts, lastLook, reason, nextCheckAtMs: tick.nextCheckAtMs } as const;
   const due = withBackOff(tick, { plan, state: next });
   if (due.plan.kind === 'act') return due;
   // Nothing is tried, so neither a new eviction nor a new fence is recorded.
   const isKnown = state.evictions.some((each) => each.fence === eviction.fence);
-  return watching(tick, withAttemptsOf(due.state, isKnown ? withEviction(state, eviction) : state));
+  return idlePlan(tick, withAttemptsOf(due.state, isKnown ? withEviction(state, eviction) : state));
 };
 
 const withFence = (fences: readonly Fence[], fence: Fence | null): readonly Fence[] =>
@@ -145,14 +153,14 @@ export const planEviction = (tick: Tick, eviction: Eviction): Planned => {
   const context = contextOf(tick, eviction);
   if (context.isGone && isEvictionComplete(eviction, context)) {
     const detail = 'evicted and its instance terminated';
-    return watching(tick, endEviction(state, observation, terminated(eviction), detail));
+    return idlePlan(tick, endEviction(state, observation, withTerminationDone(eviction), detail));
   }
   if (isRestarted(eviction, context)) return restartDiagnosis(tick, eviction);
   if (eviction.confirmedAtMs === null && !context.isGone) {
-    return tick.holds.length > 0 ? holding(tick, state, tick.holds) : resume(tick, eviction);
+    return tick.holds.length > 0 ? blockedPlan(tick, state, tick.holds) : resume(tick, eviction);
   }
   const node = nodes.find(isSame(eviction));
-  const step = climb(confirmed(eviction, tick), context);
+  const step = nextEvictionStep(confirmed(eviction, tick), context);
   const isDestructive =
     tick.holds.length === 0 && step.acts.some(({ kind }) => kind !== 'deregister');
   const gated = isDestructive ? blocksDestruction(tick, eviction.instanceId) : [];
@@ -161,18 +169,18 @@ export const planEviction = (tick: Tick, eviction: Eviction): Planned => {
     // The member has recovered and the next step is blocked, as when quorum depends on it. The eviction becomes
     // unconfirmed, so that the member is registered again instead of staying deregistered after a failed kill.
     const isBack = node?.suspicion === null && tick.holds.length === 0;
-    return isBack && needsLook(eviction, context)
-      ? watching(tick, withEviction(state, asUnconfirmed(eviction)))
-      : holding(tick, state, holds);
+    return isBack && needsFinalCheck(eviction, context)
+      ? idlePlan(tick, withEviction(state, asUnconfirmed(eviction)))
+      : blockedPlan(tick, state, holds);
   }
   if (isDetachedByOperator(step.eviction, context)) {
-    return rungOf(step.eviction, 'kill')?.outcome === 'done'
-      ? watching(tick, endEviction(state, observation, step.eviction, DETACHED_REASON))
-      : holding(tick, state, [heldBy('I11', DETACHED_REASON, eviction.instanceId)]);
+    return evictionStepOf(step.eviction, 'kill')?.outcome === 'done'
+      ? idlePlan(tick, endEviction(state, observation, step.eviction, DETACHED_REASON))
+      : blockedPlan(tick, state, [blockedBy('I11', DETACHED_REASON, eviction.instanceId)]);
   }
   const isReplacing = step.acts.some(({ kind }) => kind === 'replace' || kind === 'terminate');
   const others = isReplacing ? blocksReplacement(tick, eviction.instanceId) : [];
-  return others.length > 0 ? holding(tick, state, others) : planOfStep(tick, step);
+  return others.length > 0 ? blockedPlan(tick, state, others) : planOfStep(tick, step);
 };
 
 const DETACHED_REASON =
@@ -199,7 +207,7 @@ const isRestarted = ({ begunBy, rungs }: Eviction, { command }: EvictionContext)
 const restartDiagnosis = (tick: Tick, eviction: Eviction): Planned => {
   const fresh = { ...STOPPED_TIMERS, uuidSinceMs: tick.observation.nowMs, answered: NO_ANSWERS };
   const state = withNode(tick.state, eviction.instanceId, fresh);
-  return watching(tick, withEviction(state, asUnconfirmed(eviction)));
+  return idlePlan(tick, withEviction(state, asUnconfirmed(eviction)));
 };
 
 /**
@@ -211,8 +219,8 @@ const isEvictionComplete = (
   eviction: Eviction,
   { policy, listed, fence, nowMs }: EvictionContext,
 ): boolean => {
-  const outcome = rungOf(eviction, 'fence')?.outcome;
-  const isAsked = fence !== null && isHalf(fence);
+  const outcome = evictionStepOf(eviction, 'fence')?.outcome;
+  const isAsked = fence !== null && isPartialMasterFence(fence);
   const cannotBeFenced = (outcome === 'failed' || outcome === 'skipped') && !isAsked;
   return (
     listed === false || cannotBeFenced || nowMs >= eviction.startedAtMs + policy.ghostPatienceMs
@@ -235,7 +243,7 @@ const endEviction = (
   const isReplaced = retirement?.instanceId === instanceId && retirement.phase !== 'undo';
   const isLeft =
     inventory.ok &&
-    inventory.value.instances.some((each) => isSame(eviction)(each) && isStandingBy(each));
+    inventory.value.instances.some((each) => isSame(eviction)(each) && isInOwnStandby(each));
   const undone = { phase: 'undo', phaseSinceMs: nowMs, isAsked: false, commandId: null } as const;
   const left = isReplaced && isLeft ? { ...retirement, ...undone } : null;
   return {
@@ -243,7 +251,7 @@ const endEviction = (
     retirement: isReplaced ? left : retirement,
     // An operator may have evicted a member whose replacement was requested by an earlier command.
     orders: [orderId, isReplaced ? retirement.orderId : null].reduce(
-      (all, id) => withEnd(all, id, { status: 'done', detail, atMs: nowMs }),
+      (all, id) => withCommandResult(all, id, { status: 'done', detail, atMs: nowMs }),
       orders,
     ),
   };
@@ -259,9 +267,9 @@ const resume = (tick: Tick, eviction: Eviction): Planned => {
   const { instanceId } = eviction;
   const instance = instanceIn(observation, instanceId);
   const node = nodes.find((each) => each.instanceId === instanceId);
-  if (instance === undefined || node === undefined) return watching(tick, state);
+  if (instance === undefined || node === undefined) return idlePlan(tick, state);
   if (isLeaving(instance) && !isEvictable(node, observation.nowMs))
-    return watching(
+    return idlePlan(
       tick,
       endEviction(state, observation, eviction, 'it is already leaving the group'),
     );
@@ -273,35 +281,35 @@ const resume = (tick: Tick, eviction: Eviction): Planned => {
     // The member is outside the cluster and may come back. The record notes that it may have been deregistered.
     if (gated.length > 0 && (node.condition === 'Dead' || node.condition === 'Island')) {
       const others = state.aside.filter((each) => !isSame(node)(each));
-      return watching(tick, {
+      return idlePlan(tick, {
         ...withoutEviction(state, eviction),
-        aside: [...others, { ...asideOf(tick, node), deregistrations: 1 }],
+        aside: [...others, { ...restartRecordOf(tick, node), deregistrations: 1 }],
       });
     }
     const holds = [...blocksEviction(tick, instanceId, { isOrdered }), ...gated];
-    if (holds.length > 0) return holding(tick, state, holds);
+    if (holds.length > 0) return blockedPlan(tick, state, holds);
     const again = { ...eviction, ...diagnosisOf(node, eviction.failingSinceMs) };
     return evict(tick, again, 'evict, resumed');
   }
   if (node.suspicion !== null && observation.nowMs < node.suspicion.ripeAtMs) {
-    return watching(tick, state);
+    return idlePlan(tick, state);
   }
   // A member that is being replaced gracefully stays deregistered, and its replacement continues.
   if (state.retirement?.instanceId === instanceId)
-    return watching(tick, withoutEviction(state, eviction));
+    return idlePlan(tick, withoutEviction(state, eviction));
   const acts = [{ kind: 'register', target: targetOf(eviction) } as const];
-  return acting(tick, state, acts, 'the eviction is no longer needed: rolling it back');
+  return actionPlan(tick, state, acts, 'the eviction is no longer needed: rolling it back');
 };
 
 /** Blocks the eviction of a `Ghost` (a terminated member that is still listed) if its peers cannot fence it. */
-export const holdsGhost = (
+export const blocksGhostEviction = (
   tick: Tick,
   { condition, instanceId, address }: Diagnosis,
-): readonly Hold[] => {
+): readonly SafetyBlock[] => {
   if (condition !== 'Ghost') return [];
   const peers = peersOf(tick, { instanceId, address });
-  const why = refusalForFence(peers, activeSide(tick.state).seats.length);
-  return why === null ? [] : [heldBy('I3', `it cannot be fenced: ${why}`, instanceId)];
+  const why = refusalForFence(peers, activeGroupState(tick.state).seats.length);
+  return why === null ? [] : [blockedBy('I3', `it cannot be fenced: ${why}`, instanceId)];
 };
 
 const contextOf = (tick: Tick, eviction: Eviction): EvictionContext => {
@@ -310,7 +318,7 @@ const contextOf = (tick: Tick, eviction: Eviction): EvictionContext => {
   const { instanceId } = eviction;
   const instance = instanceIn(observation, instanceId) ?? null;
   const node = nodes.find((each) => each.instanceId === instanceId);
-  const known = activeSide(state).nodes[instanceId];
+  const known = activeGroupState(state).nodes[instanceId];
   // The instance was detached, or is temporarily omitted: AWS's lists can take minutes to agree with each other.
   const isMissing =
     inventory.ok &&
@@ -334,7 +342,7 @@ const contextOf = (tick: Tick, eviction: Eviction): EvictionContext => {
     hostSilent: node?.hostSilent ?? false,
     peers: peersOf(tick, eviction),
     fence: state.fences.find(({ fence }) => fence === eviction.fence) ?? null,
-    seats: activeSide(state).seats.length,
+    seats: activeGroupState(state).seats.length,
     nowMs,
   };
 };
@@ -346,29 +354,29 @@ const isListed = (tick: Tick, { instanceId, address }: Eviction): boolean | null
   if (inventory.ok && isReused(inventory.value, { instanceId, address })) return false;
   // In a cluster of two, the remaining member has no quorum, but is the only one to ask.
   const isLastOfTwo =
-    (activeSide(state).seats.length === 2 && cluster.core.length === 1) ||
+    (activeGroupState(state).seats.length === 2 && cluster.core.length === 1) ||
     isOneOfTwo(tick, instanceId);
   const isSplit = cluster.condition === 'Split';
   // Stalled members still keep their member lists up to date.
   const stalled = tick.nodes
     .filter((node) => node.instanceId !== instanceId && node.suspicion?.evidence === 'stuck')
-    .flatMap((node) => activeSide(state).nodes[node.instanceId] ?? []);
+    .flatMap((node) => activeGroupState(state).nodes[node.instanceId] ?? []);
   const peers = [...peersIn(tick, instanceId), ...stalled];
   const isAnswered =
-    stalled.length > 0 && peers.length >= majorityOf(activeSide(state).seats.length);
-  if (!isCurable(cluster) && !isLastOfTwo && !isSplit && !isAnswered) return null;
+    stalled.length > 0 && peers.length >= quorumOf(activeGroupState(state).seats.length);
+  if (!clusterHasQuorum(cluster) && !isLastOfTwo && !isSplit && !isAnswered) return null;
   return peers.some(({ view, lastView }) =>
     [...(view ?? []), ...(lastView ?? [])].includes(address),
   );
 };
 
 const peersIn = (tick: Tick, instanceId: InstanceId) =>
-  peerIds(tick, instanceId).flatMap((id) => activeSide(tick.state).nodes[id] ?? []);
+  peerIds(tick, instanceId).flatMap((id) => activeGroupState(tick.state).nodes[id] ?? []);
 
 /** The victim's peers, and which member they regard as the master. */
 const peersOf = (tick: Tick, { instanceId, address }: Target): Peers => {
   const { inventory } = tick.observation;
-  const known = activeSide(tick.state).nodes;
+  const known = activeGroupState(tick.state).nodes;
   const hosts = peerIds(tick, instanceId);
   const views = hosts.flatMap((id) => [known[id]?.view ?? []]);
   const heads = new Set(views.flatMap(([head]) => head ?? []));

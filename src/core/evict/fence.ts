@@ -15,7 +15,7 @@
  * A master is therefore fenced on all peers or on none. The fence starts only if every peer can run commands, is rolled
  * back only while no peer has applied it, and is completed once one has (docs/adr/0006).
  */
-import type { Act, ActOutcome, Situation, Tick } from '../acts.ts';
+import type { Act, ActionOutcome, Situation, Tick } from '../acts.ts';
 import {
   type Address,
   type CommandResult,
@@ -26,12 +26,12 @@ import {
 } from '../observation.ts';
 import { mayBeSplit } from '../safety/certainty.ts';
 import {
-  activeSide,
+  activeGroupState,
   type Eviction,
+  evictionStepOf,
   evictionsOf,
   type Fence,
   type FencedHost,
-  rungOf,
 } from '../state.ts';
 
 /** The members that could fence the victim, and which of them is the master. */
@@ -105,7 +105,10 @@ export const beginFence = (
  * Splits the hosts into SSM commands. The required peers get a command of their own, because SSM rejects a whole
  * command if it does not know one of its hosts.
  */
-export const ordersOf = ({ hosts, isMaster }: Fence): readonly (readonly InstanceId[])[] => {
+export const commandBatchesOf = ({
+  hosts,
+  isMaster,
+}: Fence): readonly (readonly InstanceId[])[] => {
   const ids = hosts.map(({ instanceId }) => instanceId);
   return isMaster ? inBatches(ids) : [ids.slice(0, 1), ...inBatches(ids.slice(1))];
 };
@@ -140,7 +143,7 @@ const withResults = (fence: Fence, results: readonly CommandResult[]): Fence => 
 /** Records the outcome of an SSM call. If the outcome is unknown, the command is sent again later. */
 export const withOutcome = (
   fence: Fence,
-  { kind, outcome, commandId, detail, fence: number, hosts }: ActOutcome,
+  { kind, outcome, commandId, detail, fence: number, hosts }: ActionOutcome,
 ): Fence => ({
   ...fence,
   hosts: fence.hosts.map((host) => {
@@ -167,7 +170,7 @@ export const stateOfFence = ({ hosts, isMaster }: Fence): 'open' | 'holds' | 'ha
  * Whether only some peers have fenced the master. Such a peer has dropped the master and claims mastership. Lifting the
  * fence would not stop that claim, so the other peers must follow.
  */
-export const isHalf = ({ isMaster, hosts }: Fence): boolean =>
+export const isPartialMasterFence = ({ isMaster, hosts }: Fence): boolean =>
   isMaster &&
   hosts.some(({ wanted, status }) => wanted === 'fence' && status === 'done') &&
   hosts.some(({ wanted, status }) => wanted === 'fence' && status !== 'done');
@@ -181,7 +184,7 @@ const extendedToPeers = (fence: Fence, peers: readonly InstanceId[]): Fence => {
 };
 
 /** Marks the fence for lifting on every host that may have applied it, but not where AWS never accepted the command. */
-export const undo = (fence: Fence): Fence => ({
+export const rollBackFence = (fence: Fence): Fence => ({
   ...fence,
   hosts: fence.hosts
     .filter(
@@ -212,7 +215,7 @@ interface FenceUpdate {
  * victim may be alive, and lifts it as soon as it is no longer needed. A safety rule can block a retry or a renewal,
  * but never the lifting of a fence.
  */
-export const keepFences = (tick: Tick): FenceUpdate => {
+export const maintainFences = (tick: Tick): FenceUpdate => {
   const { fences } = tick.state;
   const { inventory } = tick.observation;
   if (!inventory.ok || fences.length === 0) return { fences, acts: [] };
@@ -238,7 +241,7 @@ const maintainFence = (tick: Tick, asked: Fence, inventory: Inventory): FenceUpd
   const wide = isFrozen
     ? before
     : extendedToPeers(renewed(policy, before, nowMs), reachablePeers(tick, asked.instanceId));
-  const due = isLifting ? undo(before) : wide;
+  const due = isLifting ? rollBackFence(before) : wide;
   // A terminated host has no firewall rule any more. A host that is only missing from one inventory still has it.
   const hosts = due.hosts.filter(
     ({ instanceId: id }) =>
@@ -250,7 +253,8 @@ const maintainFence = (tick: Tick, asked: Fence, inventory: Inventory): FenceUpd
     return { fences: [], acts: [] };
   }
   // A host where the command failed is retried only if other hosts have already fenced the master.
-  const isWorthwhile = ({ status }: FencedHost): boolean => status === 'asked' || isHalf(due);
+  const isWorthwhile = ({ status }: FencedHost): boolean =>
+    status === 'asked' || isPartialMasterFence(due);
   const asking = open.filter(
     (host) =>
       present.includes(host.instanceId) &&
@@ -264,7 +268,7 @@ const maintainFence = (tick: Tick, asked: Fence, inventory: Inventory): FenceUpd
     ),
   };
   const ids = asking.map(({ instanceId }) => instanceId);
-  const seats = activeSide(state).seats.length;
+  const seats = activeGroupState(state).seats.length;
   // Each host gets its own lift command, because SSM rejects a whole command if one of its hosts is gone.
   const acts = isLifting
     ? ids.map((id) => liftAct(fence, id, nowMs, seats))
@@ -273,7 +277,7 @@ const maintainFence = (tick: Tick, asked: Fence, inventory: Inventory): FenceUpd
 };
 
 /** The victim's addresses that now belong to another instance. A public address can be reassigned at any time. */
-export const takenFrom = (
+export const reassignedAddresses = (
   instanceId: InstanceId,
   otherAddresses: readonly Address[] | undefined,
   instances: readonly Instance[],
@@ -285,7 +289,7 @@ export const takenFrom = (
 };
 
 const withoutReassignedAddresses = (fence: Fence, instances: readonly Instance[]): Fence => {
-  const taken = takenFrom(fence.instanceId, fence.otherAddresses, instances);
+  const taken = reassignedAddresses(fence.instanceId, fence.otherAddresses, instances);
   return taken.length === 0
     ? fence
     : {
@@ -302,10 +306,11 @@ const isNeededFor = (
 ): boolean => {
   const { fence, instanceId } = standing;
   if (eviction.fence !== fence || eviction.confirmedAtMs === null) return false;
-  const rung = rungOf(eviction, 'fence');
+  const rung = evictionStepOf(eviction, 'fence');
   const isTried = rung !== undefined && rung.outcome !== 'failed' && rung.outcome !== 'skipped';
   return (
-    (isTried || isHalf(standing)) && (running.includes(instanceId) || eviction.evictedAtMs === null)
+    (isTried || isPartialMasterFence(standing)) &&
+    (running.includes(instanceId) || eviction.evictedAtMs === null)
   );
 };
 
@@ -317,7 +322,7 @@ export const peerIds = (
   { state, cluster }: Situation,
   instanceId: InstanceId,
 ): readonly InstanceId[] => {
-  const working = Object.entries(activeSide(state).nodes).flatMap(([id, { worksSinceMs }]) =>
+  const working = Object.entries(activeGroupState(state).nodes).flatMap(([id, { worksSinceMs }]) =>
     worksSinceMs === null ? [] : [id],
   );
   const all = mayBeSplit(cluster) ? working : cluster.core;

@@ -8,11 +8,11 @@
 import {
   type Act,
   blocksOf,
-  type Hold,
+  type MaintenanceActions,
   type Plan,
   type Planned,
+  type SafetyBlock,
   type Tick,
-  type Upkeep,
 } from '../acts.ts';
 import {
   asFinishing,
@@ -22,21 +22,27 @@ import {
   withEviction,
   withoutEviction,
 } from '../evictions.ts';
+import { isIndependentlyConfirmed } from '../judge/confirmation.ts';
 import { isRefusal } from '../judge/process.ts';
 import { findingsOf } from '../judge/round.ts';
-import { isIndependentlyConfirmed } from '../judge/witnesses.ts';
 import { isBackingOff } from '../safety/back-off.ts';
 import { blocksKept } from '../safety/operator-intent.ts';
-import { type Diagnosis, type Eviction, isEvictable, rungOf, type State } from '../state.ts';
-import { isWaitedFor } from './aside.ts';
+import {
+  type Diagnosis,
+  type Eviction,
+  evictionStepOf,
+  isEvictable,
+  type State,
+} from '../state.ts';
 import { planEviction } from './eviction.ts';
 import { stateOfFence } from './fence.ts';
+import { isInStartupGrace } from './restarts.ts';
 
 /**
  * Marks the eviction in flight as finishing if its victim is out of the cluster or protected, or if another member of
  * the same incident is due for eviction.
  */
-export const release = (tick: Tick): Tick => {
+export const releaseInFlightSlot = (tick: Tick): Tick => {
   const { state } = tick;
   const { retirement } = state;
   const inFlight = inFlightOf(state);
@@ -67,15 +73,16 @@ const requiresFinalCheck = (plan: Plan): boolean => plan.kind === 'act' && plan.
 const isPermanentlyOut = ({ state, observation }: Tick, eviction: Eviction): boolean => {
   const fence = state.fences.find((each) => each.fence === eviction.fence);
   const isClosed = findingsOf(eviction.instanceId, observation.rounds).some(isRefusal);
-  const isKilled = rungOf(eviction, 'kill')?.outcome === 'done' || isClosed;
+  const isKilled = evictionStepOf(eviction, 'kill')?.outcome === 'done' || isClosed;
   const isFenced = fence !== undefined && stateOfFence(fence) === 'holds';
   return eviction.evictedAtMs !== null && (isKilled || isFenced);
 };
 
-const isGateBlock = ({ rail }: Hold): boolean => rail === 'I13' || rail === 'I14' || rail === 'I15';
+const isGateBlock = ({ rail }: SafetyBlock): boolean =>
+  rail === 'I13' || rail === 'I14' || rail === 'I15';
 
 const isKillSent = (eviction: Eviction): boolean =>
-  (rungOf(eviction, 'kill')?.commandId ?? null) !== null;
+  (evictionStepOf(eviction, 'kill')?.commandId ?? null) !== null;
 
 /**
  * Whether another member is due for eviction, was failing before this eviction began, and is confirmed as unhealthy by
@@ -86,7 +93,7 @@ const isOtherMemberDue = (tick: Tick, { instanceId, startedAtMs }: Eviction): bo
     (node) =>
       node.instanceId !== instanceId &&
       !isFinishing(tick, node) &&
-      !isWaitedFor(tick, node) &&
+      !isInStartupGrace(tick, node) &&
       isEvictable(node, tick.observation.nowMs) &&
       (node.suspicion?.sinceMs ?? startedAtMs) < startedAtMs &&
       isIndependentlyConfirmed(tick, node),
@@ -101,9 +108,12 @@ export const isFinishing = (
  * Advances the finishing evictions, with the same steps and safety rules as the eviction in flight. An eviction that
  * needs another final check becomes the one in flight as soon as there is no other.
  */
-export const finish = (tick: Tick, planned: State): Upkeep & Pick<Planned, 'state'> => {
+export const advanceFinishingEvictions = (
+  tick: Tick,
+  planned: State,
+): MaintenanceActions & Pick<Planned, 'state'> => {
   const acts: Act[] = [];
-  const holds: Hold[] = [];
+  const holds: SafetyBlock[] = [];
   let reason = '';
   let state = planned;
   for (const eviction of finishingOf(planned)) {

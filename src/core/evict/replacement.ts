@@ -12,13 +12,13 @@
  */
 import {
   type Act,
-  type ActOutcome,
-  acting,
-  type Hold,
-  holding,
+  type ActionOutcome,
+  actionPlan,
+  blockedPlan,
+  idlePlan,
   type Planned,
+  type SafetyBlock,
   type Tick,
-  watching,
 } from '../acts.ts';
 import { mayBeLoad } from '../judge/memory.ts';
 import {
@@ -27,9 +27,9 @@ import {
   type Inventory,
   instanceIn,
   isDrained,
+  isInOwnStandby,
   isLeaving,
   isSame,
-  isStandingBy,
   targetOf,
 } from '../observation.ts';
 import { blocksDestruction } from '../safety/gate.ts';
@@ -37,14 +37,14 @@ import { blocksReplacement, blocksSharedInstance } from '../safety/operator-inte
 import { blocksQuorumLoss } from '../safety/quorum.ts';
 import { blocksEviction } from '../safety/rules.ts';
 import {
-  activeSide,
+  activeGroupState,
   type Diagnosis,
-  type Retirement,
+  type GracefulReplacement,
   type State,
-  withEnd,
-  withSide,
+  withCommandResult,
+  withGroupState,
 } from '../state.ts';
-import { beginEviction, takeOver } from './eviction.ts';
+import { beginEviction, beginEvictionAfterStop } from './eviction.ts';
 import { isFinishing } from './finishing.ts';
 
 /** Continues the replacement in progress, or begins the next one if the cluster is healthy. */
@@ -56,11 +56,11 @@ export const planReplacement = (tick: Tick): Planned => {
     observation.nowMs >= state.retireAfterMs &&
     cluster.condition === 'Quorate' &&
     state.evictions.length === 0;
-  if (node === null || !isTime) return watching(tick, state);
-  const holds = holdsRetirement(tick, node.instanceId);
+  if (node === null || !isTime) return idlePlan(tick, state);
+  const holds = blocksGracefulReplacement(tick, node.instanceId);
   return holds.length > 0
-    ? holding(tick, state, holds)
-    : beginRetirement(tick, node, {
+    ? blockedPlan(tick, state, holds)
+    : beginGracefulReplacement(tick, node, {
         because: node.because.replace('responds, but ', ''),
         orderId: null,
       });
@@ -83,7 +83,7 @@ const nextToReplace = ({ state, nodes, observation }: Tick): Diagnosis | null =>
     );
   };
   const mayBeUnderLoad = ({ instanceId, shortage }: Diagnosis): boolean => {
-    const member = activeSide(state).nodes[instanceId];
+    const member = activeGroupState(state).nodes[instanceId];
     const isSharedHeap = shortage?.of === 'heap' && shortage.isShared === true;
     return isSharedHeap && member !== undefined && mayBeLoad(member, observation.nowMs);
   };
@@ -104,25 +104,25 @@ const nextToReplace = ({ state, nodes, observation }: Tick): Diagnosis | null =>
 const LEAD_TIME_PER_MEMBER_MS = 1_800_000;
 
 /** The safety rules that currently block the graceful replacement of a member. */
-export const holdsRetirement = (
+export const blocksGracefulReplacement = (
   tick: Tick,
   instanceId: InstanceId,
   isOrdered = false,
-): readonly Hold[] => [
+): readonly SafetyBlock[] => [
   ...blocksEviction(tick, instanceId, { isOrdered, hasSpare: true }),
   ...blocksReplacement(tick, instanceId),
   ...blocksSharedInstance(tick.state, instanceId),
 ];
 
-export const beginRetirement = (
+export const beginGracefulReplacement = (
   tick: Tick,
   { instanceId, address }: Diagnosis,
-  { because, orderId }: Pick<Retirement, 'because' | 'orderId'>,
+  { because, orderId }: Pick<GracefulReplacement, 'because' | 'orderId'>,
 ): Planned => {
   const { state, observation } = tick;
   const { inventory, nowMs } = observation;
-  if (!inventory.ok) return watching(tick, state);
-  const retirement: Retirement = {
+  if (!inventory.ok) return idlePlan(tick, state);
+  const retirement: GracefulReplacement = {
     fence: state.fence + 1,
     instanceId,
     address,
@@ -140,30 +140,30 @@ export const beginRetirement = (
   return planAction(tick, next, retirement, { kind: 'enterStandby', target: targetOf(retirement) });
 };
 
-const continueReplacement = (tick: Tick, retirement: Retirement): Planned => {
+const continueReplacement = (tick: Tick, retirement: GracefulReplacement): Planned => {
   const { state, nodes, observation } = tick;
   // The member has left the cluster. Its eviction waits for the instance to terminate, and then ends this replacement
   // too.
-  if (isFinishing(tick, retirement) || !observation.inventory.ok) return watching(tick, state);
+  if (isFinishing(tick, retirement) || !observation.inventory.ok) return idlePlan(tick, state);
   const { holds } = tick;
-  if (holds.length > 0) return holding(tick, state, holds);
+  if (holds.length > 0) return blockedPlan(tick, state, holds);
   const instance = instanceIn(observation, retirement.instanceId);
   // One inventory may omit the instance by mistake. The record is kept, because nothing else would put it back in
   // service.
-  const known = activeSide(state).nodes[retirement.instanceId];
+  const known = activeGroupState(state).nodes[retirement.instanceId];
   const isMissing = instance === undefined && known !== undefined && known.condition !== 'Ghost';
-  if (isMissing) return watching(tick, state);
+  if (isMissing) return idlePlan(tick, state);
   if (retirement.phase === 'undo') return rollBack(tick, retirement, observation.inventory.value);
   if (instance?.ec2State !== 'running') return enterPhase(tick, retirement, 'undo');
   // An operator has put the instance back in service, so it receives requests again.
-  const isTakenBack = ['safe', 'drain'].includes(retirement.phase) && !isStandingBy(instance);
+  const isTakenBack = ['safe', 'drain'].includes(retirement.phase) && !isInOwnStandby(instance);
   const isStopping = retirement.phase === 'stop' && retirement.isAsked;
   const isKept = instance.kept !== undefined && !isStopping;
   if (isTakenBack || isKept) return enterPhase(tick, retirement, 'undo');
   const node = nodes.find(isSame(retirement));
   // The replacement waits while the member is suspect: it either recovers or is evicted.
   const isSuspect = node !== undefined && node.suspicion !== null && retirement.phase !== 'stop';
-  if (isSuspect) return watching(tick, state);
+  if (isSuspect) return idlePlan(tick, state);
   switch (retirement.phase) {
     case 'spare':
       return waitForSpare(tick, retirement, instance);
@@ -176,20 +176,23 @@ const continueReplacement = (tick: Tick, retirement: Retirement): Planned => {
   }
 };
 
-const waitForSpare = (tick: Tick, retirement: Retirement, instance: Instance): Planned => {
+const waitForSpare = (tick: Tick, retirement: GracefulReplacement, instance: Instance): Planned => {
   const { policy, state, observation } = tick;
-  const isOut = isStandingBy(instance);
+  const isOut = isInOwnStandby(instance);
   if (isOut && hasSpareJoined(tick, retirement)) return beginBackupSync(tick, retirement);
   if (observation.nowMs >= retirement.phaseSinceMs + policy.spareDeadlineMs)
     return enterPhase(tick, retirement, 'undo');
   return isOut || retirement.isAsked
-    ? watching(tick, state)
+    ? idlePlan(tick, state)
     : planAction(tick, state, retirement, { kind: 'enterStandby', target: targetOf(retirement) });
 };
 
 /** Whether a new member has joined, and the cluster has quorum without the member that is being replaced. */
-const hasSpareJoined = (tick: Tick, { instanceId: leaving, veterans }: Retirement): boolean =>
-  activeSide(tick.state).seats.some(
+const hasSpareJoined = (
+  tick: Tick,
+  { instanceId: leaving, veterans }: GracefulReplacement,
+): boolean =>
+  activeGroupState(tick.state).seats.some(
     ({ instanceId }) =>
       instanceId !== null &&
       !veterans.includes(instanceId) &&
@@ -197,38 +200,38 @@ const hasSpareJoined = (tick: Tick, { instanceId: leaving, veterans }: Retiremen
   ) && blocksQuorumLoss(tick, leaving).length === 0;
 
 /** Enters the `safe` phase. The spare's backups must be in sync before the member is stopped. */
-const beginBackupSync = (tick: Tick, retirement: Retirement): Planned => {
+const beginBackupSync = (tick: Tick, retirement: GracefulReplacement): Planned => {
   const { state, observation } = tick;
   const resync = { sinceMs: observation.nowMs, safeRounds: 0 };
   return enterPhase(
-    { ...tick, state: withSide(state, state.active, { resync }) },
+    { ...tick, state: withGroupState(state, state.active, { resync }) },
     retirement,
     'safe',
   );
 };
 
-const waitForBackups = (tick: Tick, retirement: Retirement): Planned => {
+const waitForBackups = (tick: Tick, retirement: GracefulReplacement): Planned => {
   const { policy, state, observation } = tick;
   const isLate = observation.nowMs >= retirement.phaseSinceMs + policy.safetyDeadlineMs;
-  if (activeSide(state).resync === null || (isLate && policy.prefer === 'mitigation')) {
+  if (activeGroupState(state).resync === null || (isLate && policy.prefer === 'mitigation')) {
     return enterPhase(tick, retirement, 'drain');
   }
-  return watching(tick, state);
+  return idlePlan(tick, state);
 };
 
-const drain = (tick: Tick, retirement: Retirement, instance: Instance): Planned => {
+const drain = (tick: Tick, retirement: GracefulReplacement, instance: Instance): Planned => {
   const { policy, state, observation } = tick;
   const isLate = observation.nowMs >= retirement.phaseSinceMs + policy.drainMs;
   return isLate || isDrained(instance)
     ? enterPhase(tick, retirement, 'stop')
-    : watching(tick, state);
+    : idlePlan(tick, state);
 };
 
 /**
  * Stops the member gracefully. If that fails or times out, the member is killed. If it succeeds, the eviction only has
  * to replace the instance.
  */
-const stop = (tick: Tick, retirement: Retirement): Planned => {
+const stop = (tick: Tick, retirement: GracefulReplacement): Planned => {
   const { policy, state, nodes, observation } = tick;
   const { nowMs, commands } = observation;
   const node = nodes.find(isSame(retirement));
@@ -240,11 +243,11 @@ const stop = (tick: Tick, retirement: Retirement): Planned => {
   if (node !== undefined && (isOut || isOver)) {
     const { orderId } = retirement;
     const how = { begunBy: 'retirement', orderId } as const;
-    if (isOut) return takeOver(tick, node, how);
+    if (isOut) return beginEvictionAfterStop(tick, node, how);
     const holds = blocksDestruction(tick, node.instanceId);
-    return holds.length > 0 ? holding(tick, state, holds) : beginEviction(tick, node, how);
+    return holds.length > 0 ? blockedPlan(tick, state, holds) : beginEviction(tick, node, how);
   }
-  if (retirement.isAsked) return watching(tick, state);
+  if (retirement.isAsked) return idlePlan(tick, state);
   return planAction(tick, state, retirement, {
     kind: 'stop',
     target: targetOf(retirement),
@@ -262,23 +265,27 @@ const GIVEN_UP =
   'given up: no spare took its place in time, or its instance has gone, is kept, or was put back in service';
 
 /** Rolls the replacement back, but only with an inventory that was read after the rollback began. */
-const rollBack = (tick: Tick, retirement: Retirement, inventory: Inventory): Planned => {
+const rollBack = (tick: Tick, retirement: GracefulReplacement, inventory: Inventory): Planned => {
   const { policy, state, observation } = tick;
   const { nowMs } = observation;
-  if (inventory.readAtMs <= retirement.phaseSinceMs) return watching(tick, state);
+  if (inventory.readAtMs <= retirement.phaseSinceMs) return idlePlan(tick, state);
   const instance = instanceIn(observation, retirement.instanceId);
-  if (instance !== undefined && isStandingBy(instance))
+  if (instance !== undefined && isInOwnStandby(instance))
     return returnToService(tick, retirement, instance);
   if (retirement.isAsked && inventory.desired > retirement.desired) {
     return restoreSize(tick, retirement, inventory);
   }
   const retireAfterMs = nowMs + policy.retireBackoffMs;
   const end = { status: 'refused', detail: GIVEN_UP, atMs: nowMs } as const;
-  const orders = withEnd(state.orders, retirement.orderId, end);
-  return watching(tick, { ...state, orders, retirement: null, retireAfterMs });
+  const orders = withCommandResult(state.orders, retirement.orderId, end);
+  return idlePlan(tick, { ...state, orders, retirement: null, retireAfterMs });
 };
 
-const returnToService = (tick: Tick, retirement: Retirement, instance: Instance): Planned => {
+const returnToService = (
+  tick: Tick,
+  retirement: GracefulReplacement,
+  instance: Instance,
+): Planned => {
   const { state, observation } = tick;
   const target = targetOf(retirement);
   // Auto Scaling does not check the health of instances in Standby, and would keep this one forever.
@@ -288,7 +295,7 @@ const returnToService = (tick: Tick, retirement: Retirement, instance: Instance)
   // The spare has joined after all: it came late, or the call to exit Standby was rejected.
   if (!retirement.isAsked && hasSpareJoined(tick, retirement))
     return beginBackupSync(tick, retirement);
-  if (!isDrained(instance) || !observation.inventory.ok) return watching(tick, state);
+  if (!isDrained(instance) || !observation.inventory.ok) return idlePlan(tick, state);
   const { desired } = retirement.isAsked ? retirement : observation.inventory.value;
   return planAction(
     tick,
@@ -302,7 +309,11 @@ const returnToService = (tick: Tick, retirement: Retirement, instance: Instance)
  * Restores the group's size. The spare is terminated by instance id: given only a lower desired capacity, Auto Scaling
  * would choose the instance itself, and might choose a healthy member.
  */
-const restoreSize = (tick: Tick, retirement: Retirement, inventory: Inventory): Planned => {
+const restoreSize = (
+  tick: Tick,
+  retirement: GracefulReplacement,
+  inventory: Inventory,
+): Planned => {
   const { state, cluster } = tick;
   const { desired, veterans } = retirement;
   const others = inventory.instances.filter((each) => !isLeaving(each));
@@ -315,7 +326,7 @@ const restoreSize = (tick: Tick, retirement: Retirement, inventory: Inventory): 
   if (spare !== undefined && others.length > desired) {
     const isMember = tick.nodes.find(isSame(spare))?.isResponsive === true;
     const holds = isMember ? blocksDestruction(tick, spare.instanceId) : [];
-    if (holds.length > 0) return holding(tick, state, holds);
+    if (holds.length > 0) return blockedPlan(tick, state, holds);
     return planAction(tick, state, retirement, {
       kind: 'replace',
       target: targetOf(spare),
@@ -329,23 +340,32 @@ const restoreSize = (tick: Tick, retirement: Retirement, inventory: Inventory): 
   });
 };
 
-const enterPhase = (tick: Tick, retirement: Retirement, phase: Retirement['phase']): Planned => {
+const enterPhase = (
+  tick: Tick,
+  retirement: GracefulReplacement,
+  phase: GracefulReplacement['phase'],
+): Planned => {
   const { state } = tick;
   const phaseSinceMs = tick.observation.nowMs;
   const next = { ...retirement, phase, phaseSinceMs, isAsked: false, commandId: null };
-  return watching(tick, { ...state, retirement: next });
+  return idlePlan(tick, { ...state, retirement: next });
 };
 
-const planAction = (tick: Tick, state: State, retirement: Retirement, each: Act): Planned => {
+const planAction = (
+  tick: Tick,
+  state: State,
+  retirement: GracefulReplacement,
+  each: Act,
+): Planned => {
   const reason = `replace ${retirement.instanceId} gracefully (${retirement.because})`;
-  return acting(tick, { ...state, retirement }, [each], reason);
+  return actionPlan(tick, { ...state, retirement }, [each], reason);
 };
 
 /** Records the outcome of a call. Every call of a graceful replacement is safe to repeat. */
-export const withRetirementOutcome = (
-  retirement: Retirement,
-  { kind, outcome, commandId }: ActOutcome,
-): Retirement => {
+export const withReplacementOutcome = (
+  retirement: GracefulReplacement,
+  { kind, outcome, commandId }: ActionOutcome,
+): GracefulReplacement => {
   if (kind === 'stop') {
     const isAsked = outcome === 'done';
     return { ...retirement, isAsked, commandId };

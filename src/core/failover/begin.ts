@@ -1,26 +1,31 @@
 /** Decides when a failover begins, and chooses the least costly recovery from a loss of quorum. */
 
 import {
-  type Hold,
-  heldBy,
-  holding,
+  blockedBy,
+  blockedPlan,
+  idlePlan,
   type Planned,
+  type SafetyBlock,
   type Situation,
   type Tick,
-  watching,
 } from '../acts.ts';
-import { processesToHold } from '../auto-scaling.ts';
+import { processesToSuspend } from '../auto-scaling.ts';
 import { inFlightOf, interrupted } from '../evictions.ts';
 import { HOST_ANSWER_MS, isNewProcess, reportCountsFromMs } from '../judge/host-reports.ts';
-import { isRepairable, lostSinceMs, onlyZoneSeen, SEATS_MIN } from '../judge/quorum-loss.ts';
+import {
+  isRepairable,
+  lostSinceMs,
+  MIN_MEMBERS_FOR_QUORUM,
+  onlyZoneSeen,
+} from '../judge/quorum-loss.ts';
 import { isOtherProcess } from '../judge/timers.ts';
 import {
   type Instance,
   inventoryOf,
+  isInOwnStandby,
   isSame,
-  isStandingBy,
   type Observation,
-  otherSide,
+  oppositeGroup,
   type TargetState,
 } from '../observation.ts';
 import { lastCopyRisk } from '../safety/last-copy.ts';
@@ -28,42 +33,42 @@ import { untagged } from '../safety/ownership.ts';
 import { failedRemedy } from '../safety/remedy.ts';
 import { blocksDuringRestart, graceEndOf } from '../safety/restart-grace.ts';
 import {
-  activeSide,
+  activeGroupState,
+  BLOCKING_CONDITIONS,
   type Diagnosis,
   evictionsOf,
   type Failover,
-  HURTING,
   hostOf,
-  isHeldBy,
-  majorityOf,
+  isSlotFilledFrom,
+  quorumOf,
   type State,
-  withEnd,
-  withSide,
+  withCommandResult,
+  withGroupState,
 } from '../state.ts';
 import { EVERY_SESSION, totalLoss } from './sessions.ts';
 import { withChange } from './undo.ts';
 
 /** Begins an automatic failover when quorum is lost and evictions cannot restore it; `null`: no failover is needed. */
-export const planLoss = (tick: Tick): Planned | null => {
+export const planQuorumLoss = (tick: Tick): Planned | null => {
   const { policy, state, observation } = tick;
   const sinceMs = lostSinceMs(tick);
   if (sinceMs === null) return null;
-  const way = wayOut(tick, 'loss');
+  const way = chooseRecoveryPath(tick, 'loss');
   const stall = blocksWhileStalled(tick, way);
-  if (stall.length > 0) return holding(tick, state, stall);
-  const { servedAtMs = -Infinity } = activeSide(state).loss ?? {};
+  if (stall.length > 0) return blockedPlan(tick, state, stall);
+  const { servedAtMs = -Infinity } = activeGroupState(state).loss ?? {};
   // The last serving member gets the same failure tolerance as the members that failed before it.
   const fromMs =
     way.path === 'repair' ? sinceMs : Math.max(sinceMs, servedAtMs + policy.silenceToleranceMs);
   const confirmedAtMs = fromMs + policy.confirmMs;
   if (observation.nowMs < confirmedAtMs) {
-    return holding(tick, state, [awaitingConfirmationBlock(way, confirmedAtMs)]);
+    return blockedPlan(tick, state, [awaitingConfirmationBlock(way, confirmedAtMs)]);
   }
   // A deadlocked member may pass the load balancer's check for ever. Minutes of agreement between the probers replace that source.
   if (tick.cluster.isStalled !== true && !isConfirmedByAws(tick))
-    return holding(tick, state, [UNCONFIRMED_BLOCK]);
+    return blockedPlan(tick, state, [UNCONFIRMED_BLOCK]);
   const zone = onlyZoneSeen(state, observation);
-  if (zone !== null) return holding(tick, state, [isolatedZoneBlock(zone)]);
+  if (zone !== null) return blockedPlan(tick, state, [isolatedZoneBlock(zone)]);
   if (way.path === 'repair') return null;
   const holds = [
     ...tick.holds,
@@ -73,25 +78,26 @@ export const planLoss = (tick: Tick): Planned | null => {
   ];
   const isUnread = way.against.some(({ rail }) => rail === 'I2');
   const waits = isUnread && observation.nowMs < confirmedAtMs + STANDBY_READ_RETRY_MS;
-  if (holds.length > 0 || waits) return holding(tick, state, [...holds, ...way.against]);
+  if (holds.length > 0 || waits) return blockedPlan(tick, state, [...holds, ...way.against]);
   return begin(tick, way, { begunBy: 'loss', isPlanned: false, orderId: null });
 };
 
 /** Records that the remaining members serve although they have no quorum. */
 export const withServing = (tick: Tick): Tick => {
   const { state, cluster, observation } = tick;
-  const { loss, seats } = activeSide(state);
-  const isServing = seats.length < SEATS_MIN ? cluster.core.length > 0 : isRepairable(tick);
+  const { loss, seats } = activeGroupState(state);
+  const isServing =
+    seats.length < MIN_MEMBERS_FOR_QUORUM ? cluster.core.length > 0 : isRepairable(tick);
   if (loss === null || !isServing) return tick;
   const served = { loss: { ...loss, servedAtMs: observation.nowMs } };
-  return { ...tick, state: withSide(state, state.active, served) };
+  return { ...tick, state: withGroupState(state, state.active, served) };
 };
 
 /**
  * A stalled cluster still has all its data, and usually waits for something that comes back. It is never rebuilt automatically. A
  * deadlock does not end by itself, so after `stallFailoverMs` the cluster fails over to a standby, which destroys nothing.
  */
-const blocksWhileStalled = (tick: Tick, way: Way): readonly Hold[] => {
+const blocksWhileStalled = (tick: Tick, way: RecoveryPath): readonly SafetyBlock[] => {
   const { policy, state, cluster, nodes, observation } = tick;
   if (cluster.isStalled !== true) return [];
   const stalled = nodes.filter(({ condition }) => condition === 'Stuck');
@@ -103,14 +109,15 @@ const blocksWhileStalled = (tick: Tick, way: Way): readonly Hold[] => {
   const why =
     futile ?? `${who}: look at a shared dependency, such as a database, or for a deadlock`;
   const rail = futile === undefined ? 'I13' : 'I14';
-  if (policy.failover !== 'act' || way.path !== 'move') return [heldBy(rail, why), ...way.against];
+  if (policy.failover !== 'act' || way.path !== 'move')
+    return [blockedBy(rail, why), ...way.against];
   const sinceMs = Math.max(
-    activeSide(state).loss?.sinceMs ?? 0,
+    activeGroupState(state).loss?.sinceMs ?? 0,
     Math.min(...stalled.map(({ suspicion }) => suspicion?.sinceMs ?? observation.nowMs)),
   );
   const untilMs = sinceMs + policy.stallFailoverMs;
   return observation.nowMs < untilMs
-    ? [heldBy(rail, `${why}. Quorate fails over unless the stall ends`, null, untilMs)]
+    ? [blockedBy(rail, `${why}. Quorate fails over unless the stall ends`, null, untilMs)]
     : [];
 };
 
@@ -126,7 +133,7 @@ const STANDBY_READ_RETRY_MS = 30_000;
 const isConfirmedByAws = ({ nodes, state, cluster: { core }, observation }: Tick): boolean => {
   const { inventory } = observation;
   if (!inventory.ok) return false;
-  const { seats } = activeSide(state);
+  const { seats } = activeGroupState(state);
   const { instances, unread = [] } = inventory.value;
   const isAlive = ({ instanceId, target }: Instance): boolean =>
     target === 'healthy' ||
@@ -152,7 +159,7 @@ const isConfirmedByAws = ({ nodes, state, cluster: { core }, observation }: Tick
 
 /** Quorate has recently killed the member in this slot. */
 const isEmptiedByQuorate = (state: State, seat: number): boolean => {
-  const { seats } = activeSide(state);
+  const { seats } = activeGroupState(state);
   const kill = state.kills.findLast((each) => each.seat === seat);
   // If every slot is empty, something other than Quorate has removed members too.
   return kill !== undefined && seats.some(({ instanceId }) => instanceId !== null);
@@ -170,53 +177,59 @@ const NOT_SERVING_CONDITIONS: readonly Diagnosis['condition'][] = [
 const UNHEALTHY_TARGET_STATES: readonly TargetState[] = ['unhealthy', 'draining', 'unused'];
 
 /** Announces the recovery path and its expected data loss while the loss of quorum is being confirmed. */
-const awaitingConfirmationBlock = ({ path, expected }: Way, untilMs: number): Hold => {
+const awaitingConfirmationBlock = (
+  { path, expected }: RecoveryPath,
+  untilMs: number,
+): SafetyBlock => {
   const reason = `quorum lost; a ${PATH_NAMES[path]} is needed unless it recovers (expected loss: ${expected})`;
-  return heldBy('I2', reason, null, untilMs);
+  return blockedBy('I2', reason, null, untilMs);
 };
 
-const UNCONFIRMED_BLOCK = heldBy(
+const UNCONFIRMED_BLOCK = blockedBy(
   'I2',
   'only the probers see the loss of quorum; EC2 and the load balancer report no failure. Fail over if requests fail: npx quorate failover --reason "..."',
 );
 
-const isolatedZoneBlock = (zone: string): Hold =>
-  heldBy(
+const isolatedZoneBlock = (zone: string): SafetyBlock =>
+  blockedBy(
     'I2',
     `only one prober reaches the healthy members, all in ${zone}, which may be cut off from the other zones. Fail over if requests fail: npx quorate failover --reason "..."`,
   );
 
-const approvalRequiredBlock = ({ path, expected }: Way): Hold =>
-  heldBy(
+const approvalRequiredBlock = ({ path, expected }: RecoveryPath): SafetyBlock =>
+  blockedBy(
     'I5',
     `a ${PATH_NAMES[path]} needs your approval, because the fleets file says failover: tell (expected loss: ${expected}): npx quorate failover --reason "..."`,
   );
 
 /** No failover begins while stopped and restarting members can restore quorum between them: operators start one after another. */
-const blocksWhileRestarting = (tick: Tick): readonly Hold[] => {
+const blocksWhileRestarting = (tick: Tick): readonly SafetyBlock[] => {
   const { state, cluster, nodes } = tick;
-  const { seats } = activeSide(state);
+  const { seats } = activeGroupState(state);
   const expected = nodes
     .filter((node) => seats.some(isSame(node)))
     .flatMap((node) => expectedBack(tick, node) ?? []);
-  if (expected.length + seats.filter(isHeldBy(cluster.core)).length < majorityOf(seats.length))
+  if (
+    expected.length + seats.filter(isSlotFilledFrom(cluster.core)).length <
+    quorumOf(seats.length)
+  )
     return [];
   const stopped = expected.filter(({ untilMs }) => untilMs === null);
   if (stopped.length > 0) {
     const reason = `the services of ${stopped.length} members were stopped on their hosts. Start them, or fail over: npx quorate failover --reason "..."`;
-    return [heldBy('I5', reason)];
+    return [blockedBy('I5', reason)];
   }
   const untilMs = Math.min(...expected.map((each) => each.untilMs ?? Infinity));
   return expected.length === 0
     ? []
-    : [heldBy('I15', `${expected.length} members may be restarting`, null, untilMs)];
+    : [blockedBy('I15', `${expected.length} members may be restarting`, null, untilMs)];
 };
 
 /** Until when a member is expected back; `untilMs: null` if an operator has stopped it. @returns `null` when it is not expected back */
-const expectedBack = (tick: Tick, node: Diagnosis): Pick<Hold, 'untilMs'> | null => {
+const expectedBack = (tick: Tick, node: Diagnosis): Pick<SafetyBlock, 'untilMs'> | null => {
   const [block] = blocksDuringRestart(tick, node);
   const { outage, report } = hostOf(tick.state, node.instanceId) ?? {};
-  const memory = activeSide(tick.state).nodes[node.instanceId];
+  const memory = activeGroupState(tick.state).nodes[node.instanceId];
   if (block === undefined || outage === undefined || memory === undefined) return null;
   if (block.untilMs === null) return block;
   // A host that loses power closes no port first.
@@ -231,22 +244,24 @@ const expectedBack = (tick: Tick, node: Diagnosis): Pick<Hold, 'untilMs'> | null
 const blocksDuringBackoff = (
   { failoverAfterMs }: State,
   { nowMs }: Observation,
-): readonly Hold[] =>
-  nowMs >= failoverAfterMs ? [] : [heldBy('I9', 'the last failover failed', null, failoverAfterMs)];
+): readonly SafetyBlock[] =>
+  nowMs >= failoverAfterMs
+    ? []
+    : [blockedBy('I9', 'the last failover failed', null, failoverAfterMs)];
 
-export interface Way {
+export interface RecoveryPath {
   readonly path: 'repair' | 'move' | 'rebuild';
   readonly because: string;
   /** The expected data loss, as text for operators. */
   readonly expected: string;
   /** Why the standby cannot be used; empty when it can be used or is not needed. */
-  readonly against: readonly Hold[];
+  readonly against: readonly SafetyBlock[];
 }
 
-export const wayOut = (situation: Situation, kind: 'loss' | 'order'): Way => {
+export const chooseRecoveryPath = (situation: Situation, kind: 'loss' | 'order'): RecoveryPath => {
   const { policy, cluster, observation } = situation;
   const isSeen = observation.inventory.ok;
-  const isLost = activeSide(situation.state).loss !== null;
+  const isLost = activeGroupState(situation.state).loss !== null;
   const expected =
     kind === 'loss' || isLost ? expectedLoss(situation, kind) : lossWithQuorum(situation);
   if (kind === 'loss' && isRepairable(situation)) {
@@ -268,7 +283,8 @@ const lossWithQuorum = (situation: Situation): string => {
   if (!policy.standby) return NO_LOSS;
   if (!policy.sessions) return NO_MAPS;
   const atRisk = nodes.filter(
-    (node) => HURTING.includes(node.condition) && lastCopyRisk(situation, node) !== null,
+    (node) =>
+      BLOCKING_CONDITIONS.includes(node.condition) && lastCopyRisk(situation, node) !== null,
   );
   return atRisk.length === 0
     ? NO_LOSS
@@ -276,7 +292,7 @@ const lossWithQuorum = (situation: Situation): string => {
 };
 
 const NO_MAPS = 'every session: the fleets file names no maps to replicate';
-const PATH_NAMES: Readonly<Record<Way['path'], string>> = {
+const PATH_NAMES: Readonly<Record<RecoveryPath['path'], string>> = {
   repair: 'replacement of the missing members',
   move: 'failover',
   rebuild: 'rebuild',
@@ -291,10 +307,10 @@ const REPAIRABLE =
 const blocksUsingStandby = (
   { policy, state, observation }: Situation,
   kind: 'loss' | 'order',
-): readonly Hold[] => {
+): readonly SafetyBlock[] => {
   if (!policy.standby) return [];
-  const holds: Hold[] = [];
-  const hold = (rail: Hold['rail'], reason: string, untilMs: number | null = null): void => {
+  const holds: SafetyBlock[] = [];
+  const hold = (rail: SafetyBlock['rail'], reason: string, untilMs: number | null = null): void => {
     holds.push({ rail, instanceId: null, reason, untilMs });
   };
   const { move, nowMs } = observation;
@@ -334,9 +350,9 @@ const blocksUsingStandby = (
 /** With one backup, a partition is lost when its owner and its backup both fail: the loss is the share of such pairs. */
 const expectedLoss = (situation: Situation, kind: 'loss' | 'order'): string => {
   const { policy, state, cluster } = situation;
-  const { seats } = activeSide(state);
+  const { seats } = activeGroupState(state);
   const all = seats.length;
-  const left = seats.filter(isHeldBy(cluster.core)).length;
+  const left = seats.filter(isSlotFilledFrom(cluster.core)).length;
   const gone = all - left;
   if (cluster.isStalled === true && policy.sessions && (kind === 'loss' || left === 0)) {
     return `up to ${Math.round((100 * gone) / all)} % of the sessions, which cannot be read from stalled members; the old group keeps running`;
@@ -350,13 +366,13 @@ const expectedLoss = (situation: Situation, kind: 'loss' | 'order'): string => {
 /** Creates the failover record, with a new fence number and the changes to roll back later. plan.ts continues from it. */
 export const begin = (
   tick: Tick,
-  way: Way,
+  way: RecoveryPath,
   asked: Pick<Failover, 'begunBy' | 'isPlanned' | 'isForced' | 'orderId'>,
 ): Planned => {
   const { policy, state, observation } = tick;
   const { nowMs } = observation;
   const path = way.path === 'move' ? 'move' : 'rebuild';
-  const to = path === 'move' ? otherSide(state.active) : state.active;
+  const to = path === 'move' ? oppositeGroup(state.active) : state.active;
   const bare: Failover = {
     fence: state.fence + 1,
     undoes: null,
@@ -374,25 +390,25 @@ export const begin = (
     courier: null,
     isolatedAtMs: 0,
   };
-  const still = [processesToHold(tick, bare.from)];
+  const still = [processesToSuspend(tick, bare.from)];
   if (path === 'move') {
     const standby = inventoryOf(tick, to);
     const { min, desired } = standby.ok ? standby.value : { min: 0, desired: 0 };
-    still.push(processesToHold(tick, to));
+    still.push(processesToSuspend(tick, to));
     still.push({ what: 'size', side: to, min, desired });
     if (policy.verifyBy === 'balancer') still.push({ what: 'preview', side: to });
   }
   const failover = withChange(bare, still);
   const end = { status: 'refused', detail: 'a failover took over', atMs: nowMs } as const;
-  const orders = withEnd(state.orders, inFlightOf(state)?.orderId ?? null, end);
+  const orders = withCommandResult(state.orders, inFlightOf(state)?.orderId ?? null, end);
   const evictions = interrupted(state);
-  return watching(tick, { ...state, fence: failover.fence, failover, evictions, orders });
+  return idlePlan(tick, { ...state, fence: failover.fence, failover, evictions, orders });
 };
 
 /** The size of the new cluster: the member slots without instances in Standby, or the desired capacity if larger. */
 const requiredSize = (state: State, { inventory }: Observation): number => {
-  const { length } = activeSide(state).seats;
+  const { length } = activeGroupState(state).seats;
   if (!inventory.ok) return length;
   const { desired, instances } = inventory.value;
-  return Math.max(length - instances.filter(isStandingBy).length, desired);
+  return Math.max(length - instances.filter(isInOwnStandby).length, desired);
 };

@@ -1,27 +1,35 @@
 /** The phase transitions of a failover: advance, roll back, fail back and finish. */
 
-import { type Act, acting, type Hold, heldBy, type Planned, type Tick, watching } from '../acts.ts';
+import {
+  type Act,
+  actionPlan,
+  blockedBy,
+  idlePlan,
+  type Planned,
+  type SafetyBlock,
+  type Tick,
+} from '../acts.ts';
 import { interrupted } from '../evictions.ts';
-import { otherSide, targetOf } from '../observation.ts';
+import { oppositeGroup, targetOf } from '../observation.ts';
 import { blocksDestruction, isForcedFailover } from '../safety/gate.ts';
 import {
   type Diagnosis,
   type Failover,
   type ForwardPhase,
   INITIAL_STATE,
-  onward,
   reasonToUndo,
   type State,
-  withEnd,
-  withSide,
+  toForwardPhase,
+  withCommandResult,
+  withGroupState,
 } from '../state.ts';
-import { isCarried, isRestoring, jobToUndo, reportOf } from './sessions.ts';
+import { isReplicationRequested, isRestoring, jobToUndo, reportOf } from './sessions.ts';
 import { restore, shrinkOneByOne, withRetainedGroup, withStale } from './undo.ts';
 
 const enterPhase = (tick: Tick, state: State, failover: Failover): Planned => {
   const phaseSinceMs = tick.observation.nowMs;
   // The next phase is checked immediately.
-  return watching(
+  return idlePlan(
     { ...tick, nextCheckAtMs: phaseSinceMs },
     { ...state, failover: { ...failover, phaseSinceMs } },
   );
@@ -32,7 +40,7 @@ export const nextPhase = (
   failover: Failover,
   phase: ForwardPhase,
   state: State = tick.state,
-): Planned => enterPhase(tick, state, onward(failover, phase));
+): Planned => enterPhase(tick, state, toForwardPhase(failover, phase));
 
 export const beginUndo = (
   tick: Tick,
@@ -52,35 +60,35 @@ export const beginUndo = (
     ...more,
     phase: 'undo',
     undoneFor,
-    changed: withStale(failover, isCarried(failover)),
+    changed: withStale(failover, isReplicationRequested(failover)),
   });
 };
 
-export const carryOut = (
+export const planFailoverActions = (
   tick: Tick,
   failover: Failover,
   acts: readonly Act[],
   reason: string,
 ): Planned => {
   const state = { ...tick.state, failover };
-  if (acts.length === 0) return watching(tick, state);
-  return acting(tick, state, acts, `failover: ${reason}`);
+  if (acts.length === 0) return idlePlan(tick, state);
+  return actionPlan(tick, state, acts, `failover: ${reason}`);
 };
 
 /** The gate's blocks for a member that a failover would remove. Without quorum, killing one stalled member cannot restore the cluster. */
 export const blocksInFailover = (
   tick: Tick,
   { instanceId, isResponsive }: Diagnosis,
-): readonly Hold[] => {
+): readonly SafetyBlock[] => {
   const blocks = blocksDestruction(tick, instanceId);
   const isSpared = isResponsive === true && !isForcedFailover(tick.state);
   return blocks.length === 0 && isSpared
-    ? [heldBy('I13', 'an automatic failover kills no responsive member', instanceId)]
+    ? [blockedBy('I13', 'an automatic failover kills no responsive member', instanceId)]
     : blocks;
 };
 
 /** The action that asks an unhealthy member's host to kill the process. */
-export const killing = (
+export const killActionFor = (
   { policy, observation: { nowMs } }: Tick,
   node: Diagnosis,
   { fence }: Failover,
@@ -101,15 +109,15 @@ export const planUndo = (tick: Tick, failover: Failover): Planned => {
     const shrinking = shrinkOneByOne(tick, failover, acts);
     const next = { ...tick, state: shrinking.state };
     const going = { ...failover, changed: left };
-    return carryOut(next, going, shrinking.acts, `rolling back its changes, ${why}`);
+    return planFailoverActions(next, going, shrinking.acts, `rolling back its changes, ${why}`);
   }
   const { nowMs } = observation;
   const againMs = nowMs + policy.failoverBackoffMs;
   const undone = failover.phase === 'undo' ? failover : null;
   const isUnwanted = failover.begunBy === 'loss' && (undone?.abortedFor ?? null) !== null;
-  const other = otherSide(state.active);
+  const other = oppositeGroup(state.active);
   const ended: State = {
-    ...withSide(state, other, INITIAL_STATE.sides[other]),
+    ...withGroupState(state, other, INITIAL_STATE.sides[other]),
     failover: null,
     // An operator may retry at once. After a failed automatic failover, the other path is tried first, and the same path
     // after a backoff. After an operator aborted one, none begins automatically during the backoff. A planned switchover
@@ -120,13 +128,13 @@ export const planUndo = (tick: Tick, failover: Failover): Planned => {
       undone !== null && (undone.path === 'rebuild' || isUnwanted)
         ? againMs
         : state.failoverAfterMs,
-    orders: withEnd(state.orders, failover.orderId, {
+    orders: withCommandResult(state.orders, failover.orderId, {
       status: undone === null ? 'done' : 'refused',
       detail: undone === null ? 'done' : `undone: ${undone.undoneFor}`,
       atMs: nowMs,
     }),
   };
-  return watching(tick, ended);
+  return idlePlan(tick, ended);
 };
 
 /** A phase gets at least one tick to act and one to see the result, even in a fleet that is probed once a minute. */
@@ -147,7 +155,7 @@ export const isLate = (
  */
 export const abort = (tick: Tick, failover: Failover, by: string): Planned | string => {
   const why = `aborted by ${by}`;
-  if (failover.phase === 'drain') return moveBack(tick, failover, why);
+  if (failover.phase === 'drain') return beginFailback(tick, failover, why);
   const isUndone =
     failover.phase === 'undo' && (!failover.isSwitchAsked || failover.abortedFor !== null);
   if (failover.phase === 'settle' || isUndone) return 'it is already being rolled back';
@@ -161,7 +169,7 @@ export const abort = (tick: Tick, failover: Failover, by: string): Planned | str
  * Begins a failback. The old cluster runs until it is retired, so a failback is an ordinary failover in the opposite
  * direction, which first replicates the new group's writes.
  */
-export const moveBack = (
+export const beginFailback = (
   tick: Tick,
   failover: Failover,
   why: string,
@@ -198,8 +206,8 @@ export const moveBack = (
     detail: `traffic is switched back: ${why}`,
     atMs: nowMs,
   } as const;
-  const orders = withEnd(state.orders, failover.orderId, end);
+  const orders = withCommandResult(state.orders, failover.orderId, end);
   // Sessions are copied back even if none was copied forward, because users have logged in since.
-  const phase = tick.policy.sessions || isCarried(failover) ? 'copy' : 'verify';
+  const phase = tick.policy.sessions || isReplicationRequested(failover) ? 'copy' : 'verify';
   return nextPhase(tick, back, phase, { ...state, fence, evictions: interrupted(state), orders });
 };

@@ -9,15 +9,15 @@
  * Until the switch, traffic stays on the old group, and a missed deadline can roll everything back. All traffic is
  * switched at once, because a session lives on one cluster only. Quorate never fails back automatically (I10).
  */
-import { type Act, holding, type MoveAct, type Planned, type Tick } from '../acts.ts';
+import { type Act, blockedPlan, type GroupAction, type Planned, type Tick } from '../acts.ts';
 import { diagnoseOtherSide } from '../judge/diagnose.ts';
 import {
-  type CourierReport,
   type Instance,
   inventoryOf,
   isDetached,
   isLeaving,
-  otherSide,
+  oppositeGroup,
+  type ReplicationReport,
   targetOf,
 } from '../observation.ts';
 import { harmProblems } from '../safety/ownership.ts';
@@ -27,48 +27,54 @@ import {
   type Failover,
   type FailoverPhase,
   type ForwardPhase,
-  majorityOf,
-  type SideDiagnosis,
+  type GroupDiagnosis,
+  quorumOf,
   type State,
-  withSide,
+  withGroupState,
 } from '../state.ts';
 import {
+  beginFailback,
   beginUndo,
   blocksInFailover,
-  carryOut,
   isLate,
-  killing,
-  moveBack,
+  killActionFor,
   nextPhase,
+  planFailoverActions,
   planUndo,
 } from './failover.ts';
-import { dismissAll, drain, retire } from './old-side.ts';
-import { isCarried, isLevel, reportOf, withCourier, withReport } from './sessions.ts';
+import { drain, retire, terminateLeftoverInstances } from './old-group.ts';
+import {
+  ensureReplication,
+  hasReplicationCaughtUp,
+  isReplicationRequested,
+  reportOf,
+  withReport,
+} from './sessions.ts';
 import { dropUnreachableUndo, suspendAgain, withChange } from './undo.ts';
 import {
   addPreviewRule,
   areUp,
-  asRescue,
+  describeFailedVerification,
+  escalateOnQuorumLoss,
   isAllGone,
   isVerified,
-  missingProof,
-  prepareForUsers,
-  reasonAgainstNewSide,
-  reasonToStay,
-  unjudgedWords,
+  prepareForTraffic,
+  reasonAgainstNewGroup,
+  reasonToCancel,
+  unknownMemberSuffix,
 } from './verify.ts';
 
 export const planMove = (given: Tick, known: Failover): Planned => {
   const { policy, state: before, observation } = given;
-  const other = otherSide(before.active);
+  const other = oppositeGroup(before.active);
   const seen = diagnoseOtherSide(policy, before, observation);
-  const state = seen === null ? before : withSide(before, other, seen.memory);
+  const state = seen === null ? before : withGroupState(before, other, seen.memory);
   const tick = { ...given, state };
-  const current = asRescue(tick, withReport(known, observation));
+  const current = escalateOnQuorumLoss(tick, withReport(known, observation));
   const { holds } = tick;
   if (holds.length > 0) {
     const { lastTickMs } = before.sides[other];
-    return holding(
+    return blockedPlan(
       tick,
       { ...state, failover: withoutBlockedTime(tick, current, lastTickMs) },
       holds,
@@ -77,7 +83,9 @@ export const planMove = (given: Tick, known: Failover): Planned => {
   const routed = afterSwitch(tick, current);
   if ('plan' in routed) return routed;
   const kept = CLEANUP_PHASES.includes(routed.phase) ? dropUnreachableUndo(tick, routed) : routed;
-  return kept === routed ? advancePhases(tick, kept, seen) : carryOut(tick, kept, [], '');
+  return kept === routed
+    ? advancePhases(tick, kept, seen)
+    : planFailoverActions(tick, kept, [], '');
 };
 
 const CLEANUP_PHASES: readonly FailoverPhase[] = ['retire', 'settle', 'undo'];
@@ -89,9 +97,9 @@ const ANNOUNCED_PHASES: readonly FailoverPhase[] = ['switch', 'undo'];
  * Advances through as many phases as this tick's observation allows. A completed phase leads to the next one at once; the
  * first phase that acts or has to wait ends the tick. All transitions are committed before any action runs.
  */
-const advancePhases = (tick: Tick, failover: Failover, seen: SideDiagnosis | null): Planned => {
-  const needless = reasonToStay(tick, failover);
-  const why = needless ?? reasonAgainstNewSide(tick, failover, seen);
+const advancePhases = (tick: Tick, failover: Failover, seen: GroupDiagnosis | null): Planned => {
+  const needless = reasonToCancel(tick, failover);
+  const why = needless ?? reasonAgainstNewGroup(tick, failover, seen);
   const planned =
     why === null
       ? PHASE_PLANNERS[failover.phase](tick, failover, seen)
@@ -132,7 +140,7 @@ const afterSwitch = (tick: Tick, failover: Failover): Failover | Planned => {
   const { phase, to, size } = failover;
   const isAsked = phase === 'undo' ? failover.isSwitchAsked : phase === 'switch';
   if (!isAsked) return failover;
-  if (routing?.ok !== true) return carryOut(tick, failover, [], '');
+  if (routing?.ok !== true) return planFailoverActions(tick, failover, [], '');
   const isThere = routing.value.side === to;
   const there = inventoryOf(tick, to);
   const isGoing = phase === 'undo' && there.ok && there.value.desired < size;
@@ -140,7 +148,7 @@ const afterSwitch = (tick: Tick, failover: Failover): Failover | Planned => {
   if (isThere && isSeen && !isGoing) return completeSwitch(tick, failover);
   if (phase === 'undo' && (isThere || routing.value.isHalf === true)) {
     const back = { kind: 'switch', side: failover.from } as const;
-    return carryOut(tick, failover, [back], 'routing traffic back to the old group');
+    return planFailoverActions(tick, failover, [back], 'routing traffic back to the old group');
   }
   return failover;
 };
@@ -161,7 +169,7 @@ const completeSwitch = (tick: Tick, failover: Failover): Planned => {
   const abortedFor = failover.phase === 'undo' ? failover.abortedFor : null;
   return abortedFor === null
     ? nextPhase(tick, next, 'drain', there)
-    : moveBack(tick, next, abortedFor, there);
+    : beginFailback(tick, next, abortedFor, there);
 };
 
 /**
@@ -169,11 +177,15 @@ const completeSwitch = (tick: Tick, failover: Failover): Planned => {
  * that quorum must be detected.
  */
 const withGroupsSwapped = (state: State): State => {
-  const active = otherSide(state.active);
+  const active = oppositeGroup(state.active);
   const seats = state.sides[active].core.map((instanceId, at) => ({ seat: at + 1, instanceId }));
   // These records all refer to members of the old group.
   const ended = { evictions: [], aside: [], retirement: null };
-  const { remedy: _remedy, retained: _retained, ...rest } = withSide(state, active, { seats });
+  const {
+    remedy: _remedy,
+    retained: _retained,
+    ...rest
+  } = withGroupState(state, active, { seats });
   return { ...rest, active, ...ended };
 };
 
@@ -185,7 +197,7 @@ const launch = (tick: Tick, failover: Failover): Planned => {
   if (!standby.ok) {
     return isLate(tick, failover, policy.launchDeadlineMs)
       ? beginUndo(tick, failover, `the standby cannot be read: ${standby.error}`)
-      : carryOut(tick, failover, [], '');
+      : planFailoverActions(tick, failover, [], '');
   }
   const { instances } = standby.value;
   // Instances from an earlier failover hold stale sessions, which would override the ones replicated now.
@@ -199,8 +211,9 @@ const launch = (tick: Tick, failover: Failover): Planned => {
   const staying = instances.filter((each) => !isLeaving(each));
   // Instances above the desired capacity that the group has kept are also left from an earlier failover.
   if (staying.length > standby.value.desired) {
-    const kept = dismissAll(to, standby.value, failover.phaseSinceMs);
-    if (kept.length > 0) return carryOut(...killUnhealthyEarly(tick, failover, kept), LEFT_OVER);
+    const kept = terminateLeftoverInstances(to, standby.value, failover.phaseSinceMs);
+    if (kept.length > 0)
+      return planFailoverActions(...killUnhealthyEarly(tick, failover, kept), LEFT_OVER);
   }
   const running = staying.filter(({ ec2State }) => ec2State === 'running').length;
   if ((running < size || leaving.length > 0) && isLate(tick, failover, policy.launchDeadlineMs)) {
@@ -209,13 +222,13 @@ const launch = (tick: Tick, failover: Failover): Planned => {
   }
   // A rejected action is retried, but does not delay a group that has all its instances.
   if (running >= size && leaving.length === 0) return nextPhase(tick, failover, 'form');
-  const acts: MoveAct[] = [...suspendAgain(tick, failover)];
+  const acts: GroupAction[] = [...suspendAgain(tick, failover)];
   if (standby.value.desired < size && leaving.length === 0) {
     const { inventory } = observation;
     const min = Math.min(size, inventory.ok ? inventory.value.min : size);
     acts.push({ kind: 'scale', side: to, min, desired: size });
   }
-  return carryOut(
+  return planFailoverActions(
     ...killUnhealthyEarly(tick, failover, acts),
     `launching ${size} instances in the standby group`,
   );
@@ -231,7 +244,7 @@ const shortageOf = ([first]: readonly Instance[]): string =>
 /**
  * All new members must list each other and no other member. At the deadline quorum is enough; the rest are evicted later.
  */
-const form = (tick: Tick, failover: Failover, seen: SideDiagnosis | null): Planned => {
+const form = (tick: Tick, failover: Failover, seen: GroupDiagnosis | null): Planned => {
   const { policy } = tick;
   const standby = inventoryOf(tick, failover.to);
   const leaving = (standby.ok ? standby.value.instances : []).filter(isLeaving);
@@ -241,19 +254,19 @@ const form = (tick: Tick, failover: Failover, seen: SideDiagnosis | null): Plann
   const lists = core.map((id) => seen?.memory.nodes[id]?.view?.length ?? 0);
   const isWhole = core.length >= failover.size && lists.every((count) => count === core.length);
   const isOver = isLate(tick, failover, policy.startupGraceMs);
-  if (isWhole || (isOver && core.length >= majorityOf(failover.size))) {
+  if (isWhole || (isOver && core.length >= quorumOf(failover.size))) {
     return nextPhase(tick, failover, afterForm(tick));
   }
   const done = `${core.length} of ${failover.size} members found each other`;
-  const ready = areUp(tick, failover, seen) ? prepareForUsers(tick, failover) : [];
+  const ready = areUp(tick, failover, seen) ? prepareForTraffic(tick, failover) : [];
   const acts = [...ready, ...suspendAgain(tick, failover)];
   return isOver
     ? beginUndo(
         tick,
         failover,
-        `the standby cluster does not form: ${done} after ${seconds(policy.startupGraceMs)}${unjudgedWords(seen)}`,
+        `the standby cluster does not form: ${done} after ${seconds(policy.startupGraceMs)}${unknownMemberSuffix(seen)}`,
       )
-    : carryOut(...killUnhealthyEarly(tick, failover, acts), done);
+    : planFailoverActions(...killUnhealthyEarly(tick, failover, acts), done);
 };
 
 /** Sessions are copied from readable members, or restored from a snapshot if there is none. */
@@ -274,13 +287,16 @@ const copy = (tick: Tick, failover: Failover): Planned => {
       ? nextPhase(tick, failover, 'verify')
       : beginUndo(tick, failover, why);
   }
-  return carryOut(...continueReplication(tick, failover), 'copying the sessions');
+  return planFailoverActions(...continueReplication(tick, failover), 'copying the sessions');
 };
 
 /** Keeps session replication running while the load balancer checks the new group's targets. */
-const continueReplication = (tick: Tick, before: Failover): ReturnType<typeof withCourier> => {
-  const [, failover, acts] = withCourier(tick, before);
-  return [tick, failover, [...prepareForUsers(tick, failover), ...acts]];
+const continueReplication = (
+  tick: Tick,
+  before: Failover,
+): ReturnType<typeof ensureReplication> => {
+  const [, failover, acts] = ensureReplication(tick, before);
+  return [tick, failover, [...prepareForTraffic(tick, failover), ...acts]];
 };
 
 const isolate = (tick: Tick, failover: Failover): Planned => {
@@ -288,11 +304,16 @@ const isolate = (tick: Tick, failover: Failover): Planned => {
   if (failover.isPlanned) return nextPhase(tick, failover, 'level');
   const isolated = killUnhealthy(tick, failover);
   if (isolated.acts.length > 0) {
-    return carryOut(tick, isolated.failover, isolated.acts, 'killing the unhealthy members');
+    return planFailoverActions(
+      tick,
+      isolated.failover,
+      isolated.acts,
+      'killing the unhealthy members',
+    );
   }
   return membersToKill(tick).length === 0 || isLate(tick, failover, 2 * policy.killDeadlineMs)
     ? nextPhase(tick, failover, 'level')
-    : carryOut(...continueReplication(tick, failover), 'copying the sessions');
+    : planFailoverActions(...continueReplication(tick, failover), 'copying the sessions');
 };
 
 /**
@@ -325,7 +346,7 @@ const killUnhealthy = (
   // The members stay registered: the load balancer checks them itself, and one that recovers gets requests again.
   const acts = membersToKill(tick)
     .filter((each) => harmProblems(inventory.value, each.instanceId).length === 0)
-    .map((each) => killing(tick, each, failover));
+    .map((each) => killActionFor(tick, each, failover));
   return { failover: acts.length === 0 ? failover : { ...failover, isolatedAtMs: nowMs }, acts };
 };
 
@@ -344,14 +365,14 @@ const membersToKill = (tick: Tick): readonly Diagnosis[] =>
 const catchUp = (tick: Tick, failover: Failover): Planned => {
   const { policy } = tick;
   if (isAllGone(tick)) return nextPhase(tick, failover, 'verify');
-  if (isLevel(tick, failover)) return nextPhase(tick, failover, 'verify');
+  if (hasReplicationCaughtUp(tick, failover)) return nextPhase(tick, failover, 'verify');
   if (isLate(tick, failover, policy.levelDeadlineMs)) {
     if (failover.begunBy === 'order') {
       return beginUndo(tick, failover, 'session replication did not catch up in time');
     }
     if (policy.prefer === 'mitigation') return nextPhase(tick, failover, 'verify');
   }
-  return carryOut(...continueReplication(tick, failover), 'copying the sessions');
+  return planFailoverActions(...continueReplication(tick, failover), 'copying the sessions');
 };
 
 /**
@@ -363,21 +384,21 @@ const restoreSnapshot = (tick: Tick, failover: Failover): Planned => {
   const report = reportOf(observation, failover);
   const isFailing = report?.phase === 'failed' && isLate(tick, failover, RESTORE_RETRY_MS);
   const limitMs = policy.prefer === 'data' ? policy.copyDeadlineMs : policy.levelDeadlineMs;
-  const isOver = report?.phase === 'ended' || isLevel(tick, failover);
+  const isOver = report?.phase === 'ended' || hasReplicationCaughtUp(tick, failover);
   if (isOver || isFailing || isLate(tick, failover, limitMs)) {
     const because = `${failover.because}; ${describeRestored(report)}`;
     return nextPhase(tick, { ...failover, because }, 'verify');
   }
-  const [, asked, acts] = withCourier(tick, failover, true);
+  const [, asked, acts] = ensureReplication(tick, failover, true);
   const all = [...addPreviewRule(tick, failover), ...acts];
-  return carryOut(tick, asked, all, 'restoring the latest session snapshot');
+  return planFailoverActions(tick, asked, all, 'restoring the latest session snapshot');
 };
 
 /** How long a failing restore is retried. A transient error clears within seconds, not minutes. */
 const RESTORE_RETRY_MS = 15_000;
 
 /** Describes what was restored and its age, for all later messages about this failover. */
-const describeRestored = (report: CourierReport | null): string =>
+const describeRestored = (report: ReplicationReport | null): string =>
   report === null
     ? 'the snapshot was not restored in time: session replication did not report'
     : `snapshot: ${report.moved} sessions restored, ${report.detail}`;
@@ -392,19 +413,19 @@ const verify = (tick: Tick, failover: Failover): Planned => {
     return nextPhase(tick, failover, 'switch');
   }
   if (isLate(tick, failover, policy.verifyDeadlineMs)) {
-    return beginUndo(tick, failover, missingProof(tick, failover));
+    return beginUndo(tick, failover, describeFailedVerification(tick, failover));
   }
-  const carried = isCarried(failover) ? continueReplication(tick, failover) : null;
-  return carryOut(
-    ...(carried ?? [tick, failover, prepareForUsers(tick, failover)]),
+  const carried = isReplicationRequested(failover) ? continueReplication(tick, failover) : null;
+  return planFailoverActions(
+    ...(carried ?? [tick, failover, prepareForTraffic(tick, failover)]),
     'verifying the new group',
   );
 };
 
 /** No member of the old group could be read before, and now one can. */
 const canStartReplicationLate = (tick: Tick, failover: Failover): boolean => {
-  const [, , acts] = withCourier(tick, failover);
-  return !isCarried(failover) && !isAllGone(tick) && acts.length > 0;
+  const [, , acts] = ensureReplication(tick, failover);
+  return !isReplicationRequested(failover) && !isAllGone(tick) && acts.length > 0;
 };
 
 /** The switch is requested only while the new group still passes verification. */
@@ -413,10 +434,10 @@ const switchOver = (tick: Tick, failover: Failover): Planned => {
     return beginUndo(tick, failover, 'the load balancer did not apply the change');
   }
   const acts = isVerified(tick, failover) ? [{ kind: 'switch', side: failover.to } as const] : [];
-  return carryOut(tick, failover, acts, 'routing all traffic to the new group');
+  return planFailoverActions(tick, failover, acts, 'routing all traffic to the new group');
 };
 
-type PhasePlanner = (tick: Tick, failover: Failover, seen: SideDiagnosis | null) => Planned;
+type PhasePlanner = (tick: Tick, failover: Failover, seen: GroupDiagnosis | null) => Planned;
 
 const PHASE_PLANNERS: Readonly<Record<FailoverPhase, PhasePlanner>> = {
   launch,

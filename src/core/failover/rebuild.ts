@@ -5,18 +5,18 @@
  *   replace -> (no failed member is left) -> form -> (quorum) -> settle: resume health checks
  *                                             | timeout: undo, and retry after a backoff
  */
-import { type Act, heldBy, holding, type Planned, type Tick } from '../acts.ts';
+import { type Act, blockedBy, blockedPlan, type Planned, type Tick } from '../acts.ts';
 import { graceOf } from '../judge/grace.ts';
 import { instanceIn, isLeaving, targetOf } from '../observation.ts';
 import { harmProblems } from '../safety/ownership.ts';
-import { activeSide, type Diagnosis, type Failover, isCurable } from '../state.ts';
+import { activeGroupState, clusterHasQuorum, type Diagnosis, type Failover } from '../state.ts';
 import {
   beginUndo,
   blocksInFailover,
-  carryOut,
   isLate,
-  killing,
+  killActionFor,
   nextPhase,
+  planFailoverActions,
   planUndo,
 } from './failover.ts';
 import { dropUnreachableUndo, suspendAgain } from './undo.ts';
@@ -25,17 +25,22 @@ export const planRebuild = (tick: Tick, failover: Failover): Planned => {
   const { policy, state, cluster, observation } = tick;
   const { nowMs, inventory } = observation;
   const { holds } = tick;
-  if (holds.length > 0) return holding(tick, state, holds);
-  const hasRecovered = isCurable(cluster);
+  if (holds.length > 0) return blockedPlan(tick, state, holds);
+  const hasRecovered = clusterHasQuorum(cluster);
   const suspensions = suspendAgain(tick, failover);
   if (failover.phase === 'replace') {
     if (hasRecovered) return nextPhase(tick, failover, 'settle');
     if (suspensions.length > 0 && !isLate(tick, failover, SUSPEND_DEADLINE_MS))
-      return carryOut(tick, failover, suspensions, 'suspending Auto Scaling health checks');
+      return planFailoverActions(
+        tick,
+        failover,
+        suspensions,
+        'suspending Auto Scaling health checks',
+      );
     const [actor] = inventory.ok ? inventory.value.otherActors : [];
     if (actor !== undefined && !isLate(tick, failover, policy.launchDeadlineMs)) {
       const reason = `the group is being changed from outside Quorate (${actor.detail})`;
-      return holding(tick, state, [heldBy('I5', reason)]);
+      return blockedPlan(tick, state, [blockedBy('I5', reason)]);
     }
     const judged = replaceableFailedMembers(tick).map((node) => ({
       node,
@@ -46,22 +51,22 @@ export const planRebuild = (tick: Tick, failover: Failover): Planned => {
     const restarting = judged.flatMap(({ blocks }) => blocks.filter(({ rail }) => rail === 'I15'));
     if (broken.length === 0)
       return restarting.length > 0
-        ? holding(tick, state, restarting)
+        ? blockedPlan(tick, state, restarting)
         : nextPhase(tick, failover, 'form');
     const acts = broken.flatMap((node) => removalActions(tick, node, failover));
     const names = broken.map(({ instanceId }) => instanceId).join(', ');
-    return carryOut(tick, failover, acts, `replacing ${names}`);
+    return planFailoverActions(tick, failover, acts, `replacing ${names}`);
   }
   if (failover.phase !== 'form') {
     const kept = dropUnreachableUndo(tick, failover);
-    return kept === failover ? planUndo(tick, kept) : carryOut(tick, kept, [], '');
+    return kept === failover ? planUndo(tick, kept) : planFailoverActions(tick, kept, [], '');
   }
   if (hasRecovered) return nextPhase(tick, failover, 'settle');
-  const graceMs = graceOf(policy, activeSide(state).boots);
+  const graceMs = graceOf(policy, activeGroupState(state).boots);
   const deadlineMs = failover.phaseSinceMs + policy.launchDeadlineMs + graceMs;
   return nowMs >= deadlineMs
     ? beginUndo(tick, failover, 'the new members did not reach quorum in time')
-    : carryOut(tick, failover, suspensions, 'suspending Auto Scaling health checks');
+    : planFailoverActions(tick, failover, suspensions, 'suspending Auto Scaling health checks');
 };
 
 /** After this long the rebuild goes on although Auto Scaling's processes could not be suspended: waiting would launch no instance. */
@@ -88,5 +93,5 @@ const removalActions = (tick: Tick, node: Diagnosis, failover: Failover): readon
   const target = targetOf(node);
   const replace: Act = { kind: 'replace', target, shrink: false };
   if (node.condition === 'Dead') return [replace];
-  return [{ kind: 'deregister', target }, killing(tick, node, failover), replace];
+  return [{ kind: 'deregister', target }, killActionFor(tick, node, failover), replace];
 };

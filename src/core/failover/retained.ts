@@ -3,49 +3,57 @@
  * running, with Auto Scaling's health checks suspended, until an operator retires it or scales it to zero.
  */
 import {
-  type Hold,
-  heldBy,
-  type MoveAct,
+  blockedBy,
+  type GroupAction,
+  idlePlan,
+  type MaintenanceActions,
   type Planned,
+  type SafetyBlock,
   type Tick,
-  type Upkeep,
-  watching,
 } from '../acts.ts';
 import { SUSPENDED_MS } from '../auto-scaling.ts';
-import { type Inventory, inventoryOf, isDetached, isSame, isSetAside } from '../observation.ts';
+import {
+  type Inventory,
+  inventoryOf,
+  isDetached,
+  isInForeignStandby,
+  isSame,
+} from '../observation.ts';
 import { blocksKept } from '../safety/operator-intent.ts';
 import { untagged } from '../safety/ownership.ts';
-import { type Retained, type State, withEnd } from '../state.ts';
-import { dismissAll, isEnded, LINGERING_MS } from './old-side.ts';
+import { type Retained, type State, withCommandResult } from '../state.ts';
+import { isEnded, SCALE_IN_WAIT_MS, terminateLeftoverInstances } from './old-group.ts';
 
-type RetainedUpkeep = Upkeep & Pick<Planned, 'state'>;
+type RetainedUpkeep = MaintenanceActions & Pick<Planned, 'state'>;
 
 /** Why the `retire` command cannot run now. */
-export const blocksRetiringGroup = (tick: Tick): readonly Hold[] => {
+export const blocksRetiringGroup = (tick: Tick): readonly SafetyBlock[] => {
   const { retained } = tick.state;
-  if (retained === undefined) return [heldBy('I1', 'no group was kept running after a failover')];
-  if (retained.retiring !== undefined) return [heldBy('I1', 'the group is being retired already')];
+  if (retained === undefined)
+    return [blockedBy('I1', 'no group was kept running after a failover')];
+  if (retained.retiring !== undefined)
+    return [blockedBy('I1', 'the group is being retired already')];
   return [...tick.holds, ...blocksChange(tick, retained)];
 };
 
-const blocksChange = (tick: Tick, { side }: Retained): readonly Hold[] => {
+const blocksChange = (tick: Tick, { side }: Retained): readonly SafetyBlock[] => {
   const group = inventoryOf(tick, side);
-  if (!group.ok) return [heldBy('I2', `the ${side} group cannot be read: ${group.error}`)];
-  if (!group.value.groupTagged) return [heldBy('I11', untagged(`the ${side} group`))];
+  if (!group.ok) return [blockedBy('I2', `the ${side} group cannot be read: ${group.error}`)];
+  if (!group.value.groupTagged) return [blockedBy('I11', untagged(`the ${side} group`))];
   return group.value.instances.flatMap(({ instanceId }) => blocksKept(group, instanceId));
 };
 
 export const beginRetiringGroup = (tick: Tick, orderId: string): Planned => {
   const { state, observation } = tick;
   const retiring = { orderId, sinceMs: observation.nowMs };
-  return watching(tick, {
+  return idlePlan(tick, {
     ...state,
     ...(state.retained && { retained: { ...state.retained, retiring } }),
   });
 };
 
 /** Renews the retained group's suspension, or retires the group. @param state includes what this tick has planned so far */
-export const keepRetained = (tick: Tick, state: State): RetainedUpkeep => {
+export const maintainRetainedGroup = (tick: Tick, state: State): RetainedUpkeep => {
   const { retained } = state;
   const idle = { state, acts: [], reason: '' };
   if (retained === undefined || tick.policy.mode === 'shadow') return idle;
@@ -78,7 +86,7 @@ export const keepRetained = (tick: Tick, state: State): RetainedUpkeep => {
   }
   if (!mayChange || retained.retiring === undefined) return idle;
   const holds = blocksChange(tick, retained);
-  const isLingering = nowMs - retained.retiring.sinceMs >= LINGERING_MS;
+  const isLingering = nowMs - retained.retiring.sinceMs >= SCALE_IN_WAIT_MS;
   const acts = holds.length > 0 ? [] : scaleInActions(group.value, retained, isLingering);
   return { state, acts, holds, reason: 'retires the retained group' };
 };
@@ -89,7 +97,7 @@ const isEmpty = ({ desired, instances }: Inventory, { standingBy }: Retained): b
     (each) =>
       isEnded(each) ||
       isDetached(each) ||
-      (isSetAside(each) && each.instanceId !== standingBy?.instanceId),
+      (isInForeignStandby(each) && each.instanceId !== standingBy?.instanceId),
   );
 
 /** @param isLingering instances that are still there have scale-in protection */
@@ -97,14 +105,14 @@ const scaleInActions = (
   group: Inventory,
   { side, standingBy }: Retained,
   isLingering: boolean,
-): readonly MoveAct[] => {
+): readonly GroupAction[] => {
   if (group.desired > 0 || group.min > 0) return [{ kind: 'scale', side, min: 0, desired: 0 }];
   const isLeft =
     standingBy !== undefined &&
-    group.instances.some((each) => isSame(standingBy)(each) && isSetAside(each));
+    group.instances.some((each) => isSame(standingBy)(each) && isInForeignStandby(each));
   return [
     ...(isLeft ? [{ kind: 'dismiss', side, node: standingBy } as const] : []),
-    ...(isLingering ? dismissAll(side, group) : []),
+    ...(isLingering ? terminateLeftoverInstances(side, group) : []),
   ];
 };
 
@@ -113,5 +121,8 @@ const withoutRetainedGroup = (
   { retained, ...state }: State,
 ): State => {
   const end = { status: 'done', detail: 'the group is retired', atMs: nowMs } as const;
-  return { ...state, orders: withEnd(state.orders, retained?.retiring?.orderId ?? null, end) };
+  return {
+    ...state,
+    orders: withCommandResult(state.orders, retained?.retiring?.orderId ?? null, end),
+  };
 };

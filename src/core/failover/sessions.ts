@@ -8,23 +8,23 @@
  */
 import {
   type Act,
-  type ActOutcome,
-  acting,
+  type ActionOutcome,
+  actionPlan,
   type Planned,
   type Situation,
   type Tick,
 } from '../acts.ts';
-import type { CourierReport, Observation, SideName, Target } from '../observation.ts';
+import type { GroupColor, Observation, ReplicationReport, Target } from '../observation.ts';
 import { seconds } from '../seconds.ts';
-import { type Failover, isUnderWay, type State, type VaultMemory } from '../state.ts';
+import { type Failover, isUnderWay, type SnapshotState, type State } from '../state.ts';
 
-export const reportOf = ({ move }: Observation, { fence }: Failover): CourierReport | null => {
+export const reportOf = ({ move }: Observation, { fence }: Failover): ReplicationReport | null => {
   const report = move?.courier.ok === true ? move.courier.value : null;
   return report?.job === fence ? report : null;
 };
 
 /** Replication, or a snapshot restore, was requested at some point in this failover. */
-export const isCarried = ({ changed }: Failover): boolean =>
+export const isReplicationRequested = ({ changed }: Failover): boolean =>
   changed.some(({ what }) => what === 'courier');
 
 /** The replication job that a failback reverses; `null` if there is none. */
@@ -48,7 +48,7 @@ const RESTART_DELAY_MS = 5_000;
  * Replication has caught up. Unreadable partitions must have been tried twice; in a planned switchover every partition
  * must have been read, because the old cluster is healthy.
  */
-export const isLevel = (
+export const hasReplicationCaughtUp = (
   { policy, observation }: Pick<Tick, 'policy' | 'observation'>,
   failover: Failover,
 ): boolean => {
@@ -91,13 +91,13 @@ const needsNewWorker = ({ policy, observation }: Tick, failover: Failover): bool
 };
 
 /** Records that a replication worker is requested in this tick. */
-export const withCourierAsked = (
+export const withReplicationRequested = (
   { observation }: Pick<Tick, 'observation'>,
   failover: Failover,
   more: { readonly isRestoring?: true } = {},
 ): Failover => ({
   ...failover,
-  changed: isCarried(failover)
+  changed: isReplicationRequested(failover)
     ? failover.changed
     : [...failover.changed, { what: 'courier', job: failover.fence, ...more }],
   courier: {
@@ -116,7 +116,7 @@ export const isRestoring = ({ changed }: Failover): boolean =>
  *
  * @param isFromVault restore a snapshot, because no member of the old group can be read
  */
-export const withCourier = (
+export const ensureReplication = (
   tick: Tick,
   before: Failover,
   isFromVault: boolean = isRestoring(before),
@@ -128,16 +128,19 @@ export const withCourier = (
   if (!needsNewWorker(tick, before) || to.length === 0) return [tick, before, []];
   const { to: side, fence: job, undoes } = before;
   if (isFromVault) {
-    const asked = withCourierAsked(tick, before, { isRestoring: true });
+    const asked = withReplicationRequested(tick, before, { isRestoring: true });
     return [tick, asked, [{ kind: 'restore', side, job, to }]];
   }
   if (from.length === 0) return [tick, before, []];
   const act = { kind: 'carry', side, job, from, to, undoes } as const;
-  return [tick, withCourierAsked(tick, before), [act]];
+  return [tick, withReplicationRequested(tick, before), [act]];
 };
 
 /** Records the outcome of an action that starts or ends replication. */
-export const withCourierOutcome = (failover: Failover, { kind, outcome }: ActOutcome): Failover => {
+export const withReplicationOutcome = (
+  failover: Failover,
+  { kind, outcome }: ActionOutcome,
+): Failover => {
   const { changed, courier } = failover;
   const isRefused = outcome !== 'done' && outcome !== 'unknown';
   // No worker was started, so the next tick starts one immediately.
@@ -153,7 +156,7 @@ export const withCourierOutcome = (failover: Failover, { kind, outcome }: ActOut
 };
 
 /** The healthy members of a group, and its stalled members, some of whose partitions may still respond. */
-const readableMembersOf = ({ sides }: State, side: SideName): readonly Target[] => {
+const readableMembersOf = ({ sides }: State, side: GroupColor): readonly Target[] => {
   const { core, nodes } = sides[side];
   const stalled = Object.keys(nodes).filter((id) => nodes[id]?.condition === 'Stuck');
   return [...new Set([...core, ...stalled])].flatMap((instanceId) => {
@@ -163,17 +166,17 @@ const readableMembersOf = ({ sides }: State, side: SideName): readonly Target[] 
 };
 
 /** Stores the latest snapshot report; an unreadable report changes nothing. `null`: the fleet takes no snapshots. */
-export const withVaultReport = (
-  before: VaultMemory | null,
+export const withSnapshotReport = (
+  before: SnapshotState | null,
   { vault }: Observation,
-): VaultMemory | null => {
+): SnapshotState | null => {
   if (vault === null) return null;
   if (!vault.ok) return before;
   return { askedAtMs: before?.askedAtMs ?? 0, word: vault.value };
 };
 
 /** The age of the latest snapshot; `null` if none is known. */
-export const vaultAgeMs = (vault: VaultMemory | null, nowMs: number): number | null => {
+export const latestSnapshotAgeMs = (vault: SnapshotState | null, nowMs: number): number | null => {
   const takenAtMs = vault?.word?.takenAtMs ?? null;
   return takenAtMs === null ? null : Math.max(0, nowMs - takenAtMs);
 };
@@ -183,7 +186,7 @@ export const EVERY_SESSION = 'every session: no member that holds one is left';
 /** Describes the expected data loss when no member is left, including the logouts that a snapshot would undo. */
 export const totalLoss = ({ policy: { vault }, state, observation }: Situation): string => {
   if (vault === null) return EVERY_SESSION;
-  const ageMs = vaultAgeMs(state.vault, observation.nowMs);
+  const ageMs = latestSnapshotAgeMs(state.vault, observation.nowMs);
   if (ageMs === null) return `${EVERY_SESSION}, and there is no snapshot`;
   const age = `the latest snapshot is ${seconds(ageMs)} old`;
   return ageMs > vault.maxAgeMs
@@ -198,7 +201,7 @@ const SNAPSHOT_RETRY_MS = 60_000;
  * Replaces an idle plan with a snapshot when one is due, the cluster is fully healthy and no safety rule blocks actions.
  * Every other plan is returned unchanged.
  */
-export const planGeneration = (tick: Tick, planned: Planned): Planned => {
+export const planSessionSnapshot = (tick: Tick, planned: Planned): Planned => {
   const { policy, cluster, observation } = tick;
   const { nowMs } = observation;
   const { state, plan } = planned;
@@ -210,12 +213,12 @@ export const planGeneration = (tick: Tick, planned: Planned): Planned => {
   if (nodes.length === 0 || holds.length > 0) return planned;
   const next = { ...state, vault: { word: state.vault?.word ?? null, askedAtMs: nowMs } };
   const act = { kind: 'keep', side: state.active, nodes } as const;
-  return acting(plan, next, [act], 'a session snapshot is due');
+  return actionPlan(plan, next, [act], 'a session snapshot is due');
 };
 
 const isSnapshotDue = (vault: Tick['policy']['vault'], state: State, nowMs: number): boolean => {
   if (vault === null) return false;
-  const ageMs = vaultAgeMs(state.vault, nowMs);
+  const ageMs = latestSnapshotAgeMs(state.vault, nowMs);
   const restMs = Math.min(vault.everyMs, SNAPSHOT_RETRY_MS);
   return (
     (ageMs === null || ageMs >= vault.everyMs) && nowMs - (state.vault?.askedAtMs ?? 0) >= restMs

@@ -2,28 +2,28 @@
  * What a failover has changed, and how each change is undone. A change is recorded before it is made, and removed from the record only
  * when AWS shows the earlier state again (I8).
  */
-import type { MoveAct, Tick } from '../acts.ts';
-import { type Processes, resuming, threatenedOn } from '../auto-scaling.ts';
+import type { GroupAction, Tick } from '../acts.ts';
+import { actionsToResume, membersAtRiskOnResume, type Processes } from '../auto-scaling.ts';
 import {
+  type GroupColor,
   type Inventory,
   inventoryOf,
   isDetached,
-  isSetAside,
+  isInForeignStandby,
   type Observation,
-  type SideName,
 } from '../observation.ts';
 import {
-  activeSide,
-  type Changed,
+  activeGroupState,
   type Failover,
+  type FailoverChange,
   listedOn,
   type State,
-  withSide,
+  withGroupState,
 } from '../state.ts';
 
 /** Suspends the recorded Auto Scaling processes, on every tick until AWS shows them as suspended. */
-export const suspendAgain = (tick: Tick, { changed }: Failover): readonly MoveAct[] =>
-  changed.flatMap((entry): MoveAct[] => {
+export const suspendAgain = (tick: Tick, { changed }: Failover): readonly GroupAction[] =>
+  changed.flatMap((entry): GroupAction[] => {
     if (entry.what !== 'processes') return [];
     const inventory = inventoryOf(tick, entry.side);
     const isSuspended =
@@ -35,14 +35,14 @@ export const suspendAgain = (tick: Tick, { changed }: Failover): readonly MoveAc
  * Whether AWS shows the earlier state. An unreadable state does not count as restored, nor does one that was read before the last
  * change could have been made.
  */
-const isRestored = (tick: Tick, failover: Failover, entry: Changed): boolean => {
+const isRestored = (tick: Tick, failover: Failover, entry: FailoverChange): boolean => {
   switch (entry.what) {
     case 'preview': {
       const { routing } = tick.observation.move ?? {};
       return routing?.ok === true && routing.value.preview === null;
     }
     case 'courier':
-      return isCourierOver(tick.observation, failover);
+      return isReplicationOver(tick.observation, failover);
     case 'processes':
     case 'size':
     case 'standby': {
@@ -54,7 +54,7 @@ const isRestored = (tick: Tick, failover: Failover, entry: Changed): boolean => 
 };
 
 const isAsBefore = (
-  entry: Extract<Changed, { what: 'processes' | 'size' | 'standby' }>,
+  entry: Extract<FailoverChange, { what: 'processes' | 'size' | 'standby' }>,
   { suspended, min, desired, instances }: Inventory,
 ): boolean => {
   switch (entry.what) {
@@ -67,7 +67,7 @@ const isAsBefore = (
         : min === entry.min && desired === entry.desired;
     case 'standby':
       return !instances.some(
-        (each) => each.instanceId === entry.node.instanceId && isSetAside(each),
+        (each) => each.instanceId === entry.node.instanceId && isInForeignStandby(each),
       );
   }
 };
@@ -76,7 +76,7 @@ const isAsBefore = (
  * Replication is over: the worker reported its end or has long been silent, or no worker is running and a late one will
  * find the job marked as ended. A worker takes seconds to start, so a missing report does not prove that it never will.
  */
-export const isCourierOver = ({ move, nowMs }: Observation, failover: Failover): boolean => {
+export const isReplicationOver = ({ move, nowMs }: Observation, failover: Failover): boolean => {
   if (move === null || !move.courier.ok) return false;
   const report = move.courier.value?.job === failover.fence ? move.courier.value : null;
   if (report?.phase === 'ended') return true;
@@ -94,7 +94,10 @@ const isToldToEnd = ({ changed }: Failover): boolean =>
 /** The replication worker reports every second, so after a minute of silence it is considered gone. */
 const WORKER_GONE_MS = 60_000;
 
-const rollbackAction = (entry: Exclude<Changed, Processes>, { to }: Failover): MoveAct => {
+const rollbackAction = (
+  entry: Exclude<FailoverChange, Processes>,
+  { to }: Failover,
+): GroupAction => {
   switch (entry.what) {
     case 'size': {
       const { min, desired } = entry.isStale === true ? { min: 0, desired: 0 } : entry;
@@ -113,7 +116,7 @@ const rollbackAction = (entry: Exclude<Changed, Processes>, { to }: Failover): M
 export const restore = (
   tick: Tick,
   failover: Failover,
-): { readonly left: readonly Changed[]; readonly acts: readonly MoveAct[] } => {
+): { readonly left: readonly FailoverChange[]; readonly acts: readonly GroupAction[] } => {
   const left = failover.changed.flatMap((entry) =>
     isRestored(tick, failover, entry) ? followUpChanges(entry) : [entry],
   );
@@ -121,14 +124,14 @@ export const restore = (
     .toReversed()
     .flatMap((entry) =>
       entry.what === 'processes'
-        ? resuming(tick, entry, failover.phaseSinceMs)
+        ? actionsToResume(tick, entry, failover.phaseSinceMs)
         : [rollbackAction(entry, failover)],
     );
   return { left, acts };
 };
 
 /** A stale standby is first scaled to zero; its original size then remains to be restored. */
-const followUpChanges = (entry: Changed): readonly Changed[] => {
+const followUpChanges = (entry: FailoverChange): readonly FailoverChange[] => {
   if (entry.what !== 'size' || entry.isStale !== true) return [];
   const { what, side, min, desired } = entry;
   return [{ what, side, min, desired }];
@@ -149,7 +152,7 @@ export const withStale = ({ changed, to }: Failover, isCarried: boolean): Failov
 export const withRetainedGroup = (
   { state, observation }: Tick,
   failover: Failover,
-  side: SideName,
+  side: GroupColor,
 ): { readonly state: State; readonly failover: Failover } => {
   const there = failover.changed.filter(
     (entry) => (entry.what === 'processes' || entry.what === 'standby') && entry.side === side,
@@ -170,7 +173,10 @@ export const withRetainedGroup = (
   };
 };
 
-export const withChange = (failover: Failover, more: readonly (Changed | null)[]): Failover => ({
+export const withChange = (
+  failover: Failover,
+  more: readonly (FailoverChange | null)[],
+): Failover => ({
   ...failover,
   changed: [...failover.changed, ...more.filter((each) => each !== null)],
 });
@@ -187,7 +193,8 @@ const ROLLBACK_TIMEOUT_MS = 900_000;
  * @returns the same object while nothing is abandoned
  */
 export const dropUnreachableUndo = (tick: Tick, failover: Failover): Failover => {
-  const isLost = (entry: Changed): boolean => reasonToAbandon(tick, failover, entry) !== null;
+  const isLost = (entry: FailoverChange): boolean =>
+    reasonToAbandon(tick, failover, entry) !== null;
   const [lost] = failover.changed.filter(isLost);
   if (lost === undefined || !('side' in lost)) return failover;
   const why = reasonToAbandon(tick, failover, lost) ?? '';
@@ -199,14 +206,14 @@ export const dropUnreachableUndo = (tick: Tick, failover: Failover): Failover =>
 };
 
 /** The active group is never abandoned for being unreadable: without its inventory no action is taken at all (I2). */
-const reasonToAbandon = (tick: Tick, failover: Failover, entry: Changed): string | null => {
+const reasonToAbandon = (tick: Tick, failover: Failover, entry: FailoverChange): string | null => {
   if (entry.what === 'preview' || entry.what === 'courier') return null;
   const { state, observation } = tick;
   const { phaseSinceMs } = failover;
   const { side } = entry;
   const inventory = inventoryOf(tick, side);
   if (entry.what === 'processes' && observation.nowMs - phaseSinceMs >= ROLLBACK_TIMEOUT_MS) {
-    const [marked] = threatenedOn(tick, entry).marked;
+    const [marked] = membersAtRiskOnResume(tick, entry).marked;
     if (marked !== undefined) {
       return `Auto Scaling would replace ${marked.instanceId}, which is healthy but cannot be marked Healthy`;
     }
@@ -226,13 +233,17 @@ const reasonToAbandon = (tick: Tick, failover: Failover, entry: Changed): string
 export const shrinkOneByOne = (
   tick: Tick,
   { path, from, to }: Failover,
-  acts: readonly MoveAct[],
-): { readonly acts: readonly MoveAct[]; readonly state: State } => {
+  acts: readonly GroupAction[],
+): { readonly acts: readonly GroupAction[]; readonly state: State } => {
   const { policy, state, observation } = tick;
-  const { resync } = activeSide(state);
+  const { resync } = activeGroupState(state);
   const standby = inventoryOf(tick, to);
   const isMove = path === 'move' && state.active === from;
-  if (!isMove || !standby.ok || listedOn(activeSide(state), standby.value.instances) === undefined)
+  if (
+    !isMove ||
+    !standby.ok ||
+    listedOn(activeGroupState(state), standby.value.instances) === undefined
+  )
     return { acts, state };
   const { desired, instances } = standby.value;
   const isSafe =
@@ -242,11 +253,11 @@ export const shrinkOneByOne = (
   const isNext = isSafe && instances.length <= desired;
   const others = acts.filter((act) => !(act.kind === 'scale' && act.side === to));
   if (!isNext) return { acts: others, state };
-  const smaller: readonly MoveAct[] = acts.flatMap((act) =>
+  const smaller: readonly GroupAction[] = acts.flatMap((act) =>
     act.kind === 'scale' && act.side === to
       ? [{ ...act, desired: Math.max(act.desired, desired - 1) }]
       : [],
   );
   const waiting = { resync: { sinceMs: observation.nowMs, safeRounds: 0 } };
-  return { acts: [...smaller, ...others], state: withSide(state, state.active, waiting) };
+  return { acts: [...smaller, ...others], state: withGroupState(state, state.active, waiting) };
 };

@@ -1,6 +1,6 @@
 /** Verifies the new group before traffic is switched to it (I10): it serves requests, and its sessions are up to date. */
 
-import type { MoveAct, Situation, Tick } from '../acts.ts';
+import type { GroupAction, Situation, Tick } from '../acts.ts';
 import { lostSinceMs } from '../judge/quorum-loss.ts';
 import {
   failingApplications,
@@ -13,22 +13,22 @@ import {
 } from '../observation.ts';
 import { ownershipProblems } from '../safety/ownership.ts';
 import {
-  activeSide,
+  activeGroupState,
+  clusterHasQuorum,
   type Failover,
   type FailoverPhase,
-  isCurable,
+  type GroupDiagnosis,
   isEvictable,
   listedOn,
-  majorityOf,
   PREPARING_PHASES,
-  type SideDiagnosis,
+  quorumOf,
 } from '../state.ts';
-import { isCarried, isLevel } from './sessions.ts';
+import { hasReplicationCaughtUp, isReplicationRequested } from './sessions.ts';
 
 const PHASES_BEFORE_SWITCH: readonly FailoverPhase[] = ['launch', ...PREPARING_PHASES];
 
 /** A planned switchover becomes an emergency failover if the cluster loses quorum in the meantime. */
-export const asRescue = (tick: Tick, failover: Failover): Failover => {
+export const escalateOnQuorumLoss = (tick: Tick, failover: Failover): Failover => {
   const { nowMs } = tick.observation;
   const { condition, because: how } = tick.cluster;
   if (!failover.isPlanned || !PHASES_BEFORE_SWITCH.includes(failover.phase)) return failover;
@@ -43,7 +43,7 @@ export const asRescue = (tick: Tick, failover: Failover): Failover => {
 };
 
 /** Why the failover should be cancelled before the switch, for a reason that is not the standby's fault. */
-export const reasonToStay = (
+export const reasonToCancel = (
   tick: Tick,
   { begunBy, isPlanned, phase }: Failover,
 ): string | null => {
@@ -54,10 +54,10 @@ export const reasonToStay = (
 };
 
 /** Why the new group must not get the traffic; `null` if no problem is known. */
-export const reasonAgainstNewSide = (
+export const reasonAgainstNewGroup = (
   tick: Tick,
   { phase, size }: Failover,
-  seen: SideDiagnosis | null,
+  seen: GroupDiagnosis | null,
 ): string | null => {
   if (!PHASES_BEFORE_SWITCH.includes(phase) || seen === null) return null;
   return (
@@ -71,13 +71,13 @@ export const reasonAgainstNewSide = (
  */
 const pendingEvictionReason = ({ nodes, cluster, observation }: Tick): string | null => {
   const sick = nodes.find((node) => isEvictable(node, observation.nowMs));
-  return sick === undefined || !isCurable(cluster)
+  return sick === undefined || !clusterHasQuorum(cluster)
     ? null
     : `${sick.instanceId} is ${sick.condition} and is evicted first: try again when the cluster has recovered`;
 };
 
-const mixedWithOldCluster = ({ state, observation }: Tick, seen: SideDiagnosis): string | null => {
-  const old = activeSide(state);
+const mixedWithOldCluster = ({ state, observation }: Tick, seen: GroupDiagnosis): string | null => {
+  const old = activeGroupState(state);
   const standby = observation.move?.other?.inventory;
   const address =
     listedOn(seen.memory, Object.values(old.nodes)) ??
@@ -96,23 +96,23 @@ const DISCOVERY_HINT = ': look at their discovery, their cluster name, and what 
 const JOIN_TIMEOUT_MS = 30_000;
 
 /** A message suffix that names the first member of unknown health, since the cluster may have formed unseen; else empty. */
-export const unjudgedWords = (seen: SideDiagnosis | null): string => {
+export const unknownMemberSuffix = (seen: GroupDiagnosis | null): string => {
   const node = seen?.nodes.find(({ condition }) => condition === 'Unknown');
   return node === undefined ? '' : `: ${node.instanceId} ${node.because}`;
 };
 
 const failsToForm = (
   { observation: { nowMs } }: Tick,
-  seen: SideDiagnosis,
+  seen: GroupDiagnosis,
   size: number,
 ): string | null => {
   const { memory, cluster } = seen;
   const working = Object.values(memory.nodes).filter(
     ({ worksSinceMs }) => worksSinceMs !== null && nowMs - worksSinceMs >= JOIN_TIMEOUT_MS,
   );
-  return working.length < size || cluster.core.length >= majorityOf(size)
+  return working.length < size || cluster.core.length >= quorumOf(size)
     ? null
-    : `the standby cluster does not form: its ${size} members respond, but do not find each other${unjudgedWords(seen) || DISCOVERY_HINT}`;
+    : `the standby cluster does not form: its ${size} members respond, but do not find each other${unknownMemberSuffix(seen) || DISCOVERY_HINT}`;
 };
 
 /**
@@ -123,10 +123,10 @@ const failsToForm = (
 const dismissIslands = (
   { state, observation }: Tick,
   { to, size }: Failover,
-): readonly MoveAct[] => {
+): readonly GroupAction[] => {
   const standby = inventoryOf({ state, observation }, to);
   const side = state.sides[to];
-  if (!standby.ok || side.core.length < majorityOf(size)) return [];
+  if (!standby.ok || side.core.length < quorumOf(size)) return [];
   return standby.value.instances
     .filter((instance) => {
       const { instanceId } = instance;
@@ -152,13 +152,13 @@ const dismissIslands = (
 export const addPreviewRule = (
   { policy, observation: { move } }: Tick,
   { to }: Failover,
-): readonly MoveAct[] =>
+): readonly GroupAction[] =>
   policy.verifyBy === 'balancer' && move?.routing.ok === true && move.routing.value.preview !== to
     ? [{ kind: 'preview', side: to }]
     : [];
 
 /** Prepares the new group for traffic: starts the load balancer's checks, and replaces members that have not joined. */
-export const prepareForUsers = (tick: Tick, failover: Failover): readonly MoveAct[] => [
+export const prepareForTraffic = (tick: Tick, failover: Failover): readonly GroupAction[] => [
   ...addPreviewRule(tick, failover),
   ...dismissIslands(tick, failover),
 ];
@@ -167,7 +167,7 @@ export const prepareForUsers = (tick: Tick, failover: Failover): readonly MoveAc
 export const areUp = (
   { observation: { move } }: Tick,
   { size }: Failover,
-  seen: SideDiagnosis | null,
+  seen: GroupDiagnosis | null,
 ): boolean => {
   const failing = failingApplications(move?.other?.rounds ?? []);
   const up = Object.entries(seen?.memory.nodes ?? {}).filter(
@@ -186,17 +186,18 @@ export const isVerified = (tick: Tick, failover: Failover): boolean => {
     policy.verifyBy === 'balancer' ? respondsThroughBalancer(tick, failover) : true;
   // With `prefer: mitigation` after a loss of quorum, or with no readable member left, replication is not awaited.
   const mayLag = (failover.begunBy === 'loss' && policy.prefer === 'mitigation') || isAllGone(tick);
-  const isUpToDate = mayLag || !isCarried(failover) || isLevel(tick, failover);
+  const isUpToDate =
+    mayLag || !isReplicationRequested(failover) || hasReplicationCaughtUp(tick, failover);
   const well = healthyNewMembers(tick, failover);
   // Every healthy target gets traffic, so a healthy member outside the majority partition would be a second cluster.
   const { core } = state.sides[failover.to];
   const isOneCluster = well.every((id) => core.includes(id));
-  const isEnough = isOneCluster && well.length >= majorityOf(failover.size);
+  const isEnough = isOneCluster && well.length >= quorumOf(failover.size);
   return isAnswering && isEnough && isUpToDate;
 };
 
 /** Describes for operators why verification failed. */
-export const missingProof = (tick: Tick, failover: Failover): string => {
+export const describeFailedVerification = (tick: Tick, failover: Failover): string => {
   if (tick.policy.verifyBy === 'nodes') {
     const count = `${healthyNewMembers(tick, failover).length} of ${failover.size} nodes answer well`;
     return `the nodes of the new group do not answer, or session replication is behind: ${count}`;
@@ -247,7 +248,7 @@ const passesApplicationCheck = (rounds: readonly Round[], instanceId: string): b
 
 /** No member of the old group can be read any more, for certain. A single failed probe round is not enough. */
 export const isAllGone = ({ cluster, state }: Situation): boolean => {
-  const { loss, nodes } = activeSide(state);
+  const { loss, nodes } = activeGroupState(state);
   const isPartlyStalled = Object.values(nodes).some(({ streaks }) =>
     Object.values(streaks).some(({ stall }) => stall?.allMs === null && stall.seenAtMs !== null),
   );

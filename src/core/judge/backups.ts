@@ -7,7 +7,7 @@
  */
 import type { Address, InstanceId, Observation, Round } from '../observation.ts';
 import type { Policy } from '../policy.ts';
-import type { Backups, NodeMemory, Resync, SideMemory } from '../side.ts';
+import type { Backups, GroupState, MemberState, Resync } from '../side.ts';
 import { findingsOf } from './round.ts';
 
 /** Two rounds are required, because a single round may fall between two migrations. */
@@ -24,17 +24,17 @@ type Member = Backups['members'][number];
  * The cluster as this tick sees it. `core` is the majority partition, and `listed` the addresses that its members list.
  */
 interface Membership {
-  readonly nodes: SideMemory['nodes'];
+  readonly nodes: GroupState['nodes'];
   readonly core: readonly InstanceId[];
   readonly listed: ReadonlySet<Address>;
 }
 
 export const backupsAfter = (
   policy: Policy,
-  before: SideMemory,
+  before: GroupState,
   now: Membership,
   observation: Observation,
-): Pick<SideMemory, 'backups' | 'resync'> => {
+): Pick<GroupState, 'backups' | 'resync'> => {
   const { nowMs, startedAtMs } = observation;
   const isGap =
     before.cluster === 'Blind' || Math.abs(startedAtMs - before.lastTickMs) > policy.blindGapMs;
@@ -57,13 +57,13 @@ const UNKNOWN: Backups = {
   watchedSinceMs: 0,
 };
 
-export const backupsOf = ({ backups = UNKNOWN }: SideMemory): Backups => backups;
+export const backupsOf = ({ backups = UNKNOWN }: GroupState): Backups => backups;
 
 /** The node at an address. EC2 reuses addresses, so the newest one counts. */
 export const nodeAt = (
-  nodes: SideMemory['nodes'],
+  nodes: GroupState['nodes'],
   address: Address,
-): readonly [InstanceId, NodeMemory] | undefined =>
+): readonly [InstanceId, MemberState] | undefined =>
   Object.entries(nodes)
     .filter(([, node]) => node.address === address)
     .sort(([, a], [, b]) => b.firstSeenMs - a.firstSeenMs)[0];
@@ -97,7 +97,7 @@ const withChanges = (backups: Backups, listed: readonly Member[], nowMs: number)
 
 const withAnswers = (
   backups: Backups,
-  { nodes, core, listed, resync }: Membership & Pick<SideMemory, 'resync'>,
+  { nodes, core, listed, resync }: Membership & Pick<GroupState, 'resync'>,
   { rounds, nowMs }: Observation,
 ): Backups => {
   if (backups.askingSinceMs === null) return backups;
@@ -128,7 +128,7 @@ const withAnswers = (
 const confirmed = (
   backups: Backups,
   listed: readonly Member[],
-  nodes: SideMemory['nodes'],
+  nodes: GroupState['nodes'],
 ): Backups => {
   const [lost, ...more] = missingFrom(listed, backups.members);
   const alone = lost === undefined || more.length > 0 ? undefined : nodeAt(nodes, lost.address);
@@ -140,11 +140,11 @@ const confirmed = (
 
 /** After a member has left the cluster, its partitions have one copy less until the others have re-replicated them. */
 const resyncAfter = (
-  { resync, nodes }: SideMemory,
+  { resync, nodes }: GroupState,
   { core, listed }: Membership,
   { rounds, nowMs }: Observation,
 ): Resync | null => {
-  const hasLeft = ({ coreUuid, listedSinceMs, address }: NodeMemory): boolean =>
+  const hasLeft = ({ coreUuid, listedSinceMs, address }: MemberState): boolean =>
     coreUuid !== null && listedSinceMs !== null && !listed.has(address);
   if (core.length > 0 && Object.values(nodes).some(hasLeft))
     return { sinceMs: nowMs, safeRounds: 0 };
@@ -177,7 +177,7 @@ const areBackupsInSync = (
  * Whether the next probe round asks if backups are in sync. That request waits for all members. During a stall, each
  * request would occupy another thread on a healthy member, so none is sent.
  */
-export const isAskingForBackups = ({ nodes, resync, backups }: SideMemory): boolean => {
+export const isAskingForBackups = ({ nodes, resync, backups }: GroupState): boolean => {
   const all = Object.values(nodes);
   if (all.some(({ streaks }) => Object.values(streaks).some(({ stall }) => stall !== undefined)))
     return false;

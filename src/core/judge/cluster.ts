@@ -13,28 +13,28 @@ import {
   type InstanceId,
   type Inventory,
   isDetached,
+  isInOwnStandby,
   isLeaving,
   isSame,
-  isSighted,
-  isStandingBy,
   type Observation,
+  passedSelfTest,
   type Round,
 } from '../observation.ts';
 import {
   GONE_AFTER_MS,
+  type GroupState,
   hasRecentFailures,
   type Loss,
+  type MemberSlot,
+  type MemberState,
   type NodeCondition,
-  type NodeMemory,
-  type Seat,
-  type SideMemory,
 } from '../side.ts';
 import {
   type ClusterDiagnosis,
   type Diagnosis,
   EVICTABLE,
-  isHeldBy,
-  majorityOf,
+  isSlotFilledFrom,
+  quorumOf,
   type State,
   toleratedSuspicion,
 } from '../state.ts';
@@ -42,9 +42,9 @@ import {
 interface ClusterInputs {
   readonly observation: Observation;
   readonly nodes: readonly Diagnosis[];
-  readonly known: SideMemory['nodes'];
+  readonly known: GroupState['nodes'];
   readonly core: readonly InstanceId[];
-  readonly seats: readonly Seat[];
+  readonly seats: readonly MemberSlot[];
   readonly loss: Loss | null;
   /** How long to wait for starting members to form a quorum. */
   readonly patienceMs: number;
@@ -54,7 +54,7 @@ export const clusterOf = (parts: ClusterInputs): ClusterDiagnosis => {
   const { observation, nodes, core, seats } = parts;
   const { inventory, rounds } = observation;
   if (!inventory.ok) return { condition: 'Unknown', because: inventory.error, core };
-  if (!rounds.some(isSighted)) {
+  if (!rounds.some(passedSelfTest)) {
     return { condition: 'Blind', because: blindReason(observation), core };
   }
   if (seats.length === 0) {
@@ -62,9 +62,9 @@ export const clusterOf = (parts: ClusterInputs): ClusterDiagnosis => {
     const because = 'no member has been stable yet';
     return { condition: isForming ? 'Forming' : 'Unknown', because, core };
   }
-  const healthyCount = seats.filter(isHeldBy(core));
-  const count = `${healthyCount.length} of ${seats.length} members healthy (quorum: ${majorityOf(seats.length)})`;
-  if (healthyCount.length < majorityOf(seats.length))
+  const healthyCount = seats.filter(isSlotFilledFrom(core));
+  const count = `${healthyCount.length} of ${seats.length} members healthy (quorum: ${quorumOf(seats.length)})`;
+  if (healthyCount.length < quorumOf(seats.length))
     return diagnoseWithoutQuorum(parts, healthyCount.length, count);
   const unhealthy = nodes.filter(
     ({ condition }) => !isHealthyCondition(condition) && condition !== 'Starting',
@@ -72,7 +72,7 @@ export const clusterOf = (parts: ClusterInputs): ClusterDiagnosis => {
   const complete = seats.every(({ instanceId }) =>
     isHealthyCondition(nodes.find((node) => node.instanceId === instanceId)?.condition),
   );
-  const chosen = chosenState(rounds);
+  const chosen = operatorClusterState(rounds);
   const because = chosen === null ? count : `${count}, in the cluster state ${chosen}`;
   return { condition: unhealthy.length === 0 && complete ? 'Quorate' : 'Degraded', because, core };
 };
@@ -84,7 +84,7 @@ const diagnoseWithoutQuorum = (
 ): ClusterDiagnosis => {
   const { observation, nodes, core, seats, loss, patienceMs } = parts;
   const { nowMs } = observation;
-  const needed = majorityOf(seats.length);
+  const needed = quorumOf(seats.length);
   const slotMembers = seats.map(({ instanceId }) =>
     nodes.find((node) => node.instanceId === instanceId),
   );
@@ -140,7 +140,7 @@ const stalledMembers = ({ nodes, known, core, seats }: ClusterInputs): number =>
   const together = responsive.filter(
     (node) =>
       responsive.filter((other) => lists(node, other) && lists(other, node)).length >=
-      majorityOf(seats.length),
+      quorumOf(seats.length),
   );
   const isEvictionCase = seats.length <= 2 && core.length > 0;
   return isEvictionCase ? 0 : together.filter(({ condition }) => condition === 'Stuck').length;
@@ -152,7 +152,7 @@ const stalledMembers = ({ nodes, known, core, seats }: ClusterInputs): number =>
  */
 export const withOutsiders = (
   cluster: ClusterDiagnosis,
-  nodes: SideMemory['nodes'],
+  nodes: GroupState['nodes'],
   { instances, outside = [], readAtMs }: Inventory,
   listed: ReadonlySet<Address>,
 ): ClusterDiagnosis => {
@@ -169,7 +169,7 @@ export const withOutsiders = (
 const undiagnosedNewMembers = (
   { inventory }: Observation,
   nodes: readonly Diagnosis[],
-  seats: readonly Seat[],
+  seats: readonly MemberSlot[],
 ): readonly Diagnosis[] =>
   nodes.filter(
     (node) =>
@@ -197,19 +197,19 @@ const mayRecover = (holder: Diagnosis | undefined, nowMs: number): boolean =>
  * although it may drain for minutes; otherwise its replacement would add a slot. Only a deliberate scale-in (a desired
  * capacity below the number of slots) removes vacant slots.
  */
-export const reseat = (
-  seats: readonly Seat[],
+export const memberSlotsAfter = (
+  seats: readonly MemberSlot[],
   inventory: Inventory,
-  nodes: Readonly<Record<InstanceId, NodeMemory>>,
+  nodes: Readonly<Record<InstanceId, MemberState>>,
   stableBeforeMs: number,
-): readonly Seat[] => {
+): readonly MemberSlot[] => {
   // During a graceful replacement, the member keeps its slot until it has stopped and no member lists it.
   const isStopped = (instance: Instance): boolean =>
-    isStandingBy(instance) && (nodes[instance.instanceId]?.listedSinceMs ?? null) === null;
+    isInOwnStandby(instance) && (nodes[instance.instanceId]?.listedSinceMs ?? null) === null;
   const staying = inventory.instances
     .filter((instance) => !isLeaving(instance) && !isStopped(instance))
     .map(({ instanceId }) => instanceId);
-  const kept = seats.map(({ seat, instanceId }): Seat => {
+  const kept = seats.map(({ seat, instanceId }): MemberSlot => {
     const stays =
       instanceId !== null &&
       (staying.includes(instanceId) || isMissing(nodes[instanceId], inventory));
@@ -224,7 +224,7 @@ export const reseat = (
     .sort();
   // Until it has stopped, an instance in Standby is a member in addition to the desired capacity.
   const standing = inventory.instances.filter(
-    (instance) => isStandingBy(instance) && !isStopped(instance),
+    (instance) => isInOwnStandby(instance) && !isStopped(instance),
   ).length;
   return withoutSurplusSlots(joiners.reduce(assignSlot, kept), inventory.desired + standing);
 };
@@ -232,13 +232,16 @@ export const reseat = (
 /**
  * The instance is missing from the inventory, perhaps only because the reading is stale. A `Ghost` is known to be gone.
  */
-const isMissing = (node: NodeMemory | undefined, { readAtMs }: Inventory): boolean =>
+const isMissing = (node: MemberState | undefined, { readAtMs }: Inventory): boolean =>
   node !== undefined &&
   node.missingSinceMs !== null &&
   readAtMs - node.missingSinceMs < GONE_AFTER_MS &&
   node.condition !== 'Ghost';
 
-const assignSlot = (seats: readonly Seat[], instanceId: InstanceId): readonly Seat[] => {
+const assignSlot = (
+  seats: readonly MemberSlot[],
+  instanceId: InstanceId,
+): readonly MemberSlot[] => {
   const vacant = seats.find((seat) => seat.instanceId === null);
   if (vacant !== undefined) {
     return seats.map((seat) => (seat === vacant ? { ...seat, instanceId } : seat));
@@ -247,7 +250,10 @@ const assignSlot = (seats: readonly Seat[], instanceId: InstanceId): readonly Se
   return [...seats, { seat: highest + 1, instanceId }];
 };
 
-const withoutSurplusSlots = (seats: readonly Seat[], wanted: number): readonly Seat[] => {
+const withoutSurplusSlots = (
+  seats: readonly MemberSlot[],
+  wanted: number,
+): readonly MemberSlot[] => {
   const surplus = Math.max(0, seats.length - wanted);
   const vacant = seats.filter(({ instanceId }) => instanceId === null).slice(-surplus);
   return surplus === 0 ? seats : seats.filter((seat) => !vacant.includes(seat));
@@ -255,14 +261,14 @@ const withoutSurplusSlots = (seats: readonly Seat[], wanted: number): readonly S
 
 interface ObservedCluster {
   readonly cluster: ClusterDiagnosis;
-  readonly seats: readonly Seat[];
-  readonly nodes: SideMemory['nodes'];
+  readonly seats: readonly MemberSlot[];
+  readonly nodes: GroupState['nodes'];
   readonly nowMs: number;
 }
 
-type QuorumLossFields = Pick<SideMemory, 'loss' | 'lostMs'>;
+type QuorumLossFields = Pick<GroupState, 'loss' | 'lostMs'>;
 type PreviousState = QuorumLossFields &
-  Pick<SideMemory, 'lastTickMs' | 'cluster'> &
+  Pick<GroupState, 'lastTickMs' | 'cluster'> &
   Pick<State, 'failover'>;
 
 /**
@@ -270,7 +276,7 @@ type PreviousState = QuorumLossFields &
  * intermittently can form a quorum in some rounds (docs/adr/0011). Quorum is not lost in those rounds, but the
  * accumulated time (`lostMs`) is kept until the members have answered for long enough.
  */
-export const lossAfter = (
+export const quorumLossAfter = (
   before: PreviousState,
   { cluster, seats, nodes, nowMs }: ObservedCluster,
 ): QuorumLossFields => {
@@ -286,7 +292,7 @@ export const lossAfter = (
         const node = id !== null && cluster.core.includes(id) ? nodes[id] : undefined;
         return node !== undefined && !hasRecentFailures(node);
       });
-      return { loss: null, lostMs: stable.length >= majorityOf(seats.length) ? 0 : lostMs };
+      return { loss: null, lostMs: stable.length >= quorumOf(seats.length) ? 0 : lostMs };
     }
     case 'Blind':
       return { loss: null, lostMs: 0 };
@@ -327,9 +333,9 @@ const blindReason = ({ rounds }: Observation): string => {
  * expected to return and must not be replaced. More than half of the answering members must report the state, because a
  * single member may be wrong or in the middle of a merge.
  */
-export const chosenState = (rounds: readonly Round[]): string | null => {
+export const operatorClusterState = (rounds: readonly Round[]): string | null => {
   const reported = new Map<string, string | null>();
-  for (const { findings } of rounds.filter(isSighted)) {
+  for (const { findings } of rounds.filter(passedSelfTest)) {
     for (const [id, { cluster }] of Object.entries(findings)) {
       if (cluster !== undefined) reported.set(id, cluster.chosen);
     }

@@ -12,45 +12,78 @@ import {
   isDetached,
   isSame,
   type Observation,
-  otherSide,
+  oppositeGroup,
 } from '../observation.ts';
 import type { Policy } from '../policy.ts';
-import type { NodeCondition, NodeMemory, SideMemory } from '../side.ts';
-import { activeSide, type SideDiagnosis, type State, withSide } from '../state.ts';
+import type { GroupState, MemberState, NodeCondition } from '../side.ts';
+import { activeGroupState, type GroupDiagnosis, type State, withGroupState } from '../state.ts';
 import { backupsAfter } from './backups.ts';
-import { clusterOf, lossAfter, reseat, withOutsiders } from './cluster.ts';
+import { clusterOf, memberSlotsAfter, quorumLossAfter, withOutsiders } from './cluster.ts';
 import { diagnoseGhost, ghostsOf, missingNodes } from './gone.ts';
 import { bootsAfter, graceOf } from './grace.ts';
 import { isReplyDue, lateAfter } from './latency.ts';
-import { coreAmong, isSettled, listsAfter, translated } from './membership.ts';
-import { answerOf, areMostFilling, fillingAfter, toldByHost, toldIn, UNTOLD } from './memory.ts';
+import {
+  findMajorityPartition,
+  isMemberListConfirmed,
+  listsAfter,
+  withEc2Addresses,
+} from './membership.ts';
+import {
+  answerOf,
+  areMostRunningOutOfMemory,
+  EMPTY_MEMORY_HISTORY,
+  memoryHistoryAfter,
+  memoryLevelsFromHost,
+  memoryLevelsFromMetrics,
+} from './memory.ts';
 import { neighbourAfter } from './neighbour.ts';
-import { type ClusterContext, type Core, diagnoseNode, islandSince, type Judged } from './node.ts';
+import {
+  type ClusterContext,
+  type Core,
+  diagnoseNode,
+  islandSince,
+  type ProbedNode,
+} from './node.ts';
 import { cutsAfter } from './peers.ts';
 import { answeredAfter, judgementFor, NO_ANSWERS, type Process, processIn } from './process.ts';
-import { barredSince, findingsOf, unansweredIn, type Verdict, verdictOf } from './round.ts';
+import {
+  applicationFailureAfter,
+  onlyMemberFailingRequests,
+  requestFailuresAfter,
+} from './request-failures.ts';
+import { canaryRejectedSince, findingsOf, unansweredIn, type Verdict, verdictOf } from './round.ts';
 import { runTimers, STOPPED_TIMERS, type Timers } from './timers.ts';
-import { unservedAfter, unservedAlone, usersAfter } from './users.ts';
 
 /** Operations in progress, which explain some of what is observed. */
 type Operations = Pick<State, 'retirement' | 'evictions' | 'failover' | 'asked'>;
 
 /** Diagnoses the active group. */
 export const diagnose = (policy: Policy, state: State, observation: Observation): Situation => {
-  const { nodes, cluster, memory } = diagnoseGroup(policy, activeSide(state), state, observation);
-  return { policy, observation, nodes, cluster, state: withSide(state, state.active, memory) };
+  const { nodes, cluster, memory } = diagnoseGroup(
+    policy,
+    activeGroupState(state),
+    state,
+    observation,
+  );
+  return {
+    policy,
+    observation,
+    nodes,
+    cluster,
+    state: withGroupState(state, state.active, memory),
+  };
 };
 
 /** The same rules apply to the active and the standby group. */
 const diagnoseGroup = (
   given: Policy,
-  state: SideMemory,
+  state: GroupState,
   operations: Operations,
   observed: Observation,
-): SideDiagnosis => {
+): GroupDiagnosis => {
   // Each group learns its own grace period, because the groups may use different images and instance types.
   const policy = { ...given, startupGraceMs: graceOf(given, state.boots) };
-  const rounds = translated(observed.rounds, memberIdentities(state, observed));
+  const rounds = withEc2Addresses(observed.rounds, memberIdentities(state, observed));
   const observation = { ...observed, rounds };
   if (!observation.inventory.ok) return withoutInventory(policy, state, observation);
   const inventory = observation.inventory.value;
@@ -58,14 +91,14 @@ const diagnoseGroup = (
   const seen = inventory.instances.map((instance) =>
     judgeInstance(policy, state, observation, instance),
   );
-  const members = coreAmong(seen, state, inventory, rounds);
+  const members = findMajorityPartition(seen, state, inventory, rounds);
   const { core, listed } = members;
-  const unserved = unservedAlone(core, rounds);
+  const unserved = onlyMemberFailingRequests(core, rounds);
   const judged = seen.map((each) => ({
     ...each,
     memory: {
       ...withCore(policy, each, members, nowMs),
-      ...unservedAfter(each, unserved, { rounds, nowMs }),
+      ...applicationFailureAfter(each, unserved, { rounds, nowMs }),
       ...memoryUsageOf(state.nodes[each.instance.instanceId], each, operations, observation),
     },
   }));
@@ -74,10 +107,10 @@ const diagnoseGroup = (
   const cuts = cutsAfter(state.cuts, rounds, nowMs).filter(
     ({ via, to }) => !busy.includes(via) && !busy.includes(to),
   );
-  const isEachFilling = areMostFilling(judged, nowMs);
+  const isEachFilling = areMostRunningOutOfMemory(judged, nowMs);
   const context = { ...operations, ...members, policy, observation, cuts, isEachFilling };
   const { nodes, memory } = diagnoseNodes(judged, context, state, inventory);
-  const seats = reseat(state.seats, inventory, memory, nowMs - policy.stableAfterMs);
+  const seats = memberSlotsAfter(state.seats, inventory, memory, nowMs - policy.stableAfterMs);
   const [loss, patienceMs] = [state.loss, policy.startupGraceMs];
   const inside = nodes.filter(({ instanceId }) => !isHealthyAndDetached(judged, instanceId));
   const found = clusterOf({
@@ -100,9 +133,9 @@ const diagnoseGroup = (
       core: core.length > 0 ? core : state.core,
       cuts,
       ...backupsAfter(policy, state, { nodes: memory, core, listed }, observation),
-      ...usersAfter(state, observation, { nodes, cluster, listed }),
-      muteSinceMs: barredSince(state.muteSinceMs, rounds, nowMs),
-      ...lossAfter({ ...operations, ...state }, { cluster, seats, nodes: memory, nowMs }),
+      ...requestFailuresAfter(state, observation, { nodes, cluster, listed }),
+      muteSinceMs: canaryRejectedSince(state.muteSinceMs, rounds, nowMs),
+      ...quorumLossAfter({ ...operations, ...state }, { cluster, seats, nodes: memory, nowMs }),
       boots: bootsAfter(given, { ...operations, ...state }, memory, inventory.instances),
       cluster: cluster.condition,
       clusterSinceMs: cluster.condition === state.cluster ? state.clusterSinceMs : nowMs,
@@ -110,18 +143,18 @@ const diagnoseGroup = (
   };
 };
 
-const isSlowOrStalled = ({ memory, verdict }: Judged): boolean =>
+const isSlowOrStalled = ({ memory, verdict }: ProbedNode): boolean =>
   verdict.verdict === 'works'
     ? memory.late !== undefined
     : verdict.verdict === 'fails' && verdict.evidence === 'stuck';
 
 /** Returns the diagnosis of each member, and the state to store for it. */
 const diagnoseNodes = (
-  judged: readonly Judged[],
+  judged: readonly ProbedNode[],
   context: Omit<ClusterContext, 'troubled'>,
-  state: SideMemory,
+  state: GroupState,
   inventory: Inventory,
-): Pick<SideDiagnosis, 'nodes'> & { readonly memory: SideMemory['nodes'] } => {
+): Pick<GroupDiagnosis, 'nodes'> & { readonly memory: GroupState['nodes'] } => {
   const { policy, observation, listed } = context;
   const { nowMs } = observation;
   const troubled = unhealthyInstances(judged);
@@ -147,9 +180,9 @@ const diagnoseNodes = (
 
 /** The known members, with their current EC2 addresses and their last known UUIDs. */
 const memberIdentities = (
-  { nodes }: SideMemory,
+  { nodes }: GroupState,
   { inventory }: Observation,
-): Readonly<Record<InstanceId, Pick<NodeMemory, 'address' | 'uuid'>>> => {
+): Readonly<Record<InstanceId, Pick<MemberState, 'address' | 'uuid'>>> => {
   const there = inventory.ok ? inventory.value.instances : [];
   const present = there.map(({ instanceId, address }) => {
     const before = nodes[instanceId];
@@ -161,9 +194,9 @@ const memberIdentities = (
 /** Without an inventory no member is diagnosed, but the timers and member lists of known members are still updated. */
 const withoutInventory = (
   policy: Policy,
-  state: SideMemory,
+  state: GroupState,
   observation: Observation,
-): SideDiagnosis => {
+): GroupDiagnosis => {
   const { seats, loss } = state;
   const patienceMs = policy.startupGraceMs;
   const cluster = clusterOf({
@@ -187,7 +220,7 @@ const withoutInventory = (
       ...state,
       lastTickMs: observation.nowMs,
       nodes: Object.fromEntries(nodes),
-      ...usersAfter(state, observation, { nodes: [], cluster, listed: new Set() }),
+      ...requestFailuresAfter(state, observation, { nodes: [], cluster, listed: new Set() }),
       cluster: cluster.condition,
       clusterSinceMs:
         cluster.condition === state.cluster ? state.clusterSinceMs : observation.nowMs,
@@ -204,9 +237,9 @@ interface RoundResult {
 
 const evaluateRound = (
   policy: Policy,
-  { lastTickMs, nodes }: SideMemory,
+  { lastTickMs, nodes }: GroupState,
   observation: Observation,
-  before: NodeMemory & Pick<Instance, 'instanceId'>,
+  before: MemberState & Pick<Instance, 'instanceId'>,
 ): RoundResult => {
   const { rounds, startedAtMs } = observation;
   const { instanceId } = before;
@@ -232,10 +265,10 @@ const evaluateRound = (
 
 const judgeInstance = (
   policy: Policy,
-  state: SideMemory,
+  state: GroupState,
   observation: Observation,
   instance: Instance,
-): Judged => {
+): ProbedNode => {
   const known = state.nodes[instance.instanceId];
   const { late: wasLate, ...before } =
     known?.address === instance.address ? known : newNodeMemory(instance, observation);
@@ -274,31 +307,32 @@ const judgeInstance = (
 
 /** Updates the member's memory usage history from its metrics or its host. A new process starts a new history. */
 const memoryUsageOf = (
-  before: NodeMemory | undefined,
-  { instance: { instanceId }, memory, verdict }: Judged,
+  before: MemberState | undefined,
+  { instance: { instanceId }, memory, verdict }: ProbedNode,
   operations: Operations,
   { rounds, nowMs, commands }: Observation,
-): Pick<NodeMemory, 'filling'> => {
+): Pick<MemberState, 'filling'> => {
   if (verdict.verdict !== 'works') return {};
   const known = before?.uuidSinceMs === memory.uuidSinceMs ? before.filling : undefined;
   const levels =
-    toldIn(instanceId, rounds) ?? toldByHost(answerOf(operations, commands, instanceId));
+    memoryLevelsFromMetrics(instanceId, rounds) ??
+    memoryLevelsFromHost(answerOf(operations, commands, instanceId));
   return levels === null && memory.filling === undefined
     ? {}
-    : { filling: fillingAfter(known ?? UNTOLD, levels, nowMs) };
+    : { filling: memoryHistoryAfter(known ?? EMPTY_MEMORY_HISTORY, levels, nowMs) };
 };
 
 /** Updates the fields that depend on the majority partition. */
 const withCore = (
   policy: Policy,
-  { instance, memory, verdict }: Judged,
+  { instance, memory, verdict }: ProbedNode,
   members: Core,
   nowMs: number,
-): NodeMemory => {
+): MemberState => {
   const { core } = members;
   const isWorking = verdict.verdict === 'works';
   // A process that has just restarted can still be in `core` because of its predecessor's member list.
-  const isMember = core.includes(instance.instanceId) && isSettled(memory);
+  const isMember = core.includes(instance.instanceId) && isMemberListConfirmed(memory);
   return {
     ...memory,
     coreUuid: isMember ? memory.uuid : memory.coreUuid,
@@ -307,7 +341,7 @@ const withCore = (
   };
 };
 
-const newNodeMemory = (instance: Instance, observation: Observation): NodeMemory => ({
+const newNodeMemory = (instance: Instance, observation: Observation): MemberState => ({
   address: instance.address,
   firstSeenMs: observation.nowMs,
   hasWorked: false,
@@ -328,7 +362,7 @@ const newNodeMemory = (instance: Instance, observation: Observation): NodeMemory
 });
 
 /** A healthy member that was detached from the group does not degrade the cluster. */
-const isHealthyAndDetached = (judged: readonly Judged[], id: InstanceId): boolean =>
+const isHealthyAndDetached = (judged: readonly ProbedNode[], id: InstanceId): boolean =>
   judged.some(
     ({ instance, verdict }) =>
       instance.instanceId === id && isDetached(instance) && verdict.verdict === 'works',
@@ -338,27 +372,27 @@ const isHealthyAndDetached = (judged: readonly Judged[], id: InstanceId): boolea
  * Members that were healthy before and are not now, or that fail the load balancer's health check. Their failure may
  * affect other members.
  */
-const unhealthyInstances = (judged: readonly Judged[]): readonly InstanceId[] =>
+const unhealthyInstances = (judged: readonly ProbedNode[]): readonly InstanceId[] =>
   judged
     .filter(({ memory, verdict }) => memory.hasWorked && verdict.verdict !== 'works')
     .concat(judged.filter(({ instance }) => instance.target === 'unhealthy'))
     .map(({ instance }) => instance.instanceId);
 
 const nextNodeMemory = (
-  { instance, memory, timers }: Judged,
+  { instance, memory, timers }: ProbedNode,
   listed: ReadonlySet<Address>,
   nowMs: number,
-): NodeMemory => ({
+): MemberState => ({
   ...memory,
   ...timers,
   listedSinceMs: listed.has(instance.address) ? (memory.listedSinceMs ?? nowMs) : null,
 });
 
 const withCondition = (
-  memory: NodeMemory,
+  memory: MemberState,
   condition: NodeCondition,
   nowMs: number,
-): NodeMemory => ({
+): MemberState => ({
   ...memory,
   condition,
   conditionSinceMs: condition === memory.condition ? memory.conditionSinceMs : nowMs,
@@ -369,10 +403,10 @@ export const diagnoseOtherSide = (
   policy: Policy,
   state: State,
   observation: Observation,
-): SideDiagnosis | null => {
+): GroupDiagnosis | null => {
   const other = observation.move?.other ?? null;
   if (other === null || !other.inventory.ok) return null;
-  const memory = state.sides[otherSide(state.active)];
+  const memory = state.sides[oppositeGroup(state.active)];
   const operations = { ...state, retirement: null };
   return diagnoseGroup(policy, memory, operations, { ...observation, ...other });
 };

@@ -2,7 +2,7 @@
 
 import { type Address, type InstanceId, type Inventory, isReused } from '../observation.ts';
 import type { Policy } from '../policy.ts';
-import { GONE_AFTER_MS, type NodeMemory, type SideMemory } from '../side.ts';
+import { GONE_AFTER_MS, type GroupState, type MemberState } from '../side.ts';
 import type { Diagnosis } from '../state.ts';
 import { STOPPED_TIMERS } from './timers.ts';
 
@@ -15,11 +15,11 @@ import { STOPPED_TIMERS } from './timers.ts';
  */
 interface Ghost {
   readonly instanceId: InstanceId;
-  readonly memory: NodeMemory;
+  readonly memory: MemberState;
 }
 
 export const ghostsOf = (
-  { nodes }: SideMemory,
+  { nodes }: GroupState,
   inventory: Inventory,
   listed: ReadonlySet<Address>,
 ): readonly Ghost[] => {
@@ -68,10 +68,10 @@ export const diagnoseGhost = (
  * inventory reports it as unread, and while it runs outside the group and the cluster still lists it.
  */
 export const missingNodes = (
-  { nodes }: SideMemory,
+  { nodes }: GroupState,
   { instances, unread = [], outside = [], readAtMs }: Inventory,
   listed: ReadonlySet<Address>,
-): readonly (readonly [InstanceId, NodeMemory])[] => {
+): readonly (readonly [InstanceId, MemberState])[] => {
   const present = new Set(instances.map(({ instanceId }) => instanceId));
   return Object.entries(nodes)
     .filter(([id]) => !present.has(id))

@@ -5,7 +5,7 @@
  */
 import { type Instance, type InstanceId, isLeaving } from '../observation.ts';
 import type { Policy } from '../policy.ts';
-import type { NodeMemory, SideMemory } from '../side.ts';
+import type { GroupState, MemberState } from '../side.ts';
 import { evictionsOf, type State } from '../state.ts';
 
 const BOOTS_KEPT = 20;
@@ -31,7 +31,7 @@ export const graceOf = ({ startupGraceMs }: Policy, boots: readonly number[]): n
   return Math.min(Math.max(slow * SLOW_BOOT_FACTOR, minMs), startupGraceMs * MAX_GRACE_FACTOR);
 };
 
-type Nodes = Readonly<Record<InstanceId, NodeMemory>>;
+type Nodes = Readonly<Record<InstanceId, MemberState>>;
 
 /**
  * Records the boot times of members that the cluster lists for the first time. An instance that was evicted while
@@ -40,7 +40,7 @@ type Nodes = Readonly<Record<InstanceId, NodeMemory>>;
  */
 export const bootsAfter = (
   policy: Policy,
-  state: Pick<SideMemory, 'boots' | 'nodes'> & Pick<State, 'evictions'>,
+  state: Pick<GroupState, 'boots' | 'nodes'> & Pick<State, 'evictions'>,
   nodes: Nodes,
   instances: readonly Instance[],
 ): readonly number[] => {
@@ -63,7 +63,7 @@ export const bootsAfter = (
  */
 const wasBootObserved = (
   { startupGraceMs }: Policy,
-  { firstSeenMs, worksSinceMs }: NodeMemory,
+  { firstSeenMs, worksSinceMs }: MemberState,
   launchedAtMs: number,
 ): boolean =>
   worksSinceMs !== null &&

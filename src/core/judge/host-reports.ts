@@ -1,20 +1,20 @@
 /**
  * One dated record per host: what it last reported about the member's service, and what happened to the member since. A report that
- * is older than the last start, reboot or pause says nothing about now. evict/ask-hosts.ts asks; safety/restart-grace.ts decides by it.
+ * is older than the last start, reboot or pause says nothing about now. evict/host-queries.ts asks; safety/restart-grace.ts decides by it.
  */
 import type { Situation } from '../acts.ts';
 import { type CommandResult, isSame, targetOf } from '../observation.ts';
 import { isPaused } from '../safety/operator-intent.ts';
 import {
-  type AskedHost,
-  activeSide,
+  activeGroupState,
   commandInFlight,
   type Diagnosis,
   evictionsOf,
+  type HostRecord,
   type HostReport,
   type Outage,
 } from '../state.ts';
-import { chosenState } from './cluster.ts';
+import { operatorClusterState } from './cluster.ts';
 import { graceOf } from './grace.ts';
 import { isRefusal } from './process.ts';
 import { findingsOf } from './round.ts';
@@ -51,10 +51,10 @@ const isInOutage = (
   { instanceId, suspicion, condition }: Diagnosis,
 ): boolean =>
   suspicion !== null &&
-  (condition === 'Dead' || activeSide(state).nodes[instanceId]?.hasWorked === true);
+  (condition === 'Dead' || activeGroupState(state).nodes[instanceId]?.hasWorked === true);
 
 /** An earlier Quorate version may have recorded in `aside` that an operator stopped the service. */
-const newHostRecord = ({ state }: Situation, node: Diagnosis): AskedHost => ({
+const newHostRecord = ({ state }: Situation, node: Diagnosis): HostRecord => ({
   ...targetOf(node),
   askedAtMs: 0,
   commandId: null,
@@ -67,10 +67,10 @@ const newHostRecord = ({ state }: Situation, node: Diagnosis): AskedHost => ({
 const SERVICE_STATES: readonly string[] = ['running', 'starting', 'failed', 'inactive'];
 
 const withAnswer = (
-  host: AskedHost,
+  host: HostRecord,
   results: readonly CommandResult[],
   nowMs: number,
-): AskedHost => {
+): HostRecord => {
   const result = results.find(({ commandId }) => commandId === host.commandId);
   if (result === undefined || result.status === 'pending') return host;
   const detail = result.status === 'succeeded' ? result.detail : '';
@@ -92,7 +92,7 @@ const withAnswer = (
  * A service that was down and runs again gets its grace period from that start. A service in a crash loop gets it only
  * once.
  */
-const withReport = (host: AskedHost, report: HostReport, nowMs: number): AskedHost => {
+const withReport = (host: HostRecord, report: HostReport, nowMs: number): HostRecord => {
   const { outage } = host;
   if (outage === undefined) return host;
   const isStarted = isServiceDown(host.report) && !isServiceDown(report);
@@ -113,7 +113,7 @@ export const isNewProcess = ({ sinceMs }: Outage, report: HostReport | undefined
  * A host's refusal to kill a newer process also counts as a report: a process is running. Its grace period starts now,
  * unless the host had already reported the new process.
  */
-const withKillRefusal = ({ state, observation }: Situation, host: AskedHost): AskedHost => {
+const withKillRefusal = ({ state, observation }: Situation, host: HostRecord): HostRecord => {
   const { commands, nowMs } = observation;
   const { outage } = host;
   const eviction = evictionsOf(state).find(isSame(host));
@@ -128,8 +128,8 @@ const withKillRefusal = ({ state, observation }: Situation, host: AskedHost): As
   };
 };
 
-const withOutageTracked = (situation: Situation, host: AskedHost, node: Diagnosis): AskedHost => {
-  const { worksSinceMs = null } = activeSide(situation.state).nodes[node.instanceId] ?? {};
+const withOutageTracked = (situation: Situation, host: HostRecord, node: Diagnosis): HostRecord => {
+  const { worksSinceMs = null } = activeGroupState(situation.state).nodes[node.instanceId] ?? {};
   // A process that answers before it has joined has not recovered yet.
   if (worksSinceMs !== null && node.condition !== 'Starting') {
     const { outage: _outage, report: _report, ...healthy } = host;
@@ -143,7 +143,7 @@ const withOutageTracked = (situation: Situation, host: AskedHost, node: Diagnosi
 const newOutage = (situation: Situation, node: Diagnosis): Outage => {
   const { state, observation } = situation;
   const { nowMs } = observation;
-  const memory = activeSide(state).nodes[node.instanceId];
+  const memory = activeGroupState(state).nodes[node.instanceId];
   const sinceMs = node.suspicion?.sinceMs ?? nowMs;
   const isNewcomer = memory?.hasWorked === false;
   return {
@@ -169,9 +169,9 @@ const outageAfter = (situation: Situation, outage: Outage, node: Diagnosis): Out
   // termination.
   const isChanged = port !== outage.port && !(outage.port === 'open' && port === 'closed');
   // No host is queried during a pause, so operators may stop and start the service unobserved.
-  const isUnderOperatorControl = isPaused(observation) || chosenState(rounds) !== null;
+  const isUnderOperatorControl = isPaused(observation) || operatorClusterState(rounds) !== null;
   // The timers restart after a gap in observation.
-  const seenSinceMs = activeSide(state).nodes[node.instanceId]?.failingSinceMs ?? 0;
+  const seenSinceMs = activeGroupState(state).nodes[node.instanceId]?.failingSinceMs ?? 0;
   return {
     ...outage,
     port,
@@ -193,7 +193,7 @@ const portStateOf = ({ observation }: Situation, { instanceId }: Diagnosis): str
 
 /** The port is closed, another process is there, or no peer lists a member that does not merely hang. A rebooting host is unreachable. */
 const looksGone = ({ state, cluster }: Situation, node: Diagnosis, port: string): boolean => {
-  const memory = activeSide(state).nodes[node.instanceId];
+  const memory = activeGroupState(state).nodes[node.instanceId];
   if (port === 'closed' || memory === undefined || isOtherProcess(memory)) return true;
   if (memory.listedSinceMs !== null) return false;
   return (
@@ -203,7 +203,7 @@ const looksGone = ({ state, cluster }: Situation, node: Diagnosis, port: string)
 
 /** Boot times of new instances say little about a service that an operator or a deployment restarts, so they never shorten its grace. */
 export const restartGraceOf = ({ policy, state }: Situation, { instanceId }: Diagnosis): number => {
-  const { boots, nodes } = activeSide(state);
+  const { boots, nodes } = activeGroupState(state);
   const learntMs = graceOf(policy, boots);
   return nodes[instanceId]?.hasWorked === false
     ? learntMs

@@ -6,7 +6,7 @@
 import type { InstanceId, Observation } from '../observation.ts';
 import type { Policy } from '../policy.ts';
 import { seconds } from '../seconds.ts';
-import type { NodeMemory } from '../side.ts';
+import type { MemberState } from '../side.ts';
 import type { Diagnosis, Suspicion } from '../state.ts';
 import { findingsOf, LATE_MS } from './round.ts';
 
@@ -22,10 +22,10 @@ const SEVERE_LATENCY_TOLERANCE_MS = 60_000;
 /** @param peers the other members that should answer */
 export const lateAfter = (
   policy: Policy,
-  { late: before, instanceId }: Pick<NodeMemory, 'late'> & { readonly instanceId: InstanceId },
+  { late: before, instanceId }: Pick<MemberState, 'late'> & { readonly instanceId: InstanceId },
   peers: readonly InstanceId[],
   observation: Observation,
-): NodeMemory['late'] => {
+): MemberState['late'] => {
   const { rounds, nowMs } = observation;
   const keptMs = Math.max(LATE_RUN_TIMEOUT_MS, policy.blindGapMs);
   const known = before !== undefined && nowMs - before.seenAtMs <= keptMs ? before : undefined;
@@ -57,13 +57,13 @@ const peersAnswerInTime = (
   );
 };
 
-export const slownessOf = ({ late }: NodeMemory): Pick<Diagnosis, 'slow'> =>
+export const slownessOf = ({ late }: MemberState): Pick<Diagnosis, 'slow'> =>
   late !== undefined && late.seenAtMs - late.sinceMs >= SLOW_AFTER_MS
     ? { slow: { sinceMs: late.sinceMs, tookMs: late.tookMs } }
     : {};
 
 /** @returns `null` until the member has been very slow for the whole tolerance */
-export const crawlingSuspicion = ({ late }: NodeMemory): Suspicion | null => {
+export const severeLatencySuspicionOf = ({ late }: MemberState): Suspicion | null => {
   if (late?.crawlingSinceMs == null) return null;
   const ripeAtMs = late.crawlingSinceMs + SEVERE_LATENCY_TOLERANCE_MS;
   const cause = `takes ${seconds(late.tookMs)} for every read while its peers answer in time`;
@@ -78,7 +78,7 @@ export const crawlingSuspicion = ({ late }: NodeMemory): Suspicion | null => {
  */
 export const isReplyDue = (
   { probeDeadlineMs, tickEveryMs }: Policy,
-  { late }: Pick<NodeMemory, 'late'>,
+  { late }: Pick<MemberState, 'late'>,
   nowMs: number,
 ): boolean =>
   late !== undefined &&

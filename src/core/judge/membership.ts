@@ -14,26 +14,26 @@ import {
   type Instance,
   type InstanceId,
   type Inventory,
-  isSighted,
   type Observation,
+  passedSelfTest,
   type Round,
 } from '../observation.ts';
-import type { NodeMemory, SideMemory } from '../side.ts';
+import type { GroupState, MemberState } from '../side.ts';
 import { sharedAddresses } from './neighbour.ts';
-import type { Core, Judged } from './node.ts';
+import type { Core, ProbedNode } from './node.ts';
 import {
   addressesOf,
   findingsOf,
   roundList,
   sameAddresses,
+  unreadableListReason,
   type Verdict,
-  whyNoList,
 } from './round.ts';
 
 /** Returns the majority partition, and what its members list. */
-export const coreAmong = (
-  judged: readonly Judged[],
-  state: SideMemory,
+export const findMajorityPartition = (
+  judged: readonly ProbedNode[],
+  state: GroupState,
   inventory: Inventory,
   rounds: Observation['rounds'],
 ): Core => {
@@ -49,7 +49,7 @@ export const coreAmong = (
 };
 
 /** The instance ids of the majority partition, oldest member first. */
-const coreMembers = (judged: readonly Judged[], state: SideMemory): readonly InstanceId[] => {
+const coreMembers = (judged: readonly ProbedNode[], state: GroupState): readonly InstanceId[] => {
   const listings = judged.flatMap(({ instance, memory, verdict }): Listing[] =>
     verdict.verdict === 'works' && memory.view !== null
       ? [{ address: instance.address, lists: memory.view, uuid: memory.uuid }]
@@ -62,7 +62,7 @@ const coreMembers = (judged: readonly Judged[], state: SideMemory): readonly Ins
       ({ address }) => address,
     ),
   );
-  const core = coreOf(listings, previousOldest, (address) => !ofGroup.has(address));
+  const core = majorityPartitionOf(listings, previousOldest, (address) => !ofGroup.has(address));
   const order = listings.find(({ address }) => address === core[0])?.lists ?? [];
   return [...core]
     .sort((a, b) => order.indexOf(a) - order.indexOf(b))
@@ -74,7 +74,7 @@ const coreMembers = (judged: readonly Judged[], state: SideMemory): readonly Ins
  * All addresses that any member of the majority partition lists. A member that still lists an evicted member still
  * waits for it.
  */
-const listedBy = (members: readonly Judged[]): ReadonlySet<Address> => {
+const listedBy = (members: readonly ProbedNode[]): ReadonlySet<Address> => {
   const lists = members.flatMap(({ memory }) => [memory.view ?? [], memory.lastView ?? []]);
   // The lists are nearly always equal, so duplicates are skipped.
   const others = lists.filter((list, index) => !sameAddresses(list, lists[index - 1] ?? []));
@@ -110,7 +110,7 @@ export interface Listing {
  * partition that lists them.
  * @returns the addresses of the majority partition; empty when no member is healthy
  */
-export const coreOf = (
+export const majorityPartitionOf = (
   listings: readonly Listing[],
   previousOldest: Address | null,
   isOutsider: (address: Address) => boolean = () => false,
@@ -232,14 +232,14 @@ const compareText = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 
  * equal rounds, because a read may fall in the middle of a membership change.
  */
 export const listsAfter = (
-  { instanceId, lastView, view }: NodeMemory & Pick<Instance, 'instanceId'>,
+  { instanceId, lastView, view }: MemberState & Pick<Instance, 'instanceId'>,
   { verdict }: Verdict,
   rounds: readonly Round[],
-): Pick<NodeMemory, 'lastView' | 'view'> => {
+): Pick<MemberState, 'lastView' | 'view'> => {
   const list = roundList(instanceId, rounds);
   if (list === null) {
     // When a member is healthy but its list can no longer be read, its old list is discarded as stale.
-    const isUnread = verdict === 'works' && whyNoList(instanceId, rounds) !== null;
+    const isUnread = verdict === 'works' && unreadableListReason(instanceId, rounds) !== null;
     return { lastView: null, view: isUnread ? null : view };
   }
   const addresses = addressesOf(list);
@@ -248,10 +248,13 @@ export const listsAfter = (
 };
 
 /** Whether the member's confirmed list equals the last list that it reported. */
-export const isSettled = ({ lastView, view }: Pick<NodeMemory, 'lastView' | 'view'>): boolean =>
+export const isMemberListConfirmed = ({
+  lastView,
+  view,
+}: Pick<MemberState, 'lastView' | 'view'>): boolean =>
   lastView !== null && view !== null && sameAddresses(lastView, view);
 
-type IdentitiesById = Readonly<Record<InstanceId, Pick<NodeMemory, 'address' | 'uuid'>>>;
+type IdentitiesById = Readonly<Record<InstanceId, Pick<MemberState, 'address' | 'uuid'>>>;
 
 /**
  * Translates member lists to EC2 addresses, which identify members in Quorate. Usually no translation is needed, but a
@@ -259,8 +262,11 @@ type IdentitiesById = Readonly<Record<InstanceId, Pick<NodeMemory, 'address' | '
  * Each member then reports its own UUID, and the lists are translated by UUID. A UUID that two members claim counts for
  * neither, and a claim never selects the target of an action (I12).
  */
-export const translated = (rounds: readonly Round[], nodes: IdentitiesById): readonly Round[] => {
-  const findings = rounds.filter(isSighted).flatMap((round) => Object.values(round.findings));
+export const withEc2Addresses = (
+  rounds: readonly Round[],
+  nodes: IdentitiesById,
+): readonly Round[] => {
+  const findings = rounds.filter(passedSelfTest).flatMap((round) => Object.values(round.findings));
   const needsTranslation =
     findings.some(({ self }) => self !== undefined) || isAnyListedAtUnknownAddress(findings, nodes);
   if (!needsTranslation) return rounds;
@@ -275,7 +281,7 @@ export const translated = (rounds: readonly Round[], nodes: IdentitiesById): rea
       })) ?? null,
   });
   return rounds.map((round) =>
-    isSighted(round)
+    passedSelfTest(round)
       ? {
           ...round,
           findings: Object.fromEntries(

@@ -11,12 +11,12 @@
 import {
   type CommandResult,
   type InstanceId,
-  isSighted,
   type Pool,
+  passedSelfTest,
   type Round,
 } from '../observation.ts';
-import type { Filling, Fullness, NodeMemory } from '../side.ts';
-import type { AskedHost, Shortage } from '../state.ts';
+import type { MemberState, MemorySample, MemoryTrend } from '../side.ts';
+import type { HostRecord, Shortage } from '../state.ts';
 
 /** The level at which a pool counts as full, in basis points (1/10,000) of its limit. */
 const FULL_LEVEL = {
@@ -43,7 +43,7 @@ const HEAP_FLOOR = {
 } as const;
 
 /** Growth below this many basis points is noise. */
-export const LEAST_GROWTH = 50;
+export const MIN_MEMORY_GROWTH = 50;
 /** The minimum time between two readings. */
 const READING_INTERVAL_S = 30;
 /** A forecast needs growth to have been observed for this long. */
@@ -54,7 +54,7 @@ const MIN_READINGS = 5;
 const MAX_READING_AGE_S = 57_600;
 /**
  * No forecast is made once the newest reading is older than this: three times the interval between host queries
- * (evict/ask-hosts.ts).
+ * (evict/host-queries.ts).
  */
 const STALE_S = 900;
 /**
@@ -77,8 +77,11 @@ interface Levels {
 const NO_LEVELS: Levels = { classes: null, heap: null };
 
 /** The memory usage that the member's metrics report; `null`: none. */
-export const toldIn = (instanceId: InstanceId, rounds: readonly Round[]): Levels | null => {
-  const all = rounds.filter(isSighted).flatMap(({ findings }): readonly Levels[] => {
+export const memoryLevelsFromMetrics = (
+  instanceId: InstanceId,
+  rounds: readonly Round[],
+): Levels | null => {
+  const all = rounds.filter(passedSelfTest).flatMap(({ findings }): readonly Levels[] => {
     const memory = findings[instanceId]?.memory;
     if (memory?.answer !== 'ok') return [];
     const { metaspace, heapAfterGc } = memory.value;
@@ -100,7 +103,7 @@ const retainedLevelOf = (pool: Pool | null): number | null => {
 };
 
 /** Parses the memory fields of a host report (`memory_of` in infra/documents/counters.sh); `null`: the report has none. */
-export const toldByHost = (words: string): Levels | null => {
+export const memoryLevelsFromHost = (words: string): Levels | null => {
   const reported = new Map(
     [...words.matchAll(/ (classes|heap|collections|since)=(free|\d{1,5})\b/g)].map(
       ([, name, value]) => [name, value === 'free' ? value : Number(value)] as const,
@@ -124,11 +127,11 @@ export const toldByHost = (words: string): Levels | null => {
 };
 
 /** Adds a reading to the memory usage history of one process. */
-export const fillingAfter = (
-  { isFree: wasFree, ...before }: Filling,
+export const memoryHistoryAfter = (
+  { isFree: wasFree, ...before }: MemoryTrend,
   reported: Levels | null,
   nowMs: number,
-): Filling => {
+): MemoryTrend => {
   const { classes, heap, collections, sinceS } = reported ?? NO_LEVELS;
   const isFree = classes === null ? wasFree === true : classes === 'free';
   // Between collections the heap fills with garbage, so only the level after a collection counts.
@@ -157,7 +160,7 @@ const JUST_COLLECTED_RATIO = 0.1;
  * and so fall a little later after each one. The additional garbage would look like growth.
  */
 const isJustCollected = (
-  { collections: before = Infinity, collectedAtS = Infinity }: Filling,
+  { collections: before = Infinity, collectedAtS = Infinity }: MemoryTrend,
   { collections, sinceS = Infinity }: { collections: number; sinceS: number | undefined },
   nowS: number,
 ): boolean =>
@@ -165,21 +168,21 @@ const isJustCollected = (
   // The host reports whole seconds, so one second is added for rounding.
   sinceS + 1 <= (JUST_COLLECTED_RATIO * (nowS - sinceS - collectedAtS)) / (collections - before);
 
-export const UNTOLD: Filling = { classes: [], heap: [] };
+export const EMPTY_MEMORY_HISTORY: MemoryTrend = { classes: [], heap: [] };
 
 /** Adds a reading to the earlier readings of the same process, newest first, and thins out the older ones. */
 export const withReading = (
-  before: readonly Fullness[],
+  before: readonly MemorySample[],
   full: number | null,
   nowMs: number,
-): readonly Fullness[] => {
+): readonly MemorySample[] => {
   const atS = Math.round(nowMs / 1000);
   const [last] = before;
   if (full === null || (last !== undefined && Math.abs(atS - last.atS) < READING_INTERVAL_S))
     return before;
   // After a drop in usage (such as class unloading) or a clock change, earlier readings predict nothing.
   const isOther = last !== undefined && (full < 0.9 * last.full || atS < last.atS);
-  const kept: Fullness[] = [{ atS, full }];
+  const kept: MemorySample[] = [{ atS, full }];
   for (const [at, each] of (isOther ? [] : before).entries()) {
     const next = before[at + 1];
     const ageS = atS - (kept.at(-1)?.atS ?? atS);
@@ -197,8 +200,8 @@ export const withReading = (
  * @param wasForecast a shortage was already forecast. Less evidence then sustains it, so that operators are notified
  * only once.
  */
-export const fullIn = (
-  readings: readonly Fullness[],
+export const msUntilFull = (
+  readings: readonly MemorySample[],
   wasForecast: boolean,
   pool: PoolName = 'classes',
 ): number | null => {
@@ -221,7 +224,10 @@ const HORIZON_RATIO = 0.5;
 const MIN_EARLIER_SPAN_RATIO = 0.6;
 
 /** Usage grew steadily: not in one burst (as when a new page loads its classes), and without large drops. */
-const isSteady = (readings: readonly Fullness[], { now, middle, first }: Intervals): boolean => {
+const isSteady = (
+  readings: readonly MemorySample[],
+  { now, middle, first }: Intervals,
+): boolean => {
   const spanS = now.atS - middle.atS;
   const between = readings.find(({ atS }) => now.atS - atS >= spanS / 4);
   const least = (now.full - middle.full) / 8;
@@ -236,7 +242,7 @@ const isSteady = (readings: readonly Fullness[], { now, middle, first }: Interva
 };
 
 /** Two consecutive intervals: from `first` to `middle`, and from `middle` to `now`. */
-type Intervals = Readonly<Record<'now' | 'middle' | 'first', Fullness>>;
+type Intervals = Readonly<Record<'now' | 'middle' | 'first', MemorySample>>;
 
 const forecast = (
   { now, middle, first }: Intervals,
@@ -248,7 +254,8 @@ const forecast = (
   const seenS = Math.min(now.atS - first.atS, 3 * spanS);
   const grown = now.full - middle.full;
   const grownBefore = middle.full - first.full;
-  if (seenS < MIN_GROWTH_SPAN_S || grown < LEAST_GROWTH || grownBefore < LEAST_GROWTH) return null;
+  if (seenS < MIN_GROWTH_SPAN_S || grown < MIN_MEMORY_GROWTH || grownBefore < MIN_MEMORY_GROWTH)
+    return null;
   const rate = grown / spanS;
   // Each interval is assumed to grow by this fraction of the previous one. Accelerating growth is extrapolated
   // linearly.
@@ -264,7 +271,7 @@ const spansUntil = (sum: number, ratio: number): number => {
   return rest <= 0 ? Number.POSITIVE_INFINITY : Math.log(rest) / Math.log(ratio);
 };
 
-type Member = Pick<NodeMemory, 'filling' | 'condition'>;
+type Member = Pick<MemberState, 'filling' | 'condition'>;
 
 /**
  * The member's earliest forecast memory shortage; `null`: there is none.
@@ -284,7 +291,7 @@ export const shortageOf = (
       const newestS = readings[0]?.atS ?? 0;
       const agedMs = nowMs - 1000 * newestS;
       const freshS = Math.max(STALE_S, STALE_SPAN_RATIO * (newestS - (readings.at(-1)?.atS ?? 0)));
-      const leftMs = agedMs > 1000 * freshS ? null : fullIn(readings, wasForecast, pool);
+      const leftMs = agedMs > 1000 * freshS ? null : msUntilFull(readings, wasForecast, pool);
       return leftMs === null ? [] : [{ of: POOL_LABELS[pool], inMs: Math.max(0, leftMs - agedMs) }];
     })
     .toSorted((a, b) => a.inMs - b.inMs);
@@ -295,12 +302,15 @@ export const shortageOf = (
  * Whether load may explain the growth when most members are filling up: only this member's heap is affected, and it
  * still has room.
  */
-export const mayBeLoad = ({ filling = UNTOLD, condition }: Member, nowMs: number): boolean =>
+export const mayBeLoad = (
+  { filling = EMPTY_MEMORY_HISTORY, condition }: Member,
+  nowMs: number,
+): boolean =>
   (filling.heap[0]?.full ?? 0) < HEAP_FLOOR.shared &&
   shortageOf({ filling: { ...filling, heap: [] }, condition }, nowMs) === null;
 
 /** Whether more than half of the members, and at least two, are forecast to run out of memory. */
-export const areMostFilling = (
+export const areMostRunningOutOfMemory = (
   judged: readonly { readonly memory: Member }[],
   nowMs: number,
 ): boolean => {
@@ -309,7 +319,7 @@ export const areMostFilling = (
 };
 
 interface Asked {
-  readonly asked?: readonly AskedHost[];
+  readonly asked?: readonly HostRecord[];
 }
 
 /** The output of the host query for this member, if it succeeded in this tick; otherwise empty. */
@@ -327,7 +337,7 @@ export const answerOf = (
 const withAnswers = (
   { asked = [] }: Asked,
   results: readonly CommandResult[],
-): readonly AskedHost[] =>
+): readonly HostRecord[] =>
   asked.map((host) => {
     const result = results.find(({ commandId }) => commandId === host.commandId);
     if (result === undefined || result.status === 'pending') return host;

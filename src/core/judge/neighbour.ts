@@ -8,7 +8,7 @@
  * that remains listed may not be the one that fails.
  */
 import type { Address, Instance, InstanceId, Round } from '../observation.ts';
-import type { NodeMemory } from '../side.ts';
+import type { MemberState } from '../side.ts';
 import { type Diagnosis, EVICTABLE } from '../state.ts';
 import { findingsOf } from './round.ts';
 
@@ -38,7 +38,7 @@ interface Core {
   readonly hasStrangers: boolean;
 }
 
-type Neighbour = Pick<NodeMemory, 'neighbour'>;
+type Neighbour = Pick<MemberState, 'neighbour'>;
 
 export const neighbourAfter = (
   { neighbour: before }: Neighbour,
@@ -58,12 +58,12 @@ export const neighbourAfter = (
   return { neighbour: mayRemainListed ? before : null };
 };
 
-export const ONE_EACH = 'run one member an instance';
+export const ONE_MEMBER_PER_INSTANCE = 'run one member an instance';
 
 type NodeAssessment = Pick<Diagnosis, 'condition' | 'because' | 'shortage' | 'isLeftToPeople'>;
 
 /** A failure on an instance with several members is left to operators. */
-export const sparingNeighbour = (
+export const unlessInstanceIsShared = (
   found: NodeAssessment,
   { neighbour }: Neighbour,
 ): NodeAssessment =>
@@ -71,9 +71,11 @@ export const sparingNeighbour = (
     ? found
     : {
         condition: 'Unknown',
-        because: `${found.because}, but another member at its address may be healthy: ${ONE_EACH}`,
+        because: `${found.because}, but another member at its address may be healthy: ${ONE_MEMBER_PER_INSTANCE}`,
         isLeftToPeople: true,
       };
 
 export const neighbourRemark = ({ neighbour }: Neighbour): string =>
-  neighbour == null ? '' : `, but the other member at its address is not probed: ${ONE_EACH}`;
+  neighbour == null
+    ? ''
+    : `, but the other member at its address is not probed: ${ONE_MEMBER_PER_INSTANCE}`;

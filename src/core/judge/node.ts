@@ -15,19 +15,19 @@ import {
   type InstanceId,
   isDetached,
   isDraining,
+  isInForeignStandby,
   isLeaving,
-  isSetAside,
   type Observation,
   type Round,
 } from '../observation.ts';
 import type { Policy } from '../policy.ts';
 import { seconds } from '../seconds.ts';
-import type { Cut, NodeMemory } from '../side.ts';
+import type { BrokenLink, MemberState } from '../side.ts';
 import type { Diagnosis, State, Suspicion } from '../state.ts';
-import { crawlingSuspicion, slownessOf } from './latency.ts';
+import { severeLatencySuspicionOf, slownessOf } from './latency.ts';
 import { isExhausted, shortageOf } from './memory.ts';
-import { neighbourRemark, sparingNeighbour } from './neighbour.ts';
-import { cutOff, peerVerdict, unreachedSince } from './peers.ts';
+import { neighbourRemark, unlessInstanceIsShared } from './neighbour.ts';
+import { disconnectedPeers, peerVerdict, unreachedSince } from './peers.ts';
 import {
   findingsOf,
   listRemedy,
@@ -39,9 +39,9 @@ import {
 import { isOtherProcess, lastedWholeTolerance, suspicionOf, type Timers } from './timers.ts';
 
 /** One instance with the results of this probe round, before it is given a condition. */
-export interface Judged {
+export interface ProbedNode {
   readonly instance: Instance;
-  readonly memory: NodeMemory;
+  readonly memory: MemberState;
   readonly verdict: Verdict;
   readonly timers: Timers;
 }
@@ -67,12 +67,12 @@ export interface ClusterContext extends Core, Pick<State, 'retirement' | 'asked'
   readonly observation: Observation;
   /** The other instances that are not known to be healthy, or that fail the load balancer's health check. */
   readonly troubled: readonly InstanceId[];
-  readonly cuts: readonly Cut[];
+  readonly cuts: readonly BrokenLink[];
   /** Most members are forecast to run out of memory. */
   readonly isEachFilling: boolean;
 }
 
-export const diagnoseNode = (judged: Judged, context: ClusterContext): Diagnosis => {
+export const diagnoseNode = (judged: ProbedNode, context: ClusterContext): Diagnosis => {
   const { policy, observation } = context;
   const { instance, memory, verdict, timers } = judged;
   const cause = verdict.verdict === 'fails' ? verdict.cause : '';
@@ -80,7 +80,7 @@ export const diagnoseNode = (judged: Judged, context: ClusterContext): Diagnosis
   const isOverdue = failing !== null && observation.nowMs >= failing.ripeAtMs;
   const crawling = isOverdue ? null : severeLatencySuspicion(judged, context);
   const suspicion = crawling ?? failing ?? suspicionOfHealthyMember(judged, context);
-  const found = sparingNeighbour(
+  const found = unlessInstanceIsShared(
     crawling === null ? conditionOf(judged, context) : assessed('Stuck', crawling.cause),
     memory,
   );
@@ -105,11 +105,11 @@ export const diagnoseNode = (judged: Judged, context: ClusterContext): Diagnosis
 };
 
 const severeLatencySuspicion = (
-  { instance, memory, verdict }: Judged,
+  { instance, memory, verdict }: ProbedNode,
   { listed }: ClusterContext,
 ): Suspicion | null =>
   isAnswering(verdict) && listed.has(instance.address) && !isLeaving(instance)
-    ? crawlingSuspicion(memory)
+    ? severeLatencySuspicionOf(memory)
     : null;
 
 /** The member gives Hazelcast-level answers in this round; an open port is not enough. */
@@ -120,7 +120,7 @@ const isRefused = ({ byObserver }: Verdict): boolean =>
   byObserver.some((each) => each.says === 'fails' && each.isRefused === true);
 
 /** The process has answered at some time, is not known to have exited, and is not out of memory. */
-const mayHoldData = (judged: Judged, context: ClusterContext): boolean => {
+const mayHoldData = (judged: ProbedNode, context: ClusterContext): boolean => {
   const { instance, memory, verdict } = judged;
   if (isOutOfMemory(judged, context) || isDown(instance)) return false;
   const isGone = isRefused(verdict) && observersOf(verdict.byObserver, 'works').length === 0;
@@ -134,7 +134,7 @@ const mayHoldData = (judged: Judged, context: ClusterContext): boolean => {
  */
 const withShortenedTolerance = (
   suspicion: Suspicion | null,
-  judged: Judged,
+  judged: ProbedNode,
   context: ClusterContext,
 ): Suspicion | null => {
   if (suspicion === null || isRefused(judged.verdict)) return suspicion;
@@ -151,20 +151,20 @@ const withShortenedTolerance = (
 };
 
 /** The process that was in the cluster accepts connections from every prober, and answers none. */
-const isHanging = ({ memory, verdict, timers }: Judged): boolean =>
+const isHanging = ({ memory, verdict, timers }: ProbedNode): boolean =>
   verdict.verdict === 'fails' &&
   memory.coreUuid === memory.uuid &&
   !isOtherProcess({ ...memory, failingSinceMs: timers.failingSinceMs }) &&
   verdict.byObserver.every((each) => each.says === 'fails' && each.evidence === 'silence');
 
-const isOutOfMemory = ({ instance, memory }: Judged, context: ClusterContext): boolean =>
+const isOutOfMemory = ({ instance, memory }: ProbedNode, context: ClusterContext): boolean =>
   isExhausted(context, context.observation.commands, instance.instanceId, memory.uuidSinceMs);
 
 /**
  * The suspicion against a member that passes its probes: it runs outside the majority partition, or no peer reaches it.
  */
 const suspicionOfHealthyMember = (
-  { instance, memory }: Judged,
+  { instance, memory }: ProbedNode,
   context: ClusterContext,
 ): Suspicion | null => {
   const { policy, observation } = context;
@@ -188,7 +188,7 @@ const suspicionOfHealthyMember = (
  * Members without a UUID (Hazelcast 2.x) get longer: a restart cannot be recognised, and rejoining takes several
  * seconds.
  */
-const islandToleranceMs = (policy: Policy, { uuid }: NodeMemory): number =>
+const islandToleranceMs = (policy: Policy, { uuid }: MemberState): number =>
   uuid === '' ? policy.silenceToleranceMs + policy.stableAfterMs : policy.faultToleranceMs;
 
 type NodeAssessment = Pick<Diagnosis, 'condition' | 'because' | 'shortage' | 'isLeftToPeople'>;
@@ -198,7 +198,7 @@ const assessed = (condition: Diagnosis['condition'], because: string): NodeAsses
   because,
 });
 
-const conditionOf = (judged: Judged, context: ClusterContext): NodeAssessment => {
+const conditionOf = (judged: ProbedNode, context: ClusterContext): NodeAssessment => {
   const { policy, observation } = context;
   const { instance, verdict, timers } = judged;
   if (isLeaving(instance) && !endangersClusterWhileDraining(judged, context)) {
@@ -207,7 +207,7 @@ const conditionOf = (judged: Judged, context: ClusterContext): NodeAssessment =>
       : `is leaving the group (${instance.lifecycle}, ${instance.ec2State})`;
     // Quorate does not manage this instance. In Standby it may stay indefinitely while its peers wait for it.
     const isLeftToPeople =
-      (isSetAside(instance) || isDetached(instance)) &&
+      (isInForeignStandby(instance) || isDetached(instance)) &&
       verdict.verdict === 'fails' &&
       context.listed.has(instance.address);
     if (!isLeftToPeople) return assessed('Unknown', leaving);
@@ -238,7 +238,7 @@ const conditionOf = (judged: Judged, context: ClusterContext): NodeAssessment =>
  * Auto Scaling lets a member drain for minutes. A member that leaves gracefully answers until the end. A member that
  * hangs or stalls meanwhile blocks its peers, and a member that they have dropped can still merge stale data.
  */
-const endangersClusterWhileDraining = (judged: Judged, { listed }: ClusterContext): boolean => {
+const endangersClusterWhileDraining = (judged: ProbedNode, { listed }: ClusterContext): boolean => {
   const { instance, memory, verdict } = judged;
   if (!isDraining(instance) || !memory.hasWorked) return false;
   if (!listed.has(instance.address)) return isHanging(judged) || memory.strayingSinceMs !== null;
@@ -253,7 +253,7 @@ const unseenReason = ({ rounds }: Observation): string => {
   return ['no prober has seen it', ...missed.slice(0, 1)].join(': ');
 };
 
-const conditionOfWorking = (judged: Judged, context: ClusterContext): NodeAssessment => {
+const conditionOfWorking = (judged: ProbedNode, context: ClusterContext): NodeAssessment => {
   const { instance, memory } = judged;
   const { policy, observation, core, listed } = context;
   const { nowMs, rounds } = observation;
@@ -296,7 +296,7 @@ const conditionOfWorking = (judged: Judged, context: ClusterContext): NodeAssess
 };
 
 /** The condition of a member that passes its probes and is in the majority partition. */
-const conditionOfMember = (judged: Judged, context: ClusterContext): NodeAssessment => {
+const conditionOfMember = (judged: ProbedNode, context: ClusterContext): NodeAssessment => {
   const { policy, observation } = context;
   const { nowMs } = observation;
   const { instanceId, impairments } = judged.instance;
@@ -306,8 +306,8 @@ const conditionOfMember = (judged: Judged, context: ClusterContext): NodeAssessm
   if (unreachedSince(instanceId, context, nowMs) !== null) {
     return assessed('Zombie', 'answers probes, but no peer can reach it');
   }
-  const cut = cutOff(instanceId, context.cuts, nowMs - policy.faultToleranceMs).filter((id) =>
-    context.core.includes(id),
+  const cut = disconnectedPeers(instanceId, context.cuts, nowMs - policy.faultToleranceMs).filter(
+    (id) => context.core.includes(id),
   );
   if (cut.length > 0)
     return assessed('Severed', `responds, but its link to ${cut.join(', ')} is cut`);
@@ -330,7 +330,7 @@ const APPLICATION_FAILURE_REASON = 'its application has failed for 5 min, while 
 
 /** Only time in which the member was continuously observed to be healthy counts. */
 const hasApplicationFailedTooLong = (
-  { memory: { unservedSinceMs }, timers }: Judged,
+  { memory: { unservedSinceMs }, timers }: ProbedNode,
   nowMs: number,
 ): boolean =>
   unservedSinceMs != null &&
@@ -349,7 +349,7 @@ export const describeImpairment = ({ kind, code, atMs }: Impairment, nowMs: numb
 
 interface IslandCandidate {
   readonly instance: Instance;
-  readonly memory: NodeMemory;
+  readonly memory: MemberState;
   readonly isWorking: boolean;
 }
 
@@ -393,7 +393,7 @@ export const islandSince = (
   return isApart ? (memory.strayingSinceMs ?? nowMs) : null;
 };
 
-const conditionOfFailing = (judged: Judged, context: ClusterContext): NodeAssessment => {
+const conditionOfFailing = (judged: ProbedNode, context: ClusterContext): NodeAssessment => {
   const { instance, memory, verdict, timers } = judged;
   const { policy, observation, core, listed } = context;
   if (verdict.verdict !== 'fails') return assessed('Unknown', 'is not failing');
@@ -431,7 +431,7 @@ const conditionOfFailing = (judged: Judged, context: ClusterContext): NodeAssess
  * Why the failure is not confirmed; `null`: it is. A failure is confirmed when all probers report it, and either two of
  * them reached the instance, or AWS, the host or the member's peers also report it.
  */
-const disagreementOf = (judged: Judged, context: ClusterContext): string | null => {
+const disagreementOf = (judged: ProbedNode, context: ClusterContext): string | null => {
   const { instance, timers } = judged;
   const { policy, core, troubled, cuts } = context;
   const { rounds, nowMs } = context.observation;
@@ -464,14 +464,17 @@ const disagreementOf = (judged: Judged, context: ClusterContext): string | null 
 };
 
 /** The probers that get good answers, except those that have just reported failures for a whole tolerance. */
-const probersWithGoodAnswers = ({ verdict, timers }: Judged, policy: Policy): readonly string[] =>
+const probersWithGoodAnswers = (
+  { verdict, timers }: ProbedNode,
+  policy: Policy,
+): readonly string[] =>
   observersOf(verdict.byObserver, 'works').filter((observer) => {
     const streak = timers.streaks[observer];
     return streak === undefined || !lastedWholeTolerance(policy, streak);
   });
 
 /** SSM commands cannot run on the host, or no prober reaches the host and another source confirms the failure. */
-const isHostSilent = (judged: Judged, context: ClusterContext): boolean => {
+const isHostSilent = (judged: ProbedNode, context: ClusterContext): boolean => {
   const { instance, verdict, timers } = judged;
   if (instance.agentOnline === false || isDown(instance)) return true;
   const isUnreached =
@@ -487,7 +490,7 @@ const isDown = ({ ec2State }: Instance): boolean =>
  * only after its startup grace period, and only if its application also fails for a local reason.
  */
 const conditionOfUnread = (
-  { instance, memory }: Judged,
+  { instance, memory }: ProbedNode,
   verdict: Extract<Verdict, { verdict: 'fails' | 'unreadable' }>,
   { policy, observation: { nowMs, rounds }, core, listed }: ClusterContext,
 ): NodeAssessment => {

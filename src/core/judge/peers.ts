@@ -3,8 +3,8 @@
  * prober reaches, and the only source for a broken link between two members that are otherwise reachable.
  */
 
-import { type InstanceId, isSighted, type Round } from '../observation.ts';
-import type { Cut, SideMemory } from '../side.ts';
+import { type InstanceId, passedSelfTest, type Round } from '../observation.ts';
+import type { BrokenLink, GroupState } from '../side.ts';
 
 /** One direction of the link between two members, combined over all probers in this round. */
 interface Link {
@@ -15,7 +15,7 @@ interface Link {
 
 /** One answer proves that the link works. Silence counts only when no prober got an answer. */
 const peerLinksOf = (rounds: readonly Round[]): readonly Link[] => {
-  const wasChecked = rounds.filter(isSighted).flatMap(({ crossings }) => crossings);
+  const wasChecked = rounds.filter(passedSelfTest).flatMap(({ crossings }) => crossings);
   const links = new Map<string, Link>();
   for (const { via, to, answer } of wasChecked) {
     if (answer === 'none') continue;
@@ -45,19 +45,19 @@ const PEERS_MIN = 2;
 const LINK_RESULT_TTL_MS = 30_000;
 
 export const cutsAfter = (
-  before: readonly Cut[],
+  before: readonly BrokenLink[],
   rounds: readonly Round[],
   nowMs: number,
-): readonly Cut[] => {
+): readonly BrokenLink[] => {
   const links = peerLinksOf(rounds);
-  const wasChecked = (cut: Cut): boolean =>
+  const wasChecked = (cut: BrokenLink): boolean =>
     links.some(({ via, to }) => via === cut.via && to === cut.to);
   const kept = before.filter(
     (cut) => !wasChecked(cut) && nowMs - cut.seenAtMs < LINK_RESULT_TTL_MS,
   );
   const seen = links
     .filter(({ open }) => !open)
-    .map(({ via, to }): Cut => {
+    .map(({ via, to }): BrokenLink => {
       const known = before.find((cut) => cut.via === via && cut.to === to);
       const sinceMs = known?.sinceMs ?? nowMs;
       // One connection carries both directions, and only the end that a prober reaches can report on it.
@@ -74,12 +74,14 @@ export const cutsAfter = (
 
 /** A prober cannot reach the member either, which indicates a network partition rather than one broken link. */
 const isUnreachableByProber = (id: InstanceId, rounds: readonly Round[]): boolean =>
-  rounds.filter(isSighted).some(({ findings }) => findings[id]?.judgement.says === 'unreached');
+  rounds
+    .filter(passedSelfTest)
+    .some(({ findings }) => findings[id]?.judgement.says === 'unreached');
 
 /** The peers whose link to or from the member has been broken since `sinceBeforeMs` or earlier. */
-export const cutOff = (
+export const disconnectedPeers = (
   instanceId: InstanceId,
-  cuts: readonly Cut[],
+  cuts: readonly BrokenLink[],
   sinceBeforeMs: number,
 ): readonly InstanceId[] => {
   const old = cuts.filter(({ sinceMs }) => sinceMs <= sinceBeforeMs);
@@ -95,7 +97,7 @@ export const cutOff = (
  */
 export const unreachedSince = (
   instanceId: InstanceId,
-  { core, cuts }: Pick<SideMemory, 'core' | 'cuts'>,
+  { core, cuts }: Pick<GroupState, 'core' | 'cuts'>,
   nowMs: number,
 ): number | null => {
   if (cuts.length === 0) return null;

@@ -12,23 +12,23 @@ import {
   type Finding,
   type Instance,
   type InstanceId,
-  isSighted,
-  type Known,
+  type MemberProbeHistory,
   type Observation,
+  passedSelfTest,
   type Round,
   type ViewMember,
 } from '../observation.ts';
-import type { NodeMemory, SideMemory } from '../side.ts';
+import type { GroupState, MemberState } from '../side.ts';
 import { findingsOf, roundList } from './round.ts';
 
 export const NO_ANSWERS: Answered = { health: false, view: false };
 
 type PreviousProcess = Pick<
-  NodeMemory,
+  MemberState,
   'address' | 'uuid' | 'uuidSinceMs' | 'answered' | 'hasWorked' | 'listedSinceMs'
 > &
   Pick<Instance, 'instanceId'>;
-export type Process = Pick<NodeMemory, 'uuid' | 'uuidSinceMs'> & { readonly answered: Answered };
+export type Process = Pick<MemberState, 'uuid' | 'uuidSinceMs'> & { readonly answered: Answered };
 
 /** A member may restart unobserved when probe rounds are further apart than this. */
 const RESTART_MS = 8_000;
@@ -83,7 +83,7 @@ export const answeredAfter = (
  * applies when the process has changed.
  */
 export const judgementFor = (
-  before: Pick<NodeMemory, 'answered' | 'hasWorked'> | undefined,
+  before: Pick<MemberState, 'answered' | 'hasWorked'> | undefined,
   now: Answered,
 ): 'ifNew' | undefined => {
   const had = before === undefined ? NO_ANSWERS : answeredOf(before);
@@ -107,7 +107,7 @@ const listsOfOthers = (
   rounds: readonly Round[],
 ): readonly (readonly ViewMember[])[] =>
   rounds
-    .filter(isSighted)
+    .filter(passedSelfTest)
     .flatMap(({ findings }) =>
       Object.entries(findings).flatMap(([id, { members }]) =>
         id === instanceId || members === null ? [] : [members],
@@ -130,13 +130,13 @@ const agreedUuidIn = (
 export const answeredOf = ({
   answered,
   hasWorked,
-}: Pick<NodeMemory, 'answered' | 'hasWorked'>): Answered =>
+}: Pick<MemberState, 'answered' | 'hasWorked'>): Answered =>
   answered ?? { health: hasWorked, view: hasWorked };
 
 export const knownOf = (
-  { nodes }: Pick<SideMemory, 'nodes'>,
+  { nodes }: Pick<GroupState, 'nodes'>,
   nowMs: number,
-): Readonly<Record<InstanceId, Known>> =>
+): Readonly<Record<InstanceId, MemberProbeHistory>> =>
   Object.fromEntries(
     Object.entries(nodes).map(([id, node]) => [
       id,

@@ -3,10 +3,17 @@
  * a replay asks the same questions.
  */
 
-import type { InstanceId, Inventory, Order, Questions, Reading, Target } from '../observation.ts';
-import type { SideMemory } from '../side.ts';
+import type {
+  ExtraProbes,
+  InstanceId,
+  Inventory,
+  OperatorCommand,
+  Reading,
+  Target,
+} from '../observation.ts';
+import type { GroupState } from '../side.ts';
 import {
-  activeSide,
+  activeGroupState,
   commandInFlight,
   evictionsOf,
   type FailoverPhase,
@@ -16,16 +23,19 @@ import {
 import { isAskingForBackups } from './backups.ts';
 
 /** What a tick must read in addition to the active group. */
-export interface MoveNeeds {
+export interface RequiredFailoverReads {
   /** The standby group's inventory and members, the routing, and the session replication report. */
   readonly move: boolean;
   /** One test request through the load balancer to the group that is being verified. */
   readonly preview: boolean;
 }
 
-export const moveNeeds = (state: State, orders: readonly Order[]): MoveNeeds => {
+export const failoverReadsFor = (
+  state: State,
+  orders: readonly OperatorCommand[],
+): RequiredFailoverReads => {
   const { failover, orders: decided } = state;
-  const { loss, lastTickMs } = activeSide(state);
+  const { loss, lastTickMs } = activeGroupState(state);
   const isLost = loss !== null;
   const isRoutingDue = lastTickMs >= (state.summary?.routingDueAtMs ?? Infinity);
   return {
@@ -44,8 +54,10 @@ export const moveNeeds = (state: State, orders: readonly Order[]): MoveNeeds => 
 const PREVIEW_PHASES: readonly FailoverPhase[] = [...PREPARING_PHASES, 'switch'];
 
 /** An operator has requested a failover or switchover, and the command is not decided yet. */
-const isPendingFailoverCommand = ({ id, instanceId }: Order, decided: State['orders']): boolean =>
-  instanceId === null && decided.every((each) => each.id !== id);
+const isPendingFailoverCommand = (
+  { id, instanceId }: OperatorCommand,
+  decided: State['orders'],
+): boolean => instanceId === null && decided.every((each) => each.id !== id);
 
 /**
  * The rotation of checks advances once a second, the shortest usual tick interval. All probers of one round get the
@@ -64,10 +76,10 @@ const LINKS_MAX = 20;
 const WATCHED_LINKS_MEMBERS_MAX = 6;
 
 export const questionsFor = (
-  state: SideMemory,
+  state: GroupState,
   inventory: Reading<Inventory>,
   nowMs: number,
-): Questions => {
+): ExtraProbes => {
   const turn = Math.floor(nowMs / TURN_MS);
   const core = membersOf(state, inventory);
   return {
@@ -84,12 +96,12 @@ export const questionsFor = (
 };
 
 /** The questions for the final check before an action: repeat the unanswered canary read, and ask two peers. */
-export const lastQuestions = (
-  state: SideMemory,
+export const finalCheckQuestions = (
+  state: GroupState,
   inventory: Reading<Inventory>,
   target: Target,
   nowMs: number,
-): Questions => {
+): ExtraProbes => {
   const plain = questionsFor(state, inventory, nowMs);
   const again = state.nodes[target.instanceId]?.canaryPartition ?? null;
   return {
@@ -102,7 +114,7 @@ export const lastQuestions = (
 };
 
 /** The members of the majority partition that still have a known address, oldest first. */
-const membersOf = (state: SideMemory, inventory: Reading<Inventory>): readonly Target[] =>
+const membersOf = (state: GroupState, inventory: Reading<Inventory>): readonly Target[] =>
   state.core.flatMap((id) => {
     const address = inventory.ok
       ? inventory.value.instances.find(({ instanceId }) => instanceId === id)?.address
@@ -116,9 +128,9 @@ const membersOf = (state: SideMemory, inventory: Reading<Inventory>): readonly T
  * does not rest on Quorate's own probes alone.
  */
 const peerChecksForSuspects = (
-  state: SideMemory,
+  state: GroupState,
   core: readonly Target[],
-): Questions['crossings'] => {
+): ExtraProbes['crossings'] => {
   const failing = Object.entries(state.nodes).filter(
     ([, { streaks }]) => Object.keys(streaks).length > 0,
   );
@@ -133,7 +145,7 @@ const peerChecksForSuspects = (
   });
 };
 
-const peerChecksFor = (core: readonly Target[], to: Target): Questions['crossings'] =>
+const peerChecksFor = (core: readonly Target[], to: Target): ExtraProbes['crossings'] =>
   core
     .filter(({ instanceId }) => instanceId !== to.instanceId)
     .slice(0, PEERS_ASKED_MAX)
@@ -141,10 +153,10 @@ const peerChecksFor = (core: readonly Target[], to: Target): Questions['crossing
 
 /** A broken link between two members makes requests fail, and no other probe detects it. */
 const rotatingLinkChecks = (
-  { symptomsSinceMs, cuts }: SideMemory,
+  { symptomsSinceMs, cuts }: GroupState,
   core: readonly Target[],
   turn: number,
-): Questions['crossings'] => {
+): ExtraProbes['crossings'] => {
   const isSuspected = symptomsSinceMs !== null || cuts.length > 0;
   if (!isSuspected && core.length > WATCHED_LINKS_MEMBERS_MAX) return [];
   const links = core.flatMap((via) =>

@@ -5,15 +5,15 @@ import {
   type Instance,
   instanceIn,
   isLeaving,
-  isSighted,
   type Observation,
+  passedSelfTest,
 } from '../observation.ts';
-import { activeSide, HURTING, isCurable, type State } from '../state.ts';
+import { activeGroupState, BLOCKING_CONDITIONS, clusterHasQuorum, type State } from '../state.ts';
 import { graceOf } from './grace.ts';
 import { findingsOf } from './round.ts';
 
 /** With one or two members, every loss is a loss of quorum. */
-export const SEATS_MIN = 3;
+export const MIN_MEMBERS_FOR_QUORUM = 3;
 
 /** The remaining members have quorum, or the fleet is too small (under 3) to have one. */
 export const canServeWithoutMember = ({ state, cluster, observation }: Situation): boolean => {
@@ -21,13 +21,16 @@ export const canServeWithoutMember = ({ state, cluster, observation }: Situation
     const instance = instanceIn(observation, id);
     return instance !== undefined && !isLeaving(instance);
   });
-  return serving.length > 0 && (isCurable(cluster) || activeSide(state).seats.length < SEATS_MIN);
+  return (
+    serving.length > 0 &&
+    (clusterHasQuorum(cluster) || activeGroupState(state).seats.length < MIN_MEMBERS_FOR_QUORUM)
+  );
 };
 
 /** The time since which quorum has certainly been lost; `null`: it may not be lost, or the fleet is too small to tell. */
 export const lostSinceMs = ({ state, cluster }: Situation): number | null =>
-  cluster.condition === 'Down' || activeSide(state).seats.length >= SEATS_MIN
-    ? (activeSide(state).loss?.sureSinceMs ?? null)
+  cluster.condition === 'Down' || activeGroupState(state).seats.length >= MIN_MEMBERS_FOR_QUORUM
+    ? (activeGroupState(state).loss?.sureSinceMs ?? null)
     : null;
 
 /**
@@ -39,14 +42,14 @@ export const lostSinceMs = ({ state, cluster }: Situation): number | null =>
  */
 export const onlyZoneSeen = (state: State, { inventory, rounds }: Observation): string | null => {
   if (!inventory.ok) return null;
-  const { nodes, core } = activeSide(state);
+  const { nodes, core } = activeGroupState(state);
   // Every prober must reach the instance in this round, not only earlier.
   const isReached = ({ instanceId }: Instance): boolean =>
     Object.values(nodes[instanceId]?.streaks ?? {}).every(({ reached }) => reached) &&
     findingsOf(instanceId, rounds).every(({ judgement }) => judgement.says !== 'unreached');
   const running = inventory.value.instances.filter(({ ec2State }) => ec2State === 'running');
   const healthy = running.filter(({ instanceId }) => core.includes(instanceId));
-  const isSingleProber = rounds.filter(isSighted).length === 1;
+  const isSingleProber = rounds.filter(passedSelfTest).length === 1;
   if (!isSingleProber && healthy.some(isReached)) return null;
   const seen = isSingleProber ? running.filter(isReached) : healthy;
   const [zone = null, ...more] = new Set(seen.map((each) => each.zone));
@@ -68,14 +71,15 @@ export const isRepairable = ({
   observation,
 }: Situation): boolean => {
   const { rounds, nowMs } = observation;
-  const { nodes: known, loss, boots } = activeSide(state);
+  const { nodes: known, loss, boots } = activeGroupState(state);
   const failing = failingApplications(rounds);
   const isServing = core.every((id) => {
     const sinceMs = known[id]?.worksSinceMs ?? null;
     return !failing.includes(id) && sinceMs !== null && nowMs - sinceMs >= policy.faultToleranceMs;
   });
   const hasNoHarmfulMember = nodes.every(
-    ({ condition: each, instanceId }) => core.includes(instanceId) || !HURTING.includes(each),
+    ({ condition: each, instanceId }) =>
+      core.includes(instanceId) || !BLOCKING_CONDITIONS.includes(each),
   );
   const isInTime =
     loss !== null && nowMs - loss.sinceMs < graceOf(policy, boots) + policy.launchDeadlineMs;

@@ -12,8 +12,8 @@ import {
   type Finding,
   type Instance,
   type InstanceId,
-  isSighted,
   type Judgement,
+  passedSelfTest,
   type Round,
   type ViewMember,
 } from '../observation.ts';
@@ -50,7 +50,7 @@ export const LATE_MS = 200;
 
 /** The findings of all working probers for one member. */
 export const findingsOf = (instanceId: InstanceId, rounds: readonly Round[]): readonly Finding[] =>
-  rounds.filter(isSighted).flatMap(({ findings }) => findings[instanceId] ?? []);
+  rounds.filter(passedSelfTest).flatMap(({ findings }) => findings[instanceId] ?? []);
 
 /**
  * @param as the alternative judgement to use where a finding has one: for a new process, or for a member already known
@@ -71,7 +71,7 @@ export const verdictOf = (
       (each) => judgementIn(each).says === 'works' && (each.latency?.slowestMs ?? 0) >= LATE_MS,
     );
   const byObserver = rounds
-    .filter(isSighted)
+    .filter(passedSelfTest)
     .flatMap(({ observer, findings }): ObserverVerdict[] => {
       const finding = findings[instanceId];
       if (finding === undefined) return [];
@@ -107,7 +107,10 @@ export const observersOf = (
   byObserver.filter((observed) => observed.says === says).map((v) => v.observer);
 
 /** Why a healthy member's list cannot be read, with the remedy; `null`: it can be read. */
-export const whyNoList = (instanceId: InstanceId, rounds: readonly Round[]): string | null => {
+export const unreadableListReason = (
+  instanceId: InstanceId,
+  rounds: readonly Round[],
+): string | null => {
   const findings = findingsOf(instanceId, rounds);
   const [why] = findings.flatMap(({ noList }) => noList ?? []);
   return why === undefined || findings.some(({ members }) => members !== null) ? null : why;
@@ -143,13 +146,13 @@ export const unansweredIn = (instanceId: InstanceId, rounds: readonly Round[]): 
  *
  * @returns `null` while any member accepts the connection, or the canary is not used
  */
-export const barredSince = (
+export const canaryRejectedSince = (
   before: number | null,
   rounds: readonly Round[],
   nowMs: number,
 ): number | null => {
   const answering = rounds
-    .filter(isSighted)
+    .filter(passedSelfTest)
     .flatMap(({ findings }) => Object.values(findings))
     .filter(({ cluster }) => cluster !== undefined);
   if (answering.length === 0) return before;
@@ -168,7 +171,7 @@ export const selfRemedy = (
   if (list.length === 0 || list.includes(address)) return null;
   const names = findingsOf(instanceId, rounds).flatMap(({ self }) => self ?? []);
   const duplicate = rounds
-    .filter(isSighted)
+    .filter(passedSelfTest)
     .flatMap(({ findings }) => Object.entries(findings))
     .find(([id, { self }]) => id !== instanceId && names.includes(self ?? ''));
   return duplicate === undefined
@@ -180,7 +183,7 @@ const ADDRESSES_SHOWN = 3;
 
 /** The reason and remedy for a healthy member whose member list cannot be read. */
 export const listRemedy = (instanceId: InstanceId, rounds: readonly Round[]): string | null => {
-  const why = whyNoList(instanceId, rounds);
+  const why = unreadableListReason(instanceId, rounds);
   return why === null ? null : `responds, but its list of members cannot be read: ${why}`;
 };
 

@@ -10,12 +10,12 @@
  * (`recentFailuresAfter`).
  */
 import type { Policy } from '../policy.ts';
-import type { NodeMemory, Owed, Streak } from '../side.ts';
+import type { FailureDebt, MemberState, Streak } from '../side.ts';
 import type { Suspicion } from '../state.ts';
 import { type ObserverVerdict, observersOf, type Verdict } from './round.ts';
 
 type PreviousTimers = Pick<
-  NodeMemory,
+  MemberState,
   'streaks' | 'owed' | 'failingSinceMs' | 'hasWorked' | 'uuidSinceMs'
 >;
 
@@ -30,7 +30,7 @@ const recentFailuresAfter = (
   before: PreviousTimers,
   { verdict, byObserver }: Verdict,
   atMs: number,
-): NodeMemory['owed'] => {
+): MemberState['owed'] => {
   if (verdict === 'unseen' || verdict === 'unreadable') return {};
   if (verdict === 'works' && isOtherProcess(before)) return {};
   const observers = [...new Set([...Object.keys(before.owed), ...Object.keys(before.streaks)])];
@@ -61,7 +61,7 @@ export const isOtherProcess = ({
  * Converts a streak into recent failures. The time up to the first good round adds to `owedMs`, but only the time
  * between two failed rounds counts as `failedMs`.
  */
-const failuresOf = (policy: Policy, streak: Streak, atMs: number): Owed => {
+const failuresOf = (policy: Policy, streak: Streak, atMs: number): FailureDebt => {
   const { failedMs, owedMs, badUntilMs, faultSinceMs, quietSinceMs } = streak;
   const lastMs = badUntilMs === null ? 0 : Math.max(0, atMs - badUntilMs);
   const sinceMs = quietSinceMs ?? atMs;
@@ -74,7 +74,7 @@ const failuresOf = (policy: Policy, streak: Streak, atMs: number): Owed => {
   };
 };
 
-const decayedTo = (owed: Owed, atMs: number): Owed | null => {
+const decayedTo = (owed: FailureDebt, atMs: number): FailureDebt | null => {
   const owedMs = owed.owedMs - Math.max(0, atMs - owed.atMs);
   return owedMs > 0 ? { ...owed, owedMs, atMs } : null;
 };
@@ -85,7 +85,7 @@ const decayedTo = (owed: Owed, atMs: number): Owed | null => {
  * member, or the process is new.
  */
 const resumedStreak = (
-  owed: Owed,
+  owed: FailureDebt,
   observed: ObserverVerdict | undefined,
   { uuidSinceMs, atMs }: { readonly uuidSinceMs: number; readonly atMs: number },
 ): Streak | null => {
@@ -108,10 +108,10 @@ const resumedStreak = (
   };
 };
 
-export type Timers = Pick<NodeMemory, 'worksSinceMs' | 'failingSinceMs' | 'streaks' | 'owed'>;
+export type Timers = Pick<MemberState, 'worksSinceMs' | 'failingSinceMs' | 'streaks' | 'owed'>;
 
 /** The timers, with the fields that identify the process. */
-type KnownTimers = Timers & Pick<NodeMemory, 'hasWorked' | 'uuidSinceMs'>;
+type KnownTimers = Timers & Pick<MemberState, 'hasWorked' | 'uuidSinceMs'>;
 
 export const STOPPED_TIMERS: Timers = {
   worksSinceMs: null,

@@ -7,12 +7,12 @@
  */
 import {
   type Act,
+  blockedBy,
   blocksOf,
-  type Hold,
-  heldBy,
   type Outcome,
   type Plan,
   type Planned,
+  type SafetyBlock,
   type Tick,
   withBlocks,
 } from '../acts.ts';
@@ -130,7 +130,7 @@ export const isBackingOff = ({ attempts = [] }: State, instanceId: InstanceId): 
   attempts.some((each) => each.instanceId === instanceId && each.count >= FREE_ATTEMPTS);
 
 /** One block for each action that backs off. It stays while the action is retried, so that it lasts long enough to be reported. */
-export const blocksOfBackOff = ({ attempts = [] }: State, nowMs: number): readonly Hold[] =>
+export const blocksOfBackOff = ({ attempts = [] }: State, nowMs: number): readonly SafetyBlock[] =>
   attempts
     .filter(({ count, plannedAtMs }) => count >= FREE_ATTEMPTS && nowMs - plannedAtMs < SHOWN_MS)
     .map((attempt) => {
@@ -138,7 +138,7 @@ export const blocksOfBackOff = ({ attempts = [] }: State, nowMs: number): readon
       const result = refusal === null ? 'has had no effect' : `keeps failing (${refusal})`;
       const reason = `${kind} for ${subject} ${result} and is retried with back-off`;
       const untilMs = count < LASTING_ATTEMPTS ? Math.max(nowMs, dueAtMs(attempt)) : null;
-      return heldBy('I16', reason, instanceId, untilMs);
+      return blockedBy('I16', reason, instanceId, untilMs);
     });
 
 /** An action that is undone has had its effect, and may be needed again at once. A lifted fence has not: it did not help. */

@@ -1,19 +1,19 @@
 /** I2, certainty: Quorate takes no action on what it cannot see or judge. */
-import { type Hold, heldBy, type Situation } from '../acts.ts';
+import { blockedBy, type SafetyBlock, type Situation } from '../acts.ts';
 import type { InstanceId } from '../observation.ts';
 import { seconds } from '../seconds.ts';
-import { activeSide, type ClusterDiagnosis, majorityOf } from '../state.ts';
+import { activeGroupState, type ClusterDiagnosis, quorumOf } from '../state.ts';
 import { isOneOfTwo } from './two-members.ts';
 
-export const blocksBlindAction = (situation: Situation): readonly Hold[] => {
+export const blocksBlindAction = (situation: Situation): readonly SafetyBlock[] => {
   const { policy, observation, cluster } = situation;
   const { inventory, nowMs } = observation;
   const lateMs = latenessOf(situation);
   return [
-    ...(inventory.ok ? [] : [heldBy('I2', `the inventory cannot be read: ${inventory.error}`)]),
-    ...(cluster.condition === 'Blind' ? [heldBy('I2', 'no prober sees the cluster')] : []),
+    ...(inventory.ok ? [] : [blockedBy('I2', `the inventory cannot be read: ${inventory.error}`)]),
+    ...(cluster.condition === 'Blind' ? [blockedBy('I2', 'no prober sees the cluster')] : []),
     ...(lateMs > policy.lateAfterMs
-      ? [heldBy('I2', `this tick is ${seconds(lateMs)} late`, null, nowMs)]
+      ? [blockedBy('I2', `this tick is ${seconds(lateMs)} late`, null, nowMs)]
       : []),
   ];
 };
@@ -34,12 +34,12 @@ const OBSERVATION_DEADLINES_MAX = 3;
 export const blocksUnjudgedCluster = (
   situation: Situation,
   instanceId: InstanceId,
-): readonly Hold[] => {
+): readonly SafetyBlock[] => {
   const { cluster } = situation;
   if (!UNJUDGED.includes(cluster.condition) || isSplitWaitingFor(situation, instanceId)) return [];
   // A booting third instance makes a cluster of two look as if it were forming.
   if (cluster.condition === 'Forming' && isOneOfTwo(situation, instanceId)) return [];
-  return [heldBy('I2', `the cluster is ${cluster.condition}: ${cluster.because}`, instanceId)];
+  return [blockedBy('I2', `the cluster is ${cluster.condition}: ${cluster.because}`, instanceId)];
 };
 
 const UNJUDGED: readonly ClusterDiagnosis['condition'][] = ['Unknown', 'Forming', 'Split'];
@@ -57,14 +57,14 @@ export const isSplitWaitingFor = (
   { policy, state, cluster, observation: { nowMs } }: Situation,
   instanceId: InstanceId,
 ): boolean => {
-  const { seats, nodes } = activeSide(state);
+  const { seats, nodes } = activeGroupState(state);
   const victim = nodes[instanceId];
   if (!mayBeSplit(cluster) || victim === undefined) return false;
   const others = seats.flatMap(({ instanceId: id }) =>
     id === null || id === instanceId ? [] : (nodes[id] ?? []),
   );
   return (
-    others.length >= majorityOf(seats.length) &&
+    others.length >= quorumOf(seats.length) &&
     others.every(
       ({ worksSinceMs, streaks, view }) =>
         worksSinceMs !== null &&

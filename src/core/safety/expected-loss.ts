@@ -1,10 +1,10 @@
 /** What an eviction would lose, for the operator who is about to override the gate. */
 import type { Situation } from '../acts.ts';
-import { activeSide, type Diagnosis } from '../state.ts';
+import { activeGroupState, type Diagnosis } from '../state.ts';
 import { lastCopyRisk } from './last-copy.ts';
 
 export const evictionLoss = (situation: Situation, node: Diagnosis): string => {
-  const isListed = activeSide(situation.state).nodes[node.instanceId]?.listedSinceMs != null;
+  const isListed = activeGroupState(situation.state).nodes[node.instanceId]?.listedSinceMs != null;
   if (node.isResponsive !== true && !isListed && situation.cluster.core.length > 0)
     return 'nothing more, because the member has already left the cluster';
   const risk = lastCopyRisk(situation, node);

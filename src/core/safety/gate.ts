@@ -9,10 +9,17 @@
  * So a wrong diagnosis costs at most one responsive member, and no data that has a synchronous backup. An operator's command overrides
  * the gate. Planners ask `blocksDestruction` to choose what to do; `blocksPlan` then checks every plan, whoever made it.
  */
-import { type Act, type Hold, heldBy, overrideFor, type Planned, type Situation } from '../acts.ts';
+import {
+  type Act,
+  blockedBy,
+  overrideFor,
+  type Planned,
+  type SafetyBlock,
+  type Situation,
+} from '../acts.ts';
 import { isCopyVerified } from '../failover/sessions.ts';
 import { type InstanceId, isSame } from '../observation.ts';
-import { evictionsOf, type Failover, type SideDiagnosis, type State } from '../state.ts';
+import { evictionsOf, type Failover, type GroupDiagnosis, type State } from '../state.ts';
 import { lastCopyRisk } from './last-copy.ts';
 import { failedRemedy } from './remedy.ts';
 import { blocksDuringRestart } from './restart-grace.ts';
@@ -21,7 +28,7 @@ import { blocksDuringRestart } from './restart-grace.ts';
 export const blocksDestruction = (
   situation: Situation,
   instanceId: InstanceId,
-): readonly Hold[] => {
+): readonly SafetyBlock[] => {
   const node = situation.nodes.find(isSame({ instanceId }));
   if (node === undefined || isOverridden(situation.state, instanceId)) return [];
   if (node.isResponsive !== true) return blocksDuringRestart(situation, node);
@@ -30,8 +37,8 @@ export const blocksDestruction = (
   const risk = lastCopyRisk(situation, node);
   const lastCopy = `${instanceId} responds and may hold the only copy of some data (${risk})`;
   return [
-    ...(futile === null ? [] : [heldBy('I14', `${futile}: ${override}`, instanceId)]),
-    ...(risk === null ? [] : [heldBy('I13', `${lastCopy}: ${override}`, instanceId)]),
+    ...(futile === null ? [] : [blockedBy('I14', `${futile}: ${override}`, instanceId)]),
+    ...(risk === null ? [] : [blockedBy('I13', `${lastCopy}: ${override}`, instanceId)]),
   ];
 };
 
@@ -50,7 +57,10 @@ export const isForcedFailover = ({ failover, active }: State): boolean =>
   failover.phase !== 'settle';
 
 /** The gate's blocks against the destructive actions of a plan. */
-export const blocksPlan = (situation: Situation, { plan, state }: Planned): readonly Hold[] => {
+export const blocksPlan = (
+  situation: Situation,
+  { plan, state }: Planned,
+): readonly SafetyBlock[] => {
   const acts = plan.kind === 'act' ? plan.acts : [];
   const victims = new Set(acts.flatMap((act) => victimOf(situation, act) ?? []));
   // An operator's command may have been accepted by this very plan.
@@ -60,7 +70,7 @@ export const blocksPlan = (situation: Situation, { plan, state }: Planned): read
   );
   return [
     ...unordered.flatMap((id) => blocksDestruction(situation, id)),
-    ...(responsive.length > 1 ? [heldBy('I13', 'at most one responsive member at a time')] : []),
+    ...(responsive.length > 1 ? [blockedBy('I13', 'at most one responsive member at a time')] : []),
   ];
 };
 
@@ -94,7 +104,7 @@ const victimOf = ({ state, nodes }: Situation, act: Act): InstanceId | null => {
 export const mayRetireGroup = (
   situation: Situation,
   failover: Failover,
-  old: SideDiagnosis | null,
+  old: GroupDiagnosis | null,
 ): boolean => {
   if (isCopyVerified(situation, failover)) return true;
   if (!situation.policy.sessions)

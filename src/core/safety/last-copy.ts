@@ -7,11 +7,11 @@ import type { Situation } from '../acts.ts';
 import { backupsOf, nodeAt } from '../judge/backups.ts';
 import { type Address, instanceIn, isSame } from '../observation.ts';
 import type { Backups } from '../side.ts';
-import { activeSide, type Diagnosis, evictionsOf } from '../state.ts';
+import { activeGroupState, type Diagnosis, evictionsOf } from '../state.ts';
 
 /** Why the member may hold the only copy of some data; `null`: it does not. */
 export const lastCopyRisk = (situation: Situation, node: Diagnosis): string | null => {
-  const side = activeSide(situation.state);
+  const side = activeGroupState(situation.state);
   const backups = backupsOf(side);
   if (hasNeverJoined(situation, node, backups)) return null;
   if (backups.members.length === 0) return 'backups have not been confirmed in sync';
@@ -30,7 +30,7 @@ export const otherLoss = (
   node: Diagnosis,
   { members }: Backups,
 ): string | null => {
-  const { nodes } = activeSide(situation.state);
+  const { nodes } = activeGroupState(situation.state);
   const lost = members.find((each) => each.address !== node.address && !isIntact(situation, each));
   if (lost === undefined) return null;
   const [name = lost.address] = nodeAt(nodes, lost.address) ?? [];
@@ -43,7 +43,7 @@ const isIntact = (
   { address, sinceMs }: Backups['members'][number],
 ): boolean => {
   const { state, cluster, nodes } = situation;
-  const known = nodeAt(activeSide(state).nodes, address);
+  const known = nodeAt(activeGroupState(state).nodes, address);
   if (known === undefined) return sinceMs === 0 && isListed(situation, address);
   const [instanceId, memory] = known;
   const isHealthy =
@@ -54,7 +54,7 @@ const isIntact = (
 
 const isListed = ({ state, cluster: { core } }: Situation, address: Address): boolean =>
   core.length > 0 &&
-  core.every((id) => activeSide(state).nodes[id]?.lastView?.includes(address) === true);
+  core.every((id) => activeGroupState(state).nodes[id]?.lastView?.includes(address) === true);
 
 /** The process started under observation, and the cluster has never listed it. It holds only its own writes. */
 const hasNeverJoined = (
@@ -62,7 +62,7 @@ const hasNeverJoined = (
   { instanceId }: Diagnosis,
   { watchedSinceMs }: Backups,
 ): boolean => {
-  const memory = activeSide(state).nodes[instanceId];
+  const memory = activeGroupState(state).nodes[instanceId];
   if (memory === undefined || cluster.core.length === 0) return false;
   if (memory.listedSinceMs !== null || memory.coreUuid === memory.uuid) return false;
   const startedAtMs =

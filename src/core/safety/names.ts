@@ -1,7 +1,7 @@
 /** The names of the safety rules. Messages show the name, and the number after it leads to docs/runbook.md. */
-import type { Hold } from '../acts.ts';
+import type { SafetyBlock } from '../acts.ts';
 
-const NAMES: Readonly<Record<Hold['rail'], string>> = {
+const NAMES: Readonly<Record<SafetyBlock['rail'], string>> = {
   I1: 'one action at a time',
   I2: 'insufficient evidence',
   I3: 'quorum protection',

@@ -2,21 +2,21 @@
  * I5, operator intent: shadow mode, a pause, a chosen cluster state, a kept instance and other people's changes take
  * precedence.
  */
-import { type Hold, heldBy, type Situation } from '../acts.ts';
-import { chosenState } from '../judge/cluster.ts';
-import { ONE_EACH } from '../judge/neighbour.ts';
+import { blockedBy, type SafetyBlock, type Situation } from '../acts.ts';
+import { operatorClusterState } from '../judge/cluster.ts';
+import { ONE_MEMBER_PER_INSTANCE } from '../judge/neighbour.ts';
 import { type InstanceId, instanceIn, type Observation } from '../observation.ts';
-import { activeSide, type State } from '../state.ts';
+import { activeGroupState, type State } from '../state.ts';
 
-export const blocksPausedFleet = ({ policy, observation }: Situation): readonly Hold[] => {
+export const blocksPausedFleet = ({ policy, observation }: Situation): readonly SafetyBlock[] => {
   const { pause, rounds } = observation;
-  const chosen = chosenState(rounds);
+  const chosen = operatorClusterState(rounds);
   return [
-    ...(policy.mode === 'shadow' ? [heldBy('I5', 'the fleet is in shadow mode')] : []),
+    ...(policy.mode === 'shadow' ? [blockedBy('I5', 'the fleet is in shadow mode')] : []),
     ...(isPaused(observation) && pause !== null
-      ? [heldBy('I5', `paused by ${pause.by}: ${pause.reason}`, null, pause.untilMs)]
+      ? [blockedBy('I5', `paused by ${pause.by}: ${pause.reason}`, null, pause.untilMs)]
       : []),
-    ...(chosen === null ? [] : [heldBy('I5', describeChosenState(chosen))]),
+    ...(chosen === null ? [] : [blockedBy('I5', describeChosenState(chosen))]),
   ];
 };
 
@@ -30,11 +30,11 @@ export const isPaused = ({ pause, nowMs }: Observation): boolean =>
 export const blocksReplacement = (
   { observation: { inventory } }: Situation,
   instanceId: InstanceId,
-): readonly Hold[] =>
+): readonly SafetyBlock[] =>
   inventory.ok
     ? inventory.value.otherActors.map(({ detail }) => {
         const reason = `the group is being changed by others (${detail}): no replacement until that is over`;
-        return heldBy('I5', reason, instanceId);
+        return blockedBy('I5', reason, instanceId);
       })
     : [];
 
@@ -42,15 +42,24 @@ export const blocksReplacement = (
 export const blocksKept = (
   inventory: Observation['inventory'],
   instanceId: InstanceId,
-): readonly Hold[] => {
+): readonly SafetyBlock[] => {
   const { kept, ec2State } = instanceIn({ inventory }, instanceId) ?? {};
   // An instance that is shutting down has nothing left to keep.
   if (kept === undefined || ec2State === 'shutting-down' || ec2State === 'terminated') return [];
-  return [heldBy('I5', `${instanceId} is kept (${kept.reason})`, instanceId, kept.untilMs)];
+  return [blockedBy('I5', `${instanceId} is kept (${kept.reason})`, instanceId, kept.untilMs)];
 };
 
 /** A second member on the instance would not be stopped gracefully. */
-export const blocksSharedInstance = (state: State, instanceId: InstanceId): readonly Hold[] =>
-  activeSide(state).nodes[instanceId]?.neighbour == null
+export const blocksSharedInstance = (
+  state: State,
+  instanceId: InstanceId,
+): readonly SafetyBlock[] =>
+  activeGroupState(state).nodes[instanceId]?.neighbour == null
     ? []
-    : [heldBy('I5', `another member runs on ${instanceId}: ${ONE_EACH}`, instanceId)];
+    : [
+        blockedBy(
+          'I5',
+          `another member runs on ${instanceId}: ${ONE_MEMBER_PER_INSTANCE}`,
+          instanceId,
+        ),
+      ];

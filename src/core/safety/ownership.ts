@@ -2,18 +2,18 @@
  * I11 and I12, ownership: Quorate acts only on instances that AWS reports as the fleet's, under an address that is
  * their own.
  */
-import { type Hold, heldBy, type Situation } from '../acts.ts';
+import { blockedBy, type SafetyBlock, type Situation } from '../acts.ts';
 import { type InstanceId, type Inventory, isLeaving, isReused } from '../observation.ts';
-import { activeSide } from '../state.ts';
+import { activeGroupState } from '../state.ts';
 import { blocksKept } from './operator-intent.ts';
 
 export const blocksForeignTarget = (
   { state, observation }: Situation,
   instanceId: InstanceId,
-): readonly Hold[] => {
+): readonly SafetyBlock[] => {
   const { inventory } = observation;
   if (!inventory.ok) return [];
-  const node = activeSide(state).nodes[instanceId];
+  const node = activeGroupState(state).nodes[instanceId];
   return node?.condition === 'Ghost'
     ? ghostProblems(inventory.value, { instanceId, ...node })
     : ownershipProblems(inventory.value, instanceId);
@@ -23,10 +23,10 @@ export const blocksForeignTarget = (
 export const ghostProblems = (
   inventory: Inventory,
   ghost: { readonly instanceId: InstanceId; readonly address: string; readonly tagged: boolean },
-): readonly Hold[] => {
+): readonly SafetyBlock[] => {
   const { groupTagged, unread = [], outside = [] } = inventory;
   const { instanceId, address } = ghost;
-  const problems: [boolean, Hold['rail'], string][] = [
+  const problems: [boolean, SafetyBlock['rail'], string][] = [
     [outside.includes(instanceId), 'I11', 'EC2 still runs it, outside the group'],
     [!groupTagged, 'I11', untagged('the group')],
     [!ghost.tagged, 'I11', untagged('the instance')],
@@ -39,17 +39,18 @@ export const ghostProblems = (
   ];
   return problems
     .filter(([applies]) => applies)
-    .map(([, rail, reason]) => heldBy(rail, reason, instanceId));
+    .map(([, rail, reason]) => blockedBy(rail, reason, instanceId));
 };
 
 export const ownershipProblems = (
   inventory: Inventory,
   instanceId: InstanceId,
-): readonly Hold[] => {
-  const hold = (rail: Hold['rail'], reason: string): Hold => heldBy(rail, reason, instanceId);
+): readonly SafetyBlock[] => {
+  const hold = (rail: SafetyBlock['rail'], reason: string): SafetyBlock =>
+    blockedBy(rail, reason, instanceId);
   const instance = inventory.instances.find((each) => each.instanceId === instanceId);
   if (instance === undefined) return [hold('I11', 'it is not in the group')];
-  const holds: Hold[] = [];
+  const holds: SafetyBlock[] = [];
   if (!inventory.groupTagged) holds.push(hold('I11', untagged('the group')));
   if (!instance.tagged) holds.push(hold('I11', untagged('the instance')));
   const withSameAddress = inventory.instances.filter(({ address }) => address === instance.address);
@@ -73,7 +74,7 @@ export const untagged = (what: string): string =>
   `${what} does not carry the tag quorate:fleet with the name of this fleet: tag it if Quorate may act on it`;
 
 /** Why an instance may not be harmed, whatever its member does: it is not the fleet's own, or it is kept. */
-export const harmProblems = (value: Inventory, instanceId: InstanceId): readonly Hold[] => [
+export const harmProblems = (value: Inventory, instanceId: InstanceId): readonly SafetyBlock[] => [
   ...ownershipProblems(value, instanceId),
   ...blocksKept({ ok: true, value }, instanceId),
 ];

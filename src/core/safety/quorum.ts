@@ -7,10 +7,10 @@
  * cluster, and partitions merge by themselves. That also covers a cluster that splits before it was stable, when only
  * one partition has member slots (`seats`).
  */
-import { type Hold, heldBy, type Situation } from '../acts.ts';
-import { isRepairable, onlyZoneSeen, SEATS_MIN } from '../judge/quorum-loss.ts';
+import { blockedBy, type SafetyBlock, type Situation } from '../acts.ts';
+import { isRepairable, MIN_MEMBERS_FOR_QUORUM, onlyZoneSeen } from '../judge/quorum-loss.ts';
 import type { InstanceId } from '../observation.ts';
-import { activeSide, type Diagnosis, majorityOf } from '../state.ts';
+import { activeGroupState, type Diagnosis, quorumOf } from '../state.ts';
 import { isSplitWaitingFor } from './certainty.ts';
 import { isOneOfTwo, twoMemberBlockReason } from './two-members.ts';
 
@@ -31,9 +31,9 @@ export const blocksQuorumLoss = (
   situation: Situation,
   instanceId: InstanceId,
   { isOrdered = false, hasSpare = false }: Removal = {},
-): readonly Hold[] => {
+): readonly SafetyBlock[] => {
   const { policy, state, observation, cluster } = situation;
-  const { nodes, seats } = activeSide(state);
+  const { nodes, seats } = activeGroupState(state);
   const condition = nodes[instanceId]?.condition ?? 'Unknown';
   const hasSlot = seats.some((seat) => seat.instanceId === instanceId);
   const hasNeverJoined =
@@ -46,11 +46,11 @@ export const blocksQuorumLoss = (
   if (hasNeverJoined || (isGone && isRepairable(situation))) return [];
   if (isSplitWaitingFor(situation, instanceId)) return [];
   const desired = observation.inventory.ok ? observation.inventory.value.desired : 0;
-  if (condition === 'Island' && !hasSlot && cluster.core.length < majorityOf(desired)) {
+  if (condition === 'Island' && !hasSlot && cluster.core.length < quorumOf(desired)) {
     const reason = `${cluster.core.length} of ${desired} members are together, which is no quorum: the separated members may be the real cluster`;
-    return [heldBy('I3', reason, instanceId)];
+    return [blockedBy('I3', reason, instanceId)];
   }
-  const needed = majorityOf(seats.length);
+  const needed = quorumOf(seats.length);
   const healthyAtMs = seats
     .flatMap((seat) => seat.instanceId ?? [])
     .filter((id) => id !== instanceId && cluster.core.includes(id))
@@ -61,24 +61,24 @@ export const blocksQuorumLoss = (
     .sort((a, b) => a - b);
   const left = healthyAtMs.filter((atMs) => observation.nowMs >= atMs).length;
   // A fleet of two has no member to spare, unless the victim has no slot (it is in Standby, or new).
-  if (left >= needed && (seats.length >= SEATS_MIN || !hasSlot)) return [];
-  if (seats.length < SEATS_MIN || (left === 1 && isOneOfTwo(situation, instanceId))) {
+  if (left >= needed && (seats.length >= MIN_MEMBERS_FOR_QUORUM || !hasSlot)) return [];
+  if (seats.length < MIN_MEMBERS_FOR_QUORUM || (left === 1 && isOneOfTwo(situation, instanceId))) {
     if (left === 1 && hasSpare) return [];
     const reason =
       left === 1
         ? twoMemberBlockReason(situation, instanceId, isOrdered)
         : describeTooFewMembers(seats.length);
-    return reason === null ? [] : [heldBy('I3', reason, instanceId)];
+    return reason === null ? [] : [blockedBy('I3', reason, instanceId)];
   }
 
   const reason = `eviction would break quorum: ${left} of ${seats.length} healthy, ${needed} required`;
   // The block ends when enough members have been healthy for long enough.
-  return [heldBy('I3', reason, instanceId, healthyAtMs[needed - 1])];
+  return [blockedBy('I3', reason, instanceId, healthyAtMs[needed - 1])];
 };
 
 /** Another partition still lists this member. Without quorum we cannot tell which partition is the real cluster. */
 const isListedByMinority = ({ state, cluster }: Situation, instanceId: InstanceId): boolean => {
-  const { nodes } = activeSide(state);
+  const { nodes } = activeGroupState(state);
   const address = nodes[instanceId]?.address ?? '';
   return Object.entries(nodes).some(
     ([id, { lastView }]) =>

@@ -10,19 +10,25 @@
  *   the same instance does not count.
  * - Only kills of members that had joined count. Failed launches have an exponential back-off, which ends when any member joins.
  */
-import { type Hold, heldBy, overrideFor, type Situation } from '../acts.ts';
-import { isIndependentlyConfirmed } from '../judge/witnesses.ts';
+import { blockedBy, overrideFor, type SafetyBlock, type Situation } from '../acts.ts';
+import { isIndependentlyConfirmed } from '../judge/confirmation.ts';
 import type { InstanceId } from '../observation.ts';
 import type { Policy } from '../policy.ts';
 import { seconds } from '../seconds.ts';
-import { activeSide, type Eviction, type Kill, rungOf, type State } from '../state.ts';
+import {
+  activeGroupState,
+  type Eviction,
+  evictionStepOf,
+  type Kill,
+  type State,
+} from '../state.ts';
 import type { Removal } from './quorum.ts';
 
 export const blocksOverRateLimit = (
   situation: Situation,
   instanceId: InstanceId,
   { isOrdered = false }: Removal,
-): readonly Hold[] => {
+): readonly SafetyBlock[] => {
   const { policy, state, observation, nodes } = situation;
   const { nowMs } = observation;
   const counted = state.kills.filter(({ isFailedLaunch }) => isFailedLaunch !== true);
@@ -32,7 +38,8 @@ export const blocksOverRateLimit = (
   const isSame = isSameIncident(incidents.at(-1), sinceMs);
   const skipsCooldown = isSame || (node !== undefined && isIndependentlyConfirmed(situation, node));
   const others = isSame ? incidents.slice(0, -1) : incidents;
-  const seat = activeSide(state).seats.find((each) => each.instanceId === instanceId)?.seat ?? null;
+  const seat =
+    activeGroupState(state).seats.find((each) => each.instanceId === instanceId)?.seat ?? null;
   const bySeat = counted.filter(
     (kill) => seat !== null && kill.seat === seat && kill.instanceId !== instanceId,
   );
@@ -41,7 +48,7 @@ export const blocksOverRateLimit = (
     max: number,
     windowMs: number,
     why: string,
-  ): readonly Hold[] => {
+  ): readonly SafetyBlock[] => {
     const recent = kills
       .map(({ atMs }) => atMs)
       .filter((atMs) => nowMs - atMs < windowMs)
@@ -51,7 +58,7 @@ export const blocksOverRateLimit = (
     const untilMs = nextToExpireMs === undefined ? null : nextToExpireMs + windowMs;
     const killed = recent.length === 1 ? '1 kill' : `${recent.length} kills`;
     const reason = `${killed} in the last ${seconds(windowMs)}: ${why}`;
-    return [heldBy('I9', reason, instanceId, untilMs)];
+    return [blockedBy('I9', reason, instanceId, untilMs)];
   };
   const ofSeat = `the limit for member slot ${seat} is reached`;
   // A limit of 0 forbids all kills, including those that an operator commands.
@@ -81,7 +88,7 @@ const LAUNCH_DELAY_MAX_MS = 1_800_000;
 const blocksFailedLaunch = (
   { state, observation: { nowMs } }: Situation,
   instanceId: InstanceId,
-): readonly Hold[] => {
+): readonly SafetyBlock[] => {
   if (state.failedLaunches === undefined || hasJoined(state, instanceId)) return [];
   // The eviction that was counted last may be resumed.
   if (state.kills.at(-1)?.instanceId === instanceId) return [];
@@ -90,12 +97,12 @@ const blocksFailedLaunch = (
   if (nowMs >= lastAtMs + delayMs) return [];
   const failed = count === 1 ? '1 failed launch was' : `${count} failed launches were`;
   const reason = `${failed} replaced and no member has joined since, so the next replacement waits ${seconds(delayMs)}`;
-  return [heldBy('I9', `${reason}: ${overrideFor(instanceId)}`, instanceId, lastAtMs + delayMs)];
+  return [blockedBy('I9', `${reason}: ${overrideFor(instanceId)}`, instanceId, lastAtMs + delayMs)];
 };
 
 /** In doubt the member has joined: one that works without giving its uuid leaves no trace of having been in the core. */
 const hasJoined = (state: State, instanceId: InstanceId): boolean => {
-  const node = activeSide(state).nodes[instanceId];
+  const node = activeGroupState(state).nodes[instanceId];
   if (node === undefined) return true;
   const { coreUuid, listedSinceMs, hasWorked, uuid } = node;
   return coreUuid !== null || listedSinceMs !== null || (hasWorked && uuid === null);
@@ -110,12 +117,13 @@ export const withKill = (
 ): State => {
   const { instanceId, startedAtMs, failingSinceMs } = eviction;
   const keptMs = Math.max(policy.seatBudgetWindowMs, policy.fleetBudgetWindowMs, policy.cooldownMs);
-  const rung = rungOf(eviction, 'kill');
+  const rung = evictionStepOf(eviction, 'kill');
   // An older kill was counted, and may have been forgotten since.
   if (rung === undefined || nowMs - rung.startedAtMs >= keptMs) return state;
   if (state.kills.some((each) => each.instanceId === instanceId && each.atMs >= startedAtMs))
     return state;
-  const seat = activeSide(state).seats.find((each) => each.instanceId === instanceId)?.seat ?? null;
+  const seat =
+    activeGroupState(state).seats.find((each) => each.instanceId === instanceId)?.seat ?? null;
   const kill = { atMs: nowMs, seat, instanceId, failingSinceMs };
   const recent = state.kills.filter(({ atMs }) => nowMs - atMs < keptMs);
   if (hasJoined(state, instanceId)) return { ...state, kills: [...recent, kill] };
@@ -130,7 +138,7 @@ export const withKill = (
 export const withJoins = (state: State): State => {
   const { failedLaunches, ...reset } = state;
   if (failedLaunches === undefined) return state;
-  const { core, nodes } = activeSide(state);
+  const { core, nodes } = activeGroupState(state);
   return core.some((id) => (nodes[id]?.listedSinceMs ?? 0) > failedLaunches.lastAtMs)
     ? reset
     : state;

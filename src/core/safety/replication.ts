@@ -3,17 +3,17 @@
  * mitigation` the wait has a deadline, and is skipped for a member that cannot hand its data over. For responsive
  * members last-copy.ts applies as well, and has no deadline.
  */
-import { type Hold, heldBy, type Situation } from '../acts.ts';
-import { isCutOff } from '../judge/witnesses.ts';
+import { blockedBy, type SafetyBlock, type Situation } from '../acts.ts';
+import { isCutOff } from '../judge/confirmation.ts';
 import type { InstanceId } from '../observation.ts';
-import { activeSide, type Diagnosis } from '../state.ts';
+import { activeGroupState, type Diagnosis } from '../state.ts';
 
 export const blocksDuringReplication = (
   situation: Situation,
   instanceId: InstanceId,
-): readonly Hold[] => {
+): readonly SafetyBlock[] => {
   const { policy, state, observation, nodes: diagnoses } = situation;
-  const { resync, nodes } = activeSide(state);
+  const { resync, nodes } = activeGroupState(state);
   const evidence = diagnoses.find((each) => each.instanceId === instanceId)?.suspicion?.evidence;
   const cannotHandOver =
     evidence === 'silence' || evidence === 'stuck' || isCutOff(situation, instanceId);
@@ -23,7 +23,7 @@ export const blocksDuringReplication = (
   const untilMs = policy.prefer === 'data' ? null : resync.sinceMs + policy.safetyDeadlineMs;
   if (untilMs !== null && observation.nowMs >= untilMs) return [];
   const reason = 'backups are still re-replicating';
-  return [heldBy('I4', reason, instanceId, untilMs)];
+  return [blockedBy('I4', reason, instanceId, untilMs)];
 };
 
 /** A member outside the cluster holds none of the cluster's backups. */

@@ -3,30 +3,40 @@
  * costs the cluster nothing meanwhile. Its instance is terminated only on a current report from its host, or after its
  * startup grace.
  */
-import { type Hold, heldBy, overrideFor, type Situation } from '../acts.ts';
+import { blockedBy, overrideFor, type SafetyBlock, type Situation } from '../acts.ts';
 import { isNewProcess, reportCountsFromMs, restartGraceOf } from '../judge/host-reports.ts';
 import { instanceIn, isLeaving, isSame } from '../observation.ts';
-import { activeSide, type Diagnosis, evictionsOf, hostOf, type Outage, rungOf } from '../state.ts';
+import {
+  activeGroupState,
+  type Diagnosis,
+  evictionStepOf,
+  evictionsOf,
+  hostOf,
+  type Outage,
+} from '../state.ts';
 
-export const blocksDuringRestart = (situation: Situation, node: Diagnosis): readonly Hold[] => {
+export const blocksDuringRestart = (
+  situation: Situation,
+  node: Diagnosis,
+): readonly SafetyBlock[] => {
   const { instanceId } = node;
   const { outage, report, isExhausted } = hostOf(situation.state, instanceId) ?? {};
   if (outage?.mayRestart !== true || isExhausted === true || !canComeBack(situation, node))
     return [];
   // The cluster waits for a member that it still lists, unless the host has already started another process.
-  const isListed = activeSide(situation.state).nodes[instanceId]?.listedSinceMs != null;
+  const isListed = activeGroupState(situation.state).nodes[instanceId]?.listedSinceMs != null;
   if (isListed && !(outage.port === 'closed' && isNewProcess(outage, report))) return [];
   if (isRemovedByQuorate(situation, node, outage)) return [];
   const override = overrideFor(instanceId);
   const isStoppedByOperator = report?.service === 'inactive' && !outage.wasKilled;
-  if (isStoppedByOperator) return [heldBy('I5', `${STOPPED}: ${override}`, instanceId)];
+  if (isStoppedByOperator) return [blockedBy('I5', `${STOPPED}: ${override}`, instanceId)];
   const isCurrent =
     report !== undefined && report.askedAtMs >= reportCountsFromMs(situation, outage);
   if (isCurrent && (report.service === 'failed' || report.service === 'inactive')) return [];
   const untilMs = graceEndOf(situation, node);
   return situation.observation.nowMs < untilMs
     ? [
-        heldBy(
+        blockedBy(
           'I15',
           `${instanceId} may be restarting, and has its startup grace: ${override}`,
           instanceId,
@@ -67,7 +77,7 @@ const isRemovedByQuorate = (
   if (retirement?.instanceId === node.instanceId && retirement.phase !== 'undo') return true;
   if (fences.some(isSame(node))) return true;
   const eviction = evictionsOf(state).find(isSame(node));
-  const kill = eviction && rungOf(eviction, 'kill');
+  const kill = eviction && evictionStepOf(eviction, 'kill');
   if (kill === undefined || kill.deadlineMs < changedAtMs) return false;
   const status = commands.find(({ commandId }) => commandId === kill.commandId)?.status;
   if (kill.outcome === 'done' || status === 'succeeded') return true;

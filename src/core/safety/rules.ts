@@ -11,9 +11,9 @@
  *
  * Kills, fences and terminations must also pass gate.ts (I13 to I15). docs/ARCHITECTURE.md lists all rules.
  */
-import type { Hold, Situation } from '../acts.ts';
+import type { SafetyBlock, Situation } from '../acts.ts';
 import { type InstanceId, instanceIn, isLeaving } from '../observation.ts';
-import { activeSide, type Diagnosis } from '../state.ts';
+import { activeGroupState, type Diagnosis } from '../state.ts';
 import { blocksBlindAction, blocksUnjudgedCluster } from './certainty.ts';
 import { blocksKept, blocksPausedFleet } from './operator-intent.ts';
 import { blocksForeignTarget } from './ownership.ts';
@@ -22,7 +22,7 @@ import { blocksOverRateLimit } from './rate-limit.ts';
 import { blocksDuringReplication } from './replication.ts';
 
 /** The rules for every action, whether it is a first step or a later one. */
-export const blocksAnyAction = (situation: Situation): readonly Hold[] => [
+export const blocksAnyAction = (situation: Situation): readonly SafetyBlock[] => [
   ...blocksBlindAction(situation),
   ...blocksPausedFleet(situation),
 ];
@@ -31,7 +31,7 @@ export const blocksAnyAction = (situation: Situation): readonly Hold[] => [
 export const blocksDeregistration = (
   situation: Situation,
   instanceId: InstanceId,
-): readonly Hold[] => [
+): readonly SafetyBlock[] => [
   ...blocksAnyAction(situation),
   ...blocksForeignTarget(situation, instanceId),
 ];
@@ -41,13 +41,13 @@ export const blocksEviction = (
   situation: Situation,
   instanceId: InstanceId,
   removal: Removal = {},
-): readonly Hold[] => [
+): readonly SafetyBlock[] => [
   ...blocksAnyAction(situation),
   ...blocksUnjudgedCluster(situation, instanceId),
   ...blocksQuorumLoss(situation, instanceId, removal),
   ...blocksDuringReplication(situation, instanceId),
   // Fencing a ghost kills no process.
-  ...(activeSide(situation.state).nodes[instanceId]?.condition === 'Ghost'
+  ...(activeGroupState(situation.state).nodes[instanceId]?.condition === 'Ghost'
     ? []
     : blocksOverRateLimit(situation, instanceId, removal)),
   ...blocksForeignTarget(situation, instanceId),
@@ -61,7 +61,7 @@ export const blocksEviction = (
 export const blocksNextEvictionStep = (
   situation: Situation,
   { instanceId, suspicion }: Diagnosis,
-): readonly Hold[] => {
+): readonly SafetyBlock[] => {
   const instance = instanceIn(situation.observation, instanceId);
   const isOut = suspicion !== null || (instance !== undefined && isLeaving(instance));
   return [

@@ -3,15 +3,18 @@
  * stale data: users are logged out, and logged-out sessions come back. So it is killed without the startup grace,
  * unless there is doubt. In doubt it is deregistered, and evicted after the grace.
  */
-import { type Hold, heldBy, overrideFor, type Situation } from '../acts.ts';
+import { blockedBy, overrideFor, type SafetyBlock, type Situation } from '../acts.ts';
 import { backupsOf } from '../judge/backups.ts';
 import { canServeWithoutMember } from '../judge/quorum-loss.ts';
 import { instanceIn, isSame } from '../observation.ts';
-import { activeSide, type Diagnosis, hostOf, isHeldBy } from '../state.ts';
+import { activeGroupState, type Diagnosis, hostOf, isSlotFilledFrom } from '../state.ts';
 import { otherLoss } from './last-copy.ts';
 import { graceEndOf } from './restart-grace.ts';
 
-export const blocksDroppedMember = (situation: Situation, node: Diagnosis): readonly Hold[] => {
+export const blocksDroppedMember = (
+  situation: Situation,
+  node: Diagnosis,
+): readonly SafetyBlock[] => {
   const { instanceId, condition, isResponsive } = node;
   const { outage, isExhausted } = hostOf(situation.state, instanceId) ?? {};
   const isHanging =
@@ -25,18 +28,18 @@ export const blocksDroppedMember = (situation: Situation, node: Diagnosis): read
     isHanging && situation.observation.nowMs < untilMs ? reasonToWait(situation, node) : null;
   if (doubt === null) return [];
   const reason = `${instanceId} hangs outside the cluster and may merge stale data when it wakes, but ${doubt}: ${overrideFor(instanceId)}`;
-  return [heldBy('I13', reason, instanceId, untilMs)];
+  return [blockedBy('I13', reason, instanceId, untilMs)];
 };
 
 const reasonToWait = (situation: Situation, node: Diagnosis): string | null => {
   const { state, cluster } = situation;
-  const side = activeSide(state);
+  const side = activeGroupState(state);
   const backups = backupsOf(side);
   if (hostOf(state, node.instanceId)?.report?.isStopping === true) return 'its service is stopping';
   if (!canServeWithoutMember(situation)) return 'the other members have no quorum';
   if (backups.members.length === 0) {
     const others = side.seats.filter((seat) => !isSame(node)(seat));
-    return others.every(isHeldBy(cluster.core)) ? null : 'another member is missing';
+    return others.every(isSlotFilledFrom(cluster.core)) ? null : 'another member is missing';
   }
   const isKnown =
     backups.covered.includes(node.instanceId) ||

@@ -4,17 +4,17 @@
  * command. If two healthy members are split from each other, neither is evicted.
  */
 import type { Situation } from '../acts.ts';
+import { isCutOff } from '../judge/confirmation.ts';
 import { findingsOf } from '../judge/round.ts';
-import { isCutOff } from '../judge/witnesses.ts';
 import { type InstanceId, isSame } from '../observation.ts';
-import { activeSide } from '../state.ts';
+import { activeGroupState } from '../state.ts';
 
 /**
  * Whether the cluster consists of this member and one healthy other: in a fleet of two, or in a fleet of three whose
  * third member has left and whose backups were in sync without it.
  */
 export const isOneOfTwo = ({ state, cluster }: Situation, instanceId: InstanceId): boolean => {
-  const { seats, nodes, backups } = activeSide(state);
+  const { seats, nodes, backups } = activeGroupState(state);
   const [survivor, ...more] = cluster.core;
   if (survivor === undefined || survivor === instanceId || more.length > 0) return false;
   if (cluster.condition === 'Split' || !seats.some(isSame({ instanceId }))) return false;
@@ -39,7 +39,7 @@ export const twoMemberBlockReason = (
   const servesCanary = findingsOf(other, observation.rounds).some(({ work }) => work === 'done');
   if (!servesCanary)
     return `fleet of two: it is unknown whether ${other} is processing operations (canary)`;
-  const { streaks = {} } = activeSide(state).nodes[instanceId] ?? {};
+  const { streaks = {} } = activeGroupState(state).nodes[instanceId] ?? {};
   if (Object.keys(streaks).length < 2) return 'fleet of two: it does not fail for both probers';
   return isCutOff(situation, instanceId) || isOrdered
     ? null

@@ -4,7 +4,7 @@
  *
  *   take the row -> read and store -> manifest -> delete old generations -> report
  */
-import type { Reading, VaultReport } from '../../core/observation.ts';
+import type { Reading, SnapshotReport } from '../../core/observation.ts';
 import type { Clock } from '../../loop/ports.ts';
 import { inParallel } from '../parallel.ts';
 import type { Bytes, KeeperRow, KeptSource, PagePlace, Vault } from '../ports.ts';
@@ -37,13 +37,13 @@ const AGAIN_MS = 500;
 /** How long a partition without a readable owner is waited for. After that the generation is given up: it must not lack a partition. */
 const PATIENCE_MS = 30_000;
 
-const NOTHING: VaultReport = { takenAtMs: null, entries: 0, bytes: 0, tookMs: 0, error: null };
+const NOTHING: SnapshotReport = { takenAtMs: null, entries: 0, bytes: 0, tookMs: 0, error: null };
 
 /** The result, or why no generation was taken. Never rejects. */
 export const keep = async (
   parts: KeepParts,
   job: KeepJob,
-): Promise<VaultReport | { readonly stoodBack: string }> => {
+): Promise<SnapshotReport | { readonly stoodBack: string }> => {
   const { clock, row, connect } = parts;
   const beganAtMs = clock.nowMs();
   const claimed = await row.claim(job.holder, beganAtMs, job.untilMs);
@@ -69,7 +69,7 @@ const take = async (
   job: KeepJob,
   source: KeptSource,
   beganAtMs: number,
-): Promise<Reading<VaultReport>> => {
+): Promise<Reading<SnapshotReport>> => {
   const { clock, vault } = parts;
   const name = generationName(beganAtMs, job.holder);
   const written: Parts = { all: [] };

@@ -2,8 +2,8 @@
 
 import { describe, expect, it } from 'vitest';
 import type { Sight } from '../../../src/adapters/hazelcast/judge/sight.ts';
-import type { ActOutcome, Plan } from '../../../src/core/acts.ts';
-import { ordersOf } from '../../../src/core/evict/fence.ts';
+import type { ActionOutcome, Plan } from '../../../src/core/acts.ts';
+import { commandBatchesOf } from '../../../src/core/evict/fence.ts';
 import { finishingOf, inFlightOf } from '../../../src/core/evictions.ts';
 import type { CommandResult, CommandStatus, Instance } from '../../../src/core/observation.ts';
 import { settle } from '../../../src/core/settle.ts';
@@ -53,7 +53,7 @@ const play = (
     plans.push(plan);
     current = next;
     if (plan.kind !== 'act') continue;
-    const outcomes = plan.acts.map((act, index): ActOutcome => {
+    const outcomes = plan.acts.map((act, index): ActionOutcome => {
       const commandId = `${s}-${index}`;
       const hosts = 'hosts' in act ? act.hosts : [];
       orders.push({ atS: s, commandId, kind: act.kind });
@@ -260,7 +260,8 @@ it('is asked of no more hosts at once than SSM takes', () => {
     }),
   );
   const fence = { fence: 1, instanceId: 'i-x', address: '10.0.0.9', untilMs: T0, hosts };
-  const sizes = (isMaster: boolean) => ordersOf({ ...fence, isMaster }).map(({ length }) => length);
+  const sizes = (isMaster: boolean) =>
+    commandBatchesOf({ ...fence, isMaster }).map(({ length }) => length);
   expect(sizes(true)).toEqual([50, 50, 20]);
   expect(sizes(false)).toEqual([1, 50, 50, 19]);
 });

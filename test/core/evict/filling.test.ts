@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Sight } from '../../../src/adapters/hazelcast/judge/sight.ts';
 import type { Policy } from '../../../src/core/policy.ts';
-import { activeSide } from '../../../src/core/state.ts';
+import { activeGroupState } from '../../../src/core/state.ts';
 import { tellPeople } from '../../../src/report/notifications.ts';
 import * as w from '../world.ts';
 
@@ -138,7 +138,7 @@ describe('a member whose Metaspace fills', () => {
       fullMs,
     );
     expect([free.plan, free.told]).toEqual([null, []]);
-    expect(free.state && activeSide(free.state).nodes['i-3']?.filling).toEqual({
+    expect(free.state && activeGroupState(free.state).nodes['i-3']?.filling).toEqual({
       classes: [],
       heap: [],
       isFree: true,

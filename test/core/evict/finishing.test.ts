@@ -2,7 +2,7 @@
 
 import { describe, expect, it } from 'vitest';
 import type { Sight } from '../../../src/adapters/hazelcast/judge/sight.ts';
-import type { ActOutcome } from '../../../src/core/acts.ts';
+import type { ActionOutcome } from '../../../src/core/acts.ts';
 import { finishingOf, inFlightOf } from '../../../src/core/evictions.ts';
 import type { CommandResult } from '../../../src/core/observation.ts';
 import { settle } from '../../../src/core/settle.ts';
@@ -93,7 +93,7 @@ const play = ({ size, sickAtS, sick = w.hung, untilS, ...more }: Story): Told =>
     const { plan } = stepped;
     state = hosts.asked(stepped, s);
     if (plan.kind !== 'act') continue;
-    const outcomes = plan.acts.map((act): ActOutcome => {
+    const outcomes = plan.acts.map((act): ActionOutcome => {
       const instanceId = w.instanceOf(act);
       const n = Number(instanceId?.slice(2));
       acts.push(`${s} ${act.kind} ${n}`);

@@ -1,6 +1,6 @@
 /** A kill that SSM takes only after some tries, because AWS throttles. */
 import { describe, expect, it } from 'vitest';
-import type { ActOutcome, Plan } from '../../../src/core/acts.ts';
+import type { ActionOutcome, Plan } from '../../../src/core/acts.ts';
 import { settle } from '../../../src/core/settle.ts';
 import type { State } from '../../../src/core/state.ts';
 import { step } from '../../judged.ts';
@@ -8,7 +8,7 @@ import * as w from '../world.ts';
 
 const { T0, POLICY, firstAct, withVictim } = w;
 
-const taken: ActOutcome = {
+const taken: ActionOutcome = {
   kind: 'kill',
   startedAtMs: T0,
   finishedAtMs: T0,
@@ -19,8 +19,8 @@ const taken: ActOutcome = {
   fence: 1,
   hosts: [],
 };
-const throttled: ActOutcome = { ...taken, outcome: 'deferred', commandId: null };
-const deregistered: ActOutcome = { ...taken, kind: 'deregister', commandId: null };
+const throttled: ActionOutcome = { ...taken, outcome: 'deferred', commandId: null };
+const deregistered: ActionOutcome = { ...taken, kind: 'deregister', commandId: null };
 
 const confirmed = (): State =>
   settle(
@@ -32,7 +32,7 @@ const confirmed = (): State =>
 /** What is asked for in each second from 13 on, when SSM answers so. */
 const asked = (
   lastS: number,
-  answer: (atS: number) => ActOutcome,
+  answer: (atS: number) => ActionOutcome,
 ): Readonly<Record<number, Plan>> => {
   const plans: Record<number, Plan> = {};
   let state = confirmed();

@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import type { Sight } from '../../../src/adapters/hazelcast/judge/sight.ts';
 import { inFlightOf } from '../../../src/core/evictions.ts';
 import type { Impairment } from '../../../src/core/observation.ts';
-import { activeSide } from '../../../src/core/state.ts';
+import { activeGroupState } from '../../../src/core/state.ts';
 import { step } from '../../judged.ts';
 import { play } from '../orderly.ts';
 import * as w from '../world.ts';
@@ -74,7 +74,7 @@ describe('an instance that AWS will retire', () => {
       const { last } = play(retiring({}), [1, untilS]);
       expect(last.nodes[2]?.condition).toBe('Retiring');
       expect(last.cluster.condition).toBe('Quorate');
-      expect(activeSide(last.state).seats).toContainEqual(
+      expect(activeGroupState(last.state).seats).toContainEqual(
         expect.objectContaining({ instanceId: 'i-3' }),
       );
     }
@@ -97,7 +97,7 @@ describe('an instance that AWS will retire', () => {
       const instances = scene.instances!.filter(({ instanceId }) => instanceId !== 'i-2');
       return { ...scene, instances, inventory: { desired: 3, departed: ['i-2'] } };
     };
-    const held = activeSide(play(lost, [23, 30], { state }).state).seats.map(
+    const held = activeGroupState(play(lost, [23, 30], { state }).state).seats.map(
       ({ instanceId }) => instanceId,
     );
     expect(held).toEqual(['i-1', null, 'i-3', 'i-4']);

@@ -1,17 +1,17 @@
 /** Evictions that stopped half way: what a later tick makes of them, seconds or days after. */
 
 import { describe, expect, it } from 'vitest';
-import type { ActOutcome, Outcome } from '../../../src/core/acts.ts';
+import type { ActionOutcome, Outcome } from '../../../src/core/acts.ts';
 import { inFlightOf } from '../../../src/core/evictions.ts';
 import { settle } from '../../../src/core/settle.ts';
-import { activeSide, evictionsOf, type State } from '../../../src/core/state.ts';
+import { activeGroupState, evictionsOf, type State } from '../../../src/core/state.ts';
 import { step } from '../../judged.ts';
 import { hostsThat } from '../hosts.ts';
 import * as w from '../world.ts';
 
 const { T0, POLICY, actsOf: acts, firstAct, withVictim } = w;
 
-const done = (kind: ActOutcome['kind']): ActOutcome => ({
+const done = (kind: ActionOutcome['kind']): ActionOutcome => ({
   kind,
   startedAtMs: T0,
   finishedAtMs: T0,
@@ -227,8 +227,8 @@ describe('an instance that the inventory leaves out', () => {
     expect(missed.cluster.condition).toBe('Degraded');
     const back = next(missed.state, T0 + 4_000, w.HEALTHY_THREE);
     expect(back.cluster.condition).toBe('Quorate');
-    expect(activeSide(back.state).seats).toEqual(activeSide(w.quorate()).seats);
-    expect(activeSide(back.state).nodes['i-3']).toMatchObject({
+    expect(activeGroupState(back.state).seats).toEqual(activeGroupState(w.quorate()).seats);
+    expect(activeGroupState(back.state).nodes['i-3']).toMatchObject({
       hasWorked: true,
       missingSinceMs: null,
     });

@@ -1,7 +1,7 @@
 /** A fleet of two: there is no majority to keep, and doing nothing leaves users with a member that hangs. */
 import { describe, expect, it } from 'vitest';
 import type { Sight } from '../../../src/adapters/hazelcast/judge/sight.ts';
-import type { Crossing } from '../../../src/core/observation.ts';
+import type { PeerCheck } from '../../../src/core/observation.ts';
 import { play } from '../orderly.ts';
 import * as w from '../world.ts';
 
@@ -12,7 +12,7 @@ const AT_WORK = { answer: 'ok', partition: 1, tookMs: 2 } as const;
 interface Pair {
   readonly first?: Sight;
   readonly second: Sight;
-  readonly peer?: Crossing['answer'];
+  readonly peer?: PeerCheck['answer'];
   readonly isSeenTwice?: boolean;
   /** Its host says that its JVM has no memory left. */
   readonly isExhausted?: true;

@@ -2,8 +2,8 @@
 import { describe, expect, it } from 'vitest';
 import type { Sight, View } from '../../../src/adapters/hazelcast/judge/sight.ts';
 import { questionsFor } from '../../../src/core/judge/questions.ts';
-import type { Crossing } from '../../../src/core/observation.ts';
-import { activeSide } from '../../../src/core/state.ts';
+import type { PeerCheck } from '../../../src/core/observation.ts';
+import { activeGroupState } from '../../../src/core/state.ts';
 import { lastLook, step } from '../../judged.ts';
 import * as w from '../world.ts';
 
@@ -61,7 +61,7 @@ describe('an island', () => {
     expect(act?.nowMs).toBeLessThanOrEqual(T0 + 2_000 + POLICY.faultToleranceMs);
     expect(act?.nodes[2]).toMatchObject({ condition: 'Island' });
     const look = (sight: Sight) =>
-      lastLook(activeSide(act!.state), { instanceId: 'i-3', condition: 'Island' }, [
+      lastLook(activeGroupState(act!.state), { instanceId: 'i-3', condition: 'Island' }, [
         w.round('a', { 3: sight }),
       ]);
     expect(look({ ...lists, application: w.CLOSED })).toBe('fails');
@@ -110,7 +110,7 @@ describe('an island', () => {
   it('stays when the last look finds it among the others again', () => {
     const { state } = from([[1, alone]], 6).at(-1)!;
     const look = (sight: Sight) =>
-      lastLook(activeSide(state), { instanceId: 'i-3', condition: 'Island' }, [
+      lastLook(activeGroupState(state), { instanceId: 'i-3', condition: 'Island' }, [
         w.round('a', { 3: sight }),
       ]);
     expect(look(w.works(3))).toBe('fails');
@@ -232,8 +232,8 @@ describe('a link between two healthy members that is cut', () => {
       condition: 'Zombie',
       because: 'answers probes, but no peer can reach it',
     });
-    const look = (answer: Crossing['answer']) =>
-      lastLook(activeSide(act!.state), { instanceId: 'i-3', condition: 'Zombie' }, [
+    const look = (answer: PeerCheck['answer']) =>
+      lastLook(activeGroupState(act!.state), { instanceId: 'i-3', condition: 'Zombie' }, [
         {
           ...w.round('a', { 3: w.works(1, 2, 3) }),
           crossings: [w.crossing(1, 3, answer), w.crossing(2, 3, answer)],
@@ -288,7 +288,7 @@ describe('a member whose zone was cut off', () => {
 });
 
 describe('a node that none of our own observers reaches', () => {
-  const seen = (answer: Crossing['answer']): w.Scene => {
+  const seen = (answer: PeerCheck['answer']): w.Scene => {
     const scene = w.withVictim(w.vanished);
     const rounds = ['probe-a', 'probe-b'].map((name) => ({
       ...w.round(name, scene.sights),
@@ -322,7 +322,11 @@ describe('a node that none of our own observers reaches', () => {
   it('is asked about: two of its peers', () => {
     const steps = from([[1, seen('none')]], 3);
     const { inventory } = w.observationAt(T0 + 3_000, w.HEALTHY_THREE);
-    const { crossings } = questionsFor(activeSide(steps.at(-1)!.state), inventory, T0 + 4_000);
+    const { crossings } = questionsFor(
+      activeGroupState(steps.at(-1)!.state),
+      inventory,
+      T0 + 4_000,
+    );
     const about3 = crossings.filter(({ to }) => to.instanceId === 'i-3');
     expect(about3.slice(0, 2).map(({ via }) => via.instanceId)).toEqual(['i-1', 'i-2']);
   });

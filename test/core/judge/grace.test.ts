@@ -1,6 +1,6 @@
 /** The start-up grace: learned from boots that were seen, and given up when it cut one short. */
 import { describe, expect, it } from 'vitest';
-import { activeSide, type State } from '../../../src/core/state.ts';
+import { activeGroupState, type State } from '../../../src/core/state.ts';
 import * as w from '../world.ts';
 
 const { T0, POLICY } = w;
@@ -27,7 +27,7 @@ const stateAfter = (scenes: Scenes, untilMs: number, boots: readonly number[] = 
   w.play(scenes, untilMs, { state: w.withHere(w.quorate(), { boots }) }).at(-1)!.state;
 
 const conditionOf = (state: State): string | undefined =>
-  activeSide(state).nodes[w.idOf(4)]?.condition;
+  activeGroupState(state).nodes[w.idOf(4)]?.condition;
 
 describe('boots', () => {
   it('are those that were seen from the beginning, each once', () => {
@@ -35,14 +35,14 @@ describe('boots', () => {
       { fromMs: LAUNCHED_MS, scene: booting() },
       { fromMs: T0 + 40_000, scene: joined },
     ];
-    const { boots } = activeSide(stateAfter(scenes, T0 + 120_000));
+    const { boots } = activeGroupState(stateAfter(scenes, T0 + 120_000));
     expect(boots).toHaveLength(1);
     expect(boots[0]).toBeGreaterThanOrEqual(39_000);
     expect(boots[0]).toBeLessThanOrEqual(42_000);
   });
 
   it('are not of members that were there before us, even when one was down just then', () => {
-    expect(activeSide(w.quorate()).boots).toEqual([]);
+    expect(activeGroupState(w.quorate()).boots).toEqual([]);
     const scenes = [
       { fromMs: T0 - 20_000, scene: w.withVictim(w.killed, [1, 2]) },
       { fromMs: T0 - 10_000, scene: w.HEALTHY_THREE },
@@ -70,8 +70,8 @@ describe('a grace that was learned', () => {
       { fromMs: goneMs, scene: going },
       { fromMs: nextMs, scene: booting({ launchedAtMs: nextMs }) },
     ];
-    expect(activeSide(stateAfter(scenes, goneMs - 1_000, QUICK)).boots).toEqual(QUICK);
-    expect(activeSide(stateAfter(scenes, goneMs + 5_000, QUICK)).boots).toEqual([]);
+    expect(activeGroupState(stateAfter(scenes, goneMs - 1_000, QUICK)).boots).toEqual(QUICK);
+    expect(activeGroupState(stateAfter(scenes, goneMs + 5_000, QUICK)).boots).toEqual([]);
     const late = stateAfter(scenes, nextMs + POLICY.startupGraceMs - 10_000, QUICK);
     expect(conditionOf(late)).toBe('Starting');
   });
@@ -87,7 +87,7 @@ describe('a grace that was learned', () => {
         },
       },
     ];
-    expect(activeSide(stateAfter(scenes, LAUNCHED_MS + 40_000, QUICK)).boots).toEqual(QUICK);
+    expect(activeGroupState(stateAfter(scenes, LAUNCHED_MS + 40_000, QUICK)).boots).toEqual(QUICK);
   });
 });
 

@@ -4,7 +4,7 @@ import { expect, it } from 'vitest';
 import type { Outcome } from '../../../src/core/acts.ts';
 import { inFlightOf } from '../../../src/core/evictions.ts';
 import { settle } from '../../../src/core/settle.ts';
-import { activeSide } from '../../../src/core/state.ts';
+import { activeGroupState } from '../../../src/core/state.ts';
 import type { Round } from '../../judged.ts';
 import { lastLook, step } from '../../judged.ts';
 import * as w from '../world.ts';
@@ -40,7 +40,7 @@ const isEvicted = (seed: number): boolean => {
     const stepped = step(POLICY, state, w.observationAt(nowMs, scene));
     state = stepped.state;
     if (stepped.plan.kind !== 'act' || inFlightOf(state) === null) continue;
-    const says = lastLook(activeSide(state), inFlightOf(state)!, look());
+    const says = lastLook(activeGroupState(state), inFlightOf(state)!, look());
     if (says === 'fails') return true;
     const more = { reason: says, untouched: true };
     const outcome: Outcome =

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { coreOf, type Listing } from '../../../src/core/judge/membership.ts';
-import { majorityOf } from '../../../src/core/state.ts';
+import { type Listing, majorityPartitionOf } from '../../../src/core/judge/membership.ts';
+import { quorumOf } from '../../../src/core/state.ts';
 
 const listing = (address: string, ...lists: string[]): Listing => ({
   address,
@@ -18,7 +18,7 @@ describe('majorityOf', () => {
     [5, 3],
     [6, 4],
   ])('of %i seats is %i', (seats, majority) => {
-    expect(majorityOf(seats)).toBe(majority);
+    expect(quorumOf(seats)).toBe(majority);
   });
 });
 
@@ -71,7 +71,7 @@ describe('coreOf', () => {
     'is empty without members': { listings: [], core: [] },
   };
   it.each(Object.entries(cases))('%s', (_name, { listings, oldest, core }) => {
-    expect(coreOf(listings, oldest ?? null)).toEqual(core);
+    expect(majorityPartitionOf(listings, oldest ?? null)).toEqual(core);
   });
 
   const nodes = ['a', 'b', 'c', 'd', 'e'];
@@ -82,7 +82,7 @@ describe('coreOf', () => {
   it('always holds members that list themselves and each other', () => {
     fc.assert(
       fc.property(arbitraryListings, (listings) => {
-        const core = coreOf(listings, null);
+        const core = majorityPartitionOf(listings, null);
         const lists = new Map(listings.map((each) => [each.address, each.lists]));
         return core.every((x) => core.every((y) => lists.get(x)?.includes(y)));
       }),
@@ -92,8 +92,8 @@ describe('coreOf', () => {
   it('does not depend on the order in which nodes are given', () => {
     fc.assert(
       fc.property(arbitraryListings, fc.constantFrom(...nodes), (listings, oldest) => {
-        const forward = [...coreOf(listings, oldest)].sort();
-        const backward = [...coreOf(listings.toReversed(), oldest)].sort();
+        const forward = [...majorityPartitionOf(listings, oldest)].sort();
+        const backward = [...majorityPartitionOf(listings.toReversed(), oldest)].sort();
         expect(backward).toEqual(forward);
       }),
     );
@@ -110,7 +110,7 @@ describe('coreOf', () => {
     fc.assert(
       fc.property(partitions, (listings) => {
         const largest = Math.max(...listings.map(({ lists }) => lists.length));
-        expect(coreOf(listings, null)).toHaveLength(largest);
+        expect(majorityPartitionOf(listings, null)).toHaveLength(largest);
       }),
     );
   });

@@ -1,14 +1,14 @@
 /** Forecasts of a full Metaspace: leaks show in time, and what only warms up never does. */
 import { describe, expect, it } from 'vitest';
 import {
-  fillingAfter,
-  fullIn,
+  EMPTY_MEMORY_HISTORY,
+  memoryHistoryAfter,
+  memoryLevelsFromHost,
+  msUntilFull,
   shortageOf,
-  toldByHost,
-  UNTOLD,
   withReading,
 } from '../../../src/core/judge/memory.ts';
-import type { Fullness } from '../../../src/core/side.ts';
+import type { MemorySample } from '../../../src/core/side.ts';
 
 const MINUTE = 60;
 const HOUR = 3_600;
@@ -24,11 +24,11 @@ const follow = (
   curve: Curve,
   untilS: number,
 ): readonly { readonly atS: number; readonly leftS: number }[] => {
-  let readings: readonly Fullness[] = [];
+  let readings: readonly MemorySample[] = [];
   const told: { atS: number; leftS: number }[] = [];
   for (let s = 0; s <= untilS; s += LOOK_S) {
     readings = withReading(readings, Math.round(10_000 * curve(s)), (1_795_000_000 + s) * 1000);
-    const leftMs = fullIn(readings, false);
+    const leftMs = msUntilFull(readings, false);
     if (leftMs !== null) told.push({ atS: s, leftS: leftMs / 1000 });
   }
   return told;
@@ -104,7 +104,7 @@ describe('memory for classes', () => {
   });
 
   it('is remembered by a few numbers', () => {
-    let readings: readonly Fullness[] = [];
+    let readings: readonly MemorySample[] = [];
     for (let s = 0; s < 72 * HOUR; s += LOOK_S)
       readings = withReading(readings, 5_000 + s / 100, s * 1000);
     expect(readings.length).toBeLessThanOrEqual(20);
@@ -123,10 +123,10 @@ describe('the heap', () => {
 
   /** By its host's counters, every 5 min. @returns the first forecast */
   const ask = (words: (s: number) => string, untilS: number) => {
-    let filling = UNTOLD;
+    let filling = EMPTY_MEMORY_HISTORY;
     for (let s = 0; s <= untilS; s += 5 * MINUTE) {
       const nowMs = (1_795_000_000 + s) * 1000;
-      filling = fillingAfter(filling, toldByHost(words(s)), nowMs);
+      filling = memoryHistoryAfter(filling, memoryLevelsFromHost(words(s)), nowMs);
       const shortage = shortageOf({ filling, condition: 'Healthy' }, nowMs);
       if (shortage !== null) return { atS: s, ...shortage };
     }
@@ -148,7 +148,7 @@ describe('the heap', () => {
     const ages = [0, 5, 116, 207, 318, 454].map((minutes) => minutes * MINUTE);
     const full = [7_834, 7_601, 7_502, 7_522, 7_454, 7_483];
     const readings = ages.map((s, at) => ({ atS: 1_795_000_000 - s, full: full[at] ?? 0 }));
-    expect(fullIn(readings, false, 'heap')).toBeNull();
+    expect(msUntilFull(readings, false, 'heap')).toBeNull();
   });
 
   it('that keeps more after every collection is foreseen to be full', () => {
@@ -176,6 +176,6 @@ describe('the word of a host', () => {
     ['running classes=1570 heap=3333', { classes: 1570, heap: null }],
     ['running classes=99999999999999', null],
   ])('"%s" is read', (words, told) => {
-    expect(toldByHost(words)).toEqual(told);
+    expect(memoryLevelsFromHost(words)).toEqual(told);
   });
 });

@@ -1,8 +1,8 @@
 /** Several things at once, as on ordinary days: Auto Scaling, people, a zone that is cut off. None of them may cost a healthy member. */
 import { describe, expect, it } from 'vitest';
 import type { Sight } from '../../../src/adapters/hazelcast/judge/sight.ts';
-import type { Crossing } from '../../../src/core/observation.ts';
-import { activeSide, type State } from '../../../src/core/state.ts';
+import type { PeerCheck } from '../../../src/core/observation.ts';
+import { activeGroupState, type State } from '../../../src/core/state.ts';
 import type { Round } from '../../judged.ts';
 import { play as playOrderly } from '../orderly.ts';
 import * as w from '../world.ts';
@@ -64,7 +64,7 @@ describe('a member that hangs while another one has just stopped in good order',
       };
     };
     const { state, told } = playOrderly(sceneAt, [1, 70]);
-    expect(activeSide(state).seats.map(({ instanceId }) => instanceId)).not.toContain('i-3');
+    expect(activeGroupState(state).seats.map(({ instanceId }) => instanceId)).not.toContain('i-3');
     const kills = told.filter(({ what }) => what === 'kill');
     // The one that stopped is proved to be gone, and 30 s after that the other one is out.
     expect(kills.map(({ s }) => s)).toEqual([35, 65]);
@@ -95,7 +95,9 @@ describe('a member whose zone is cut off', () => {
 });
 
 describe('a member that no observer reaches', () => {
-  const withPeers = (answers: readonly (readonly [via: number, Crossing['answer']])[]): w.Scene => {
+  const withPeers = (
+    answers: readonly (readonly [via: number, PeerCheck['answer']])[],
+  ): w.Scene => {
     const sights = all([1, 2, 3, 4, 5], { 5: w.vanished });
     const crossings = answers.map(([n, answer]) => ({ via: `i-${n}`, to: 'i-5', answer }));
     const rounds = ['probe-a', 'probe-b'].map(
@@ -131,8 +133,8 @@ describe('a member that our probers do not reach, although its peers do', () => 
       // The second one hangs in the middle of a round: it has answered our probes, and asks its peer in vain.
       const isSick = s >= 30;
       const sights = all(lists, { 5: w.vanished, ...(s > 30 && { 2: w.hung }) });
-      const second: Crossing['answer'] = isSick ? 'silent' : 'ok';
-      const crossings: readonly Crossing[] = [
+      const second: PeerCheck['answer'] = isSick ? 'silent' : 'ok';
+      const crossings: readonly PeerCheck[] = [
         { via: 'i-1', to: 'i-5', answer: 'silent' },
         ...(s <= 31 ? [{ via: 'i-2', to: 'i-5', answer: second }] : []),
         ...(s > 31 ? [{ via: 'i-3', to: 'i-5', answer: 'ok' as const }] : []),

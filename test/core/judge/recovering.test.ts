@@ -3,9 +3,9 @@
 import { describe, expect, it } from 'vitest';
 import type { Sight } from '../../../src/adapters/hazelcast/judge/sight.ts';
 import { inFlightOf } from '../../../src/core/evictions.ts';
-import type { Crossing } from '../../../src/core/observation.ts';
+import type { PeerCheck } from '../../../src/core/observation.ts';
 import type { State } from '../../../src/core/state.ts';
-import type { Stepped } from '../../../src/core/step.ts';
+import type { StepResult } from '../../../src/core/step.ts';
 import type { Round } from '../../judged.ts';
 import { step } from '../../judged.ts';
 import * as w from '../world.ts';
@@ -20,7 +20,7 @@ const until = (
   state: State,
   [fromS, toS]: readonly [number, number],
   shown: (s: number) => w.Scene,
-): (Stepped & { readonly s: number }) | null => {
+): (StepResult & { readonly s: number }) | null => {
   let current = state;
   for (let s = fromS; s <= toS; s += 1) {
     const stepped = step(POLICY, current, w.observationAt(atS(s), shown(s)));
@@ -81,7 +81,7 @@ describe('one that answers every other second', () => {
 
   it('is evicted all the same when no peer reaches it', () => {
     const crossings = [1, 2].map(
-      (via): Crossing => ({ via: w.idOf(via), to: 'i-3', answer: 'silent' }),
+      (via): PeerCheck => ({ via: w.idOf(via), to: 'i-3', answer: 'silent' }),
     );
     const shown = (s: number): w.Scene => {
       const scene = fickle(s);

@@ -1,8 +1,8 @@
 /** Members whose partition threads do no work while they answer everything else. */
 import { describe, expect, it } from 'vitest';
 import type { Canary, Sight } from '../../../src/adapters/hazelcast/judge/sight.ts';
-import { lastQuestions, questionsFor } from '../../../src/core/judge/questions.ts';
-import { activeSide } from '../../../src/core/state.ts';
+import { finalCheckQuestions, questionsFor } from '../../../src/core/judge/questions.ts';
+import { activeGroupState } from '../../../src/core/state.ts';
 import * as w from '../world.ts';
 
 const { T0, POLICY } = w;
@@ -94,13 +94,15 @@ describe('a member that is stuck', () => {
   it('is asked for the same partition again, and once more before an act', () => {
     const { state } = from([[1, w.withVictim(stuck)]], 3).at(-1)!;
     const inventory = w.observationAt(T0 + 3_000, w.HEALTHY_THREE).inventory;
-    expect(questionsFor(activeSide(state), inventory, T0 + 4_000)).toMatchObject({
+    expect(questionsFor(activeGroupState(state), inventory, T0 + 4_000)).toMatchObject({
       confirm: { 'i-3': 17 },
       isLast: false,
       turn: T0 / 1_000 + 4,
     });
     const target = { instanceId: 'i-3', address: '10.0.0.3' };
-    expect(lastQuestions(activeSide(state), inventory, target, T0 + 4_000)).toMatchObject({
+    expect(
+      finalCheckQuestions(activeGroupState(state), inventory, target, T0 + 4_000),
+    ).toMatchObject({
       confirm: { 'i-3': 17 },
       isLast: true,
     });

@@ -1,6 +1,6 @@
 /** Instances that Auto Scaling lists and EC2 tells nothing of: nothing is concluded from that. */
 import { expect, it } from 'vitest';
-import { activeSide } from '../../../src/core/state.ts';
+import { activeGroupState } from '../../../src/core/state.ts';
 import {
   actsOf,
   EVICTIONS_ONLY,
@@ -26,7 +26,7 @@ const from = (scene: Scene) => [{ fromMs: T0 + 1_000, scene }];
 it('keeps its seat and is no ghost, although the others list it', () => {
   const steps = play(from(lacking(HEALTHY_THREE)), UNTIL_MS, { state: quorate() });
   const { state, nodes, cluster } = steps.at(-1)!;
-  expect(activeSide(state).seats).toHaveLength(3);
+  expect(activeGroupState(state).seats).toHaveLength(3);
   expect(nodes.map(({ instanceId }) => instanceId)).toEqual([idOf(1), idOf(2)]);
   expect(cluster.condition).toBe('Degraded');
   expect(steps.flatMap(({ plan }) => actsOf(plan))).toEqual([]);

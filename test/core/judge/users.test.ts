@@ -1,6 +1,6 @@
 /** Users' calls fail and no member is to blame: it is said, and nothing is done. */
 import { describe, expect, it } from 'vitest';
-import { usersFailSince } from '../../../src/core/judge/users.ts';
+import { requestsFailingSince } from '../../../src/core/judge/request-failures.ts';
 import { INITIAL_STATE } from '../../../src/core/state.ts';
 import {
   HEALTHY_THREE,
@@ -26,7 +26,7 @@ const ONE: Scene = { sights: { ...HEALTHY_THREE.sights, 3: unserved } };
 const saidAfter = (scene: Scene, state = quorate(), untilS = 300): number | null => {
   const steps = play([{ fromMs: T0 + 1_000, scene }], T0 + untilS * 1_000, { state });
   expect(steps.filter(({ plan }) => plan.kind === 'act')).toEqual([]);
-  const first = steps.find((each) => usersFailSince(sideAfter(each)!) !== null);
+  const first = steps.find((each) => requestsFailingSince(sideAfter(each)!) !== null);
   return first === undefined ? null : (first.nowMs - T0 - 1_000) / 1_000;
 };
 
@@ -82,7 +82,7 @@ describe('users fail and no member is to blame', () => {
     const steps = play([{ fromMs: T0 + 1_000, scene: { sights } }], T0 + 100_000, {
       state: quorate(),
     });
-    expect(steps.every((each) => usersFailSince(sideAfter(each)!) === null)).toBe(true);
+    expect(steps.every((each) => requestsFailingSince(sideAfter(each)!) === null)).toBe(true);
   });
 
   it('no longer when they are served again', () => {
@@ -91,7 +91,7 @@ describe('users fail and no member is to blame', () => {
       { fromMs: T0 + 60_000, scene: HEALTHY_THREE },
     ];
     const steps = play(scenes, T0 + 61_000, { state: quorate() });
-    expect(usersFailSince(sideAfter(steps.at(-3))!)).toBe(T0 + 1_000);
-    expect(usersFailSince(sideAfter(steps.at(-1))!)).toBeNull();
+    expect(requestsFailingSince(sideAfter(steps.at(-3))!)).toBe(T0 + 1_000);
+    expect(requestsFailingSince(sideAfter(steps.at(-1))!)).toBeNull();
   });
 });

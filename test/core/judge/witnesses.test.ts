@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import type { Sight } from '../../../src/adapters/hazelcast/judge/sight.ts';
 import { questionsFor } from '../../../src/core/judge/questions.ts';
-import { activeSide, type State } from '../../../src/core/state.ts';
-import type { Stepped } from '../../../src/core/step.ts';
+import { activeGroupState, type State } from '../../../src/core/state.ts';
+import type { StepResult } from '../../../src/core/step.ts';
 import type { Round } from '../../judged.ts';
 import { step } from '../../judged.ts';
 import * as w from '../world.ts';
@@ -46,7 +46,7 @@ const played = (story: Readonly<Record<number, Shown>>, untilS: number) =>
     { state: five() },
   );
 
-const firstActS = (steps: readonly (Stepped & { nowMs: number })[]): number | null => {
+const firstActS = (steps: readonly (StepResult & { nowMs: number })[]): number | null => {
   const act = steps.find(({ plan }) => plan.kind === 'act');
   return act === undefined ? null : (act.nowMs - T0) / 1_000;
 };
@@ -114,7 +114,7 @@ it('asks two peers about a member that hangs beside another one that is gone', (
   const asked = (others: Shown['others'] = {}): readonly string[] => {
     const state = played({ 1: { a: w.hung, b: w.hung, others } }, 3).at(-1)!.state;
     const { inventory } = w.observationAt(T0 + 4_000, sceneOf({ a: w.hung, b: w.hung }));
-    const { crossings } = questionsFor(activeSide(state), inventory, T0 + 4_000);
+    const { crossings } = questionsFor(activeGroupState(state), inventory, T0 + 4_000);
     return crossings.flatMap(({ via, to }) => (to.instanceId === 'i-3' ? via.instanceId : []));
   };
   expect(asked()).toEqual([]);
@@ -137,7 +137,7 @@ describe('the load balancer as a witness', () => {
     for (let s = 1; s <= 15; s += 1) {
       const nowMs = T0 + s * 1_000;
       const observation = w.observationAt(nowMs, scene);
-      const { crossings } = questionsFor(activeSide(state), observation.inventory, nowMs);
+      const { crossings } = questionsFor(activeGroupState(state), observation.inventory, nowMs);
       const told = crossings.map(({ via, to }) => ({
         via: via.instanceId,
         to: to.instanceId,

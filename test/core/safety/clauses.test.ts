@@ -8,14 +8,14 @@ import { lastCopyRisk } from '../../../src/core/safety/last-copy.ts';
 import { symptomOf, withRemedy } from '../../../src/core/safety/remedy.ts';
 import { blocksDuringRestart } from '../../../src/core/safety/restart-grace.ts';
 import { blocksDroppedMember } from '../../../src/core/safety/stale-member.ts';
-import type { NodeMemory } from '../../../src/core/side.ts';
+import type { MemberState } from '../../../src/core/side.ts';
 import {
-  type AskedHost,
-  activeSide,
+  activeGroupState,
   type Diagnosis,
   type Eviction,
+  type EvictionStep,
+  type HostRecord,
   type Outage,
-  type Rung,
   type State,
   withNode,
 } from '../../../src/core/state.ts';
@@ -38,7 +38,7 @@ const state =
   (change: Partial<State>): Change =>
   (each) => ({ ...each, state: { ...each.state, ...change } });
 const memory =
-  (n: number, change: Partial<NodeMemory>): Change =>
+  (n: number, change: Partial<MemberState>): Change =>
   (each) => ({ ...each, state: withNode(each.state, idOf(n), change) });
 const node =
   (n: number, change: Partial<Diagnosis>): Change =>
@@ -57,7 +57,7 @@ const thirdInstance = (change: Parameters<typeof instance>[1]): Change =>
     inventory: { ok: true, value: inventoryOf([instance(1), instance(2), instance(3, change)]) },
   });
 const host =
-  (change: Partial<AskedHost>, outage: Partial<Outage> = {}): Change =>
+  (change: Partial<HostRecord>, outage: Partial<Outage> = {}): Change =>
   (each) =>
     state({
       asked: each.state.asked!.map((one) => ({
@@ -94,7 +94,7 @@ it('the gate has nothing against an instance that is no longer known', () => {
 describe('a stalled member may hold the last copy', () => {
   const stalled = situationOf({ 3: { 1: STALLED } });
   const forgotten: Change = (each) => {
-    const { 'i-2': _, ...nodes } = activeSide(each.state).nodes;
+    const { 'i-2': _, ...nodes } = activeGroupState(each.state).nodes;
     return { ...each, state: withHere(each.state, { nodes }) };
   };
 
@@ -205,7 +205,7 @@ describe('a member without a process has its grace', () => {
   const listed = memory(3, { listedSinceMs: T0 });
   const NEW = { report: { askedAtMs: NOW_MS, service: 'starting', startedAtMs: null } };
   const killed = (
-    outcome: Rung['outcome'],
+    outcome: EvictionStep['outcome'],
     leftMs: number,
     status: CommandStatus = { status: 'pending' },
   ): Change =>

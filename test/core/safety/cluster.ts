@@ -1,16 +1,16 @@
 /** A small cluster that obeys, second by second, for tests of the gate: each member is in one state, and lists follow from them. */
 import type { Canary, Sight } from '../../../src/adapters/hazelcast/judge/sight.ts';
-import { type ActOutcome, blocksOf, type Situation } from '../../../src/core/acts.ts';
+import { type ActionOutcome, blocksOf, type Situation } from '../../../src/core/acts.ts';
 import type {
   CommandResult,
   CommandStatus,
   Instance,
-  Order,
+  OperatorCommand,
 } from '../../../src/core/observation.ts';
 import type { Policy } from '../../../src/core/policy.ts';
 import { settle } from '../../../src/core/settle.ts';
 import { INITIAL_STATE } from '../../../src/core/state.ts';
-import type { Stepped } from '../../../src/core/step.ts';
+import type { StepResult } from '../../../src/core/step.ts';
 import { judged, step } from '../../judged.ts';
 import { ANSWER_S, hostsThat } from '../hosts.ts';
 import * as w from '../world.ts';
@@ -43,7 +43,7 @@ export interface Story {
   readonly instance?: (s: number, n: number) => Partial<Instance>;
   readonly paused?: readonly [fromS: number, toS: number];
   /** By second. */
-  readonly orders?: Readonly<Record<number, readonly [Order['kind'], number]>>;
+  readonly orders?: Readonly<Record<number, readonly [OperatorCommand['kind'], number]>>;
   /** Seconds in which Quorate does not run. */
   readonly gap?: readonly [fromS: number, toS: number];
   readonly policy?: Partial<Policy>;
@@ -57,10 +57,10 @@ export interface Told {
   /** Of the last tick, such as `I13 i-3`. */
   readonly blocks: readonly string[];
   readonly reasons: string;
-  readonly last: Stepped;
+  readonly last: StepResult;
   /** What the last tick decided on. */
   readonly situation: Situation;
-  readonly steps: readonly Stepped[];
+  readonly steps: readonly StepResult[];
 }
 
 const FIRST_S = -20;
@@ -175,7 +175,11 @@ export const play = (story: Story): Told => {
   };
 
   const acts: string[] = [];
-  const perform = (s: number, kind: ActOutcome['kind'], instanceId: string | null): ActOutcome => {
+  const perform = (
+    s: number,
+    kind: ActionOutcome['kind'],
+    instanceId: string | null,
+  ): ActionOutcome => {
     const n = Number(instanceId?.slice(2));
     acts.push(`${s} ${kind} ${n}`);
     const commandId = kind === 'kill' ? `kill-${s}-${n}` : null;
@@ -197,7 +201,7 @@ export const play = (story: Story): Told => {
       hosts: [],
     };
   };
-  const steps: Stepped[] = [];
+  const steps: StepResult[] = [];
   let state = INITIAL_STATE;
   for (let s = FIRST_S; s <= story.untilS; s += 1) {
     if (s >= gap[0] && s < gap[1]) continue;

@@ -1,9 +1,9 @@
-import { type Failover, onward } from '../../../src/core/state.ts';
+import { type Failover, toForwardPhase } from '../../../src/core/state.ts';
 import { T0 } from '../world.ts';
 
 /** An automatic failover of three members from blue to green, about to verify. */
 export const failoverTo = (change: Partial<Failover> = {}): Failover =>
-  onward(
+  toForwardPhase(
     {
       fence: 1,
       undoes: null,

@@ -1,14 +1,14 @@
 /** The gate itself: which actions it checks, whoever planned them, and when an old group may go. */
 import { describe, expect, it } from 'vitest';
-import { type Act, acting, type Situation } from '../../../src/core/acts.ts';
-import type { CourierReport } from '../../../src/core/observation.ts';
+import { type Act, actionPlan, type Situation } from '../../../src/core/acts.ts';
+import type { ReplicationReport } from '../../../src/core/observation.ts';
 import { blocksPlan, mayRetireGroup } from '../../../src/core/safety/gate.ts';
 import {
-  activeSide,
+  activeGroupState,
   type Failover,
   type Fence,
-  onward,
   type State,
+  toForwardPhase,
 } from '../../../src/core/state.ts';
 import { addressOf, idOf, T0 } from '../world.ts';
 import { play, STALLED, type Story } from './cluster.ts';
@@ -38,7 +38,7 @@ const railsAgainst = (
 ): readonly string[] =>
   blocksPlan(
     situation,
-    acting({ nextCheckAtMs: 0 }, { ...situation.state, ...planned }, acts, ''),
+    actionPlan({ nextCheckAtMs: 0 }, { ...situation.state, ...planned }, acts, ''),
   ).map(({ rail }) => rail);
 
 describe('a plan against a member that may hold the last copy', () => {
@@ -96,7 +96,7 @@ describe('a plan against a member that may hold the last copy', () => {
       abortedFor: null,
       isSwitchAsked: false,
     } as const;
-    for (const failover of [undoing, onward(forced, 'settle')])
+    for (const failover of [undoing, toForwardPhase(forced, 'settle')])
       expect(railsAgainst(spared, [kill(3)], { failover })).toEqual(['I13']);
   });
 });
@@ -117,7 +117,7 @@ it('a spare that is not running is taken back at once; as a member it would have
 });
 
 describe('the old group after a failover', () => {
-  const VERIFIED: CourierReport = {
+  const VERIFIED: ReplicationReport = {
     job: 1,
     beat: 9,
     phase: 'ended',
@@ -135,7 +135,7 @@ describe('the old group after a failover', () => {
     untilS: 12,
   });
   const mayGo = (
-    report: Partial<CourierReport>,
+    report: Partial<ReplicationReport>,
     old: Situation | null,
     change: Partial<Failover> = {},
     sessions = true,
@@ -150,7 +150,7 @@ describe('the old group after a failover', () => {
     return mayRetireGroup(
       situation,
       failoverTo(change),
-      old && { ...old, memory: activeSide(old.state) },
+      old && { ...old, memory: activeGroupState(old.state) },
     );
   };
 
@@ -158,7 +158,7 @@ describe('the old group after a failover', () => {
     expect([mayGo({}, responsive), mayGo({}, null)]).toEqual([true, true]);
   });
 
-  it.each<[string, Partial<CourierReport>]>([
+  it.each<[string, Partial<ReplicationReport>]>([
     ['some sessions could not be read', { unreachable: 1 }],
     ['the copy was behind', { lagMs: 1_000 }],
     ['the lag is unknown', { lagMs: null }],

@@ -1,7 +1,7 @@
 /** I13: a responsive member is destroyed only while another member has a copy of its data. */
 import { describe, expect, it } from 'vitest';
 import { isAskingForBackups } from '../../../src/core/judge/backups.ts';
-import { activeSide } from '../../../src/core/state.ts';
+import { activeGroupState } from '../../../src/core/state.ts';
 import { play, STALLED, type Story } from './cluster.ts';
 
 const FIVE = { size: 5 };
@@ -186,7 +186,7 @@ describe('members that cannot report on backups', () => {
 describe('the question about backups', () => {
   const askedAt = (story: Story): readonly number[] =>
     play(story).steps.flatMap(({ state }, at) =>
-      isAskingForBackups(activeSide(state)) ? [at - 20] : [],
+      isAskingForBackups(activeGroupState(state)) ? [at - 20] : [],
     );
 
   it('is asked at startup and after a membership change, until it is answered', () => {
@@ -205,8 +205,8 @@ describe('the question about backups', () => {
 
   it('is not asked of a single member, which has no backups whatever it says', () => {
     const { last, steps } = play({ size: 1, nodes: {}, untilS: 0 });
-    expect(activeSide(last.state).backups?.members).toEqual([]);
-    expect(steps.some(({ state }) => isAskingForBackups(activeSide(state)))).toBe(false);
+    expect(activeGroupState(last.state).backups?.members).toEqual([]);
+    expect(steps.some(({ state }) => isAskingForBackups(activeGroupState(state)))).toBe(false);
   });
 });
 

@@ -1,6 +1,6 @@
 /** Each clause of `isIndependentlyConfirmed`: whether a source other than the probers reports a member as unhealthy. */
 import { expect, it } from 'vitest';
-import { isIndependentlyConfirmed } from '../../../src/core/judge/witnesses.ts';
+import { isIndependentlyConfirmed } from '../../../src/core/judge/confirmation.ts';
 import type { Instance } from '../../../src/core/observation.ts';
 import { play, STALLED, type Story } from './cluster.ts';
 

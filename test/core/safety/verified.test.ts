@@ -2,15 +2,15 @@
 import { describe, expect, it } from 'vitest';
 import { isVerified } from '../../../src/core/failover/verify.ts';
 import type {
-  CourierReport,
   Preview,
   Probe,
+  ReplicationReport,
   Routing,
   TargetState,
 } from '../../../src/core/observation.ts';
 import { tickOf } from '../../../src/core/plan.ts';
 import type { Policy } from '../../../src/core/policy.ts';
-import { type Failover, withSide } from '../../../src/core/state.ts';
+import { type Failover, withGroupState } from '../../../src/core/state.ts';
 import { judged } from '../../judged.ts';
 import * as w from '../world.ts';
 import { PARTLY_STALLED, play, type Story } from './cluster.ts';
@@ -21,7 +21,7 @@ interface Change {
   readonly core?: readonly number[];
   readonly previews?: readonly Preview['answer'][];
   readonly routing?: Routing | null;
-  readonly report?: Partial<CourierReport>;
+  readonly report?: Partial<ReplicationReport>;
   readonly failover?: Partial<Failover>;
   readonly policy?: Partial<Policy>;
   /** What the applications of the new group answer to the second prober; the first one gets `first`, by default good answers. */
@@ -32,7 +32,7 @@ interface Change {
 
 const OK = w.works().application;
 const NEW = [4, 5, 6];
-const LEVEL: CourierReport = {
+const LEVEL: ReplicationReport = {
   job: 1,
   beat: 9,
   phase: 'level',
@@ -78,7 +78,7 @@ const verified = (change: Change): boolean => {
     previews: previews.map((answer) => ({ observer: 'probe', answer, detail: '' })),
     courier: { ok: true, value: { ...LEVEL, ...change.report } },
   } as const;
-  const state = withSide(situation.state, 'green', { core: core.map(w.idOf) });
+  const state = withGroupState(situation.state, 'green', { core: core.map(w.idOf) });
   const observation = judged(state, { ...situation.observation, move });
   const failover = failoverTo({
     begunBy: 'order',

@@ -1,5 +1,5 @@
 /** A cluster, its vault and a new cluster, in memory, on a clock that jumps. */
-import type { VaultReport } from '../../../src/core/observation.ts';
+import type { SnapshotReport } from '../../../src/core/observation.ts';
 import { carry } from '../../../src/courier/courier.ts';
 import type { KeptSource } from '../../../src/courier/ports.ts';
 import { findGeneration } from '../../../src/courier/vault/find.ts';
@@ -19,7 +19,7 @@ export interface Bench extends MemoryVault {
   readonly clock: VirtualClock;
   readonly world: World;
   readonly memory: MemoryRow;
-  readonly keep: (untilMs?: number) => Promise<VaultReport | { readonly stoodBack: string }>;
+  readonly keep: (untilMs?: number) => Promise<SnapshotReport | { readonly stoodBack: string }>;
   /** All members die, and the last generation is put into the new side. @returns the courier's last word */
   readonly restore: () => Promise<MemoryRow['standing']>;
   readonly pass: (ms: number) => Promise<void>;

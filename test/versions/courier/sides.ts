@@ -3,7 +3,7 @@ import { Client } from 'hazelcast-client';
 import { connectSides } from '../../../src/adapters/hazelcast/courier/connect.ts';
 import type { Side } from '../../../src/adapters/hazelcast/courier/members.ts';
 import { systemClock } from '../../../src/adapters/system/clock.ts';
-import type { CourierReport } from '../../../src/core/observation.ts';
+import type { ReplicationReport } from '../../../src/core/observation.ts';
 import { type CourierParts, carry } from '../../../src/courier/courier.ts';
 import { createMemoryRow, type MemoryRow } from '../../fakes/memory-row.ts';
 import { type Cluster, eventually, startCluster } from '../cluster.ts';
@@ -66,12 +66,12 @@ export const startSides = async (net: number): Promise<Sides> => {
 
 export interface Running {
   readonly memory: MemoryRow;
-  readonly word: () => CourierReport;
+  readonly word: () => ReplicationReport;
   readonly until: (
     what: string,
-    isTrue: (word: CourierReport) => boolean,
-  ) => Promise<CourierReport>;
-  readonly end: () => Promise<CourierReport>;
+    isTrue: (word: ReplicationReport) => boolean,
+  ) => Promise<ReplicationReport>;
+  readonly end: () => Promise<ReplicationReport>;
 }
 
 export const startCourier = (
@@ -81,7 +81,7 @@ export const startCourier = (
   connect?: CourierParts['connect'],
 ): Running => {
   const memory = createMemoryRow();
-  const word = (): CourierReport => {
+  const word = (): ReplicationReport => {
     if (memory.standing === null) throw new Error('it has not said anything');
     return memory.standing.word;
   };

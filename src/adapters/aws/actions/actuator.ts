@@ -10,8 +10,8 @@ import {
 } from '@aws-sdk/client-auto-scaling';
 import { TerminateInstancesCommand } from '@aws-sdk/client-ec2';
 import { type Fleet, fleetOn, noSuchSide } from '../../../config/fleet.ts';
-import type { Act, MoveAct, NodeAct, Performed, Question } from '../../../core/acts.ts';
-import type { SideName, Target } from '../../../core/observation.ts';
+import type { Act, GroupAction, HostQuery, MemberAction, Performed } from '../../../core/acts.ts';
+import type { GroupColor, Target } from '../../../core/observation.ts';
 import type { Actuator, Clock } from '../../../loop/ports.ts';
 import { callCourier } from '../lambda/carry.ts';
 import { createRouter, type Router } from '../routing/router.ts';
@@ -38,7 +38,7 @@ interface Means extends ActuatorParts {
 
 export const createActuator = (given: ActuatorParts): Actuator => {
   const parts: Means = { ...given, router: createRouter(given) };
-  const perform = async (act: Act, side: SideName, signal: AbortSignal): Promise<Performed> => {
+  const perform = async (act: Act, side: GroupColor, signal: AbortSignal): Promise<Performed> => {
     const startedAtMs = parts.clock.nowMs();
     const where = 'target' in act ? side : act.side;
     const fleet = fleetOn(parts.fleet, where);
@@ -63,7 +63,7 @@ export const createActuator = (given: ActuatorParts): Actuator => {
 const onSide = async (
   parts: Means,
   there: Fleet,
-  act: MoveAct,
+  act: GroupAction,
   signal: AbortSignal,
 ): Promise<Result> => {
   const { clients, settings, fleet } = parts;
@@ -91,7 +91,7 @@ const onSide = async (
 
 const lead = async (
   { fleet, router }: Means,
-  { kind, side }: Extract<MoveAct, { kind: 'preview' | 'endPreview' | 'switch' }>,
+  { kind, side }: Extract<GroupAction, { kind: 'preview' | 'endPreview' | 'switch' }>,
   signal: AbortSignal,
 ): Promise<Result> => {
   if (router === null) return failed(`fleet "${fleet.name}" has no routing to change`);
@@ -107,7 +107,7 @@ const lead = async (
 
 const onNode = async (
   parts: ActuatorParts,
-  act: NodeAct | Question,
+  act: MemberAction | HostQuery,
   signal: AbortSignal,
 ): Promise<Result> => {
   switch (act.kind) {

@@ -7,10 +7,10 @@ import {
   UpdateAutoScalingGroupCommand,
 } from '@aws-sdk/client-auto-scaling';
 import type { Fleet } from '../../../config/fleet.ts';
-import type { MoveAct } from '../../../core/acts.ts';
+import type { GroupAction } from '../../../core/acts.ts';
 import { done, mutate, type Result } from '../sdk/act-result.ts';
 
-type GroupAct = Extract<MoveAct, { kind: 'scale' | 'suspend' | 'unsuspend' | 'markHealthy' }>;
+type GroupAct = Extract<GroupAction, { kind: 'scale' | 'suspend' | 'unsuspend' | 'markHealthy' }>;
 
 export const changeGroup = async (
   client: AutoScalingClient,

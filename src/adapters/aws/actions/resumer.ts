@@ -10,14 +10,14 @@ import {
   UpdateScheduleCommand,
 } from '@aws-sdk/client-scheduler';
 import type { Fleet } from '../../../config/fleet.ts';
-import type { MoveAct } from '../../../core/acts.ts';
-import type { SideName } from '../../../core/observation.ts';
+import type { GroupAction } from '../../../core/acts.ts';
+import type { GroupColor } from '../../../core/observation.ts';
 import { done, failed, gone, mutate, type Result } from '../sdk/act-result.ts';
 import { within } from '../sdk/call.ts';
 import type { FleetParts } from '../sdk/clients.ts';
 import { changeGroup } from './group-acts.ts';
 
-type ProcessesAct = Extract<MoveAct, { kind: 'suspend' | 'unsuspend' }>;
+type ProcessesAct = Extract<GroupAction, { kind: 'suspend' | 'unsuspend' }>;
 
 /** It answers in 100 ms. The next look must not wait for a service that cannot be reached from here. */
 const SCHEDULE_DEADLINE_MS = 1_000;
@@ -52,7 +52,7 @@ export const changeProcesses = async (
 const NAME_MAX = 64;
 
 /** AWS refuses a longer one: then the fleet is told by the beginning of its name and a digest. */
-const scheduleName = (deployment: string, fleet: string, side: SideName): string => {
+const scheduleName = (deployment: string, fleet: string, side: GroupColor): string => {
   const nameOf = (short: string): string => `${deployment}-resume-${short}-${side}`;
   const excess = nameOf(fleet).length - NAME_MAX;
   if (excess <= 0) return nameOf(fleet);

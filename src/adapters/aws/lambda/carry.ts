@@ -1,12 +1,12 @@
 /** Calls the courier. A second one of the same job finds the first one's row and leaves it alone, so this may come twice. */
 import { InvokeCommand } from '@aws-sdk/client-lambda';
-import type { MoveAct } from '../../../core/acts.ts';
-import { otherSide, type SideName, type Target } from '../../../core/observation.ts';
+import type { GroupAction } from '../../../core/acts.ts';
+import { type GroupColor, oppositeGroup, type Target } from '../../../core/observation.ts';
 import type { CourierRequest, End } from '../../../courier/event.ts';
 import { done, failed, mutate, type Result } from '../sdk/act-result.ts';
 import type { FleetParts } from '../sdk/clients.ts';
 
-type CourierAct = Extract<MoveAct, { kind: 'carry' | 'restore' | 'keep' }>;
+type CourierAct = Extract<GroupAction, { kind: 'carry' | 'restore' | 'keep' }>;
 
 /** Invoked asynchronously: it works for minutes, and reports in a row of its own. */
 export const callCourier = async (
@@ -30,14 +30,20 @@ export const callCourier = async (
 };
 
 const requestOf = (fleet: string, act: CourierAct): CourierRequest => {
-  const end = (side: SideName, nodes: readonly Target[]): End => ({
+  const end = (side: GroupColor, nodes: readonly Target[]): End => ({
     side,
     nodes: nodes.map(({ instanceId, address }) => ({ instanceId, address })),
   });
   switch (act.kind) {
     case 'carry': {
       const { job, side, undoes } = act;
-      return { fleet, job, from: end(otherSide(side), act.from), to: end(side, act.to), undoes };
+      return {
+        fleet,
+        job,
+        from: end(oppositeGroup(side), act.from),
+        to: end(side, act.to),
+        undoes,
+      };
     }
     case 'restore':
       return { fleet, job: act.job, restore: end(act.side, act.to) };

@@ -1,7 +1,7 @@
 /** An observer that is a Lambda function inside the VPC: asks it, waits no longer than a tick can, believes only what fits the question. */
 import { once } from 'node:events';
 import { InvokeCommand, type InvokeCommandOutput, type LambdaClient } from '@aws-sdk/client-lambda';
-import type { InstanceId, Questions, Reading, Round, Target } from '../../../core/observation.ts';
+import type { ExtraProbes, InstanceId, Reading, Round, Target } from '../../../core/observation.ts';
 import type { LookRequest, Observer } from '../../../loop/ports.ts';
 import { parseJson } from '../../../text/parse-json.ts';
 import { quoted } from '../../../text/printable.ts';
@@ -99,10 +99,10 @@ const questionsOf = (request: LookRequest): readonly LookRequest[] => {
 
 /** Each slice confirms its own nodes; peers are asked once. */
 const questionsFor = (
-  { turn, confirm, isLast, crossings, safety }: Questions,
+  { turn, confirm, isLast, crossings, safety }: ExtraProbes,
   nodes: readonly Target[],
   isFirst: boolean,
-): Questions => ({
+): ExtraProbes => ({
   turn,
   confirm: ofNodes(confirm, nodes),
   isLast,

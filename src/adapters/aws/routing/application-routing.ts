@@ -1,6 +1,6 @@
 /** All that a change of an Application Load Balancer rests on, and what of it a tick needs to know. */
 import type { Rule } from '@aws-sdk/client-elastic-load-balancing-v2';
-import type { Routing, SideName } from '../../../core/observation.ts';
+import type { GroupColor, Routing } from '../../../core/observation.ts';
 import { type OtherRule, readOtherRules } from './other-rules.ts';
 import {
   type ByRules,
@@ -40,7 +40,7 @@ export const readRouting = async (parts: ByRules, signal: AbortSignal): Promise<
   const { rules, targets, others } = await readKnown(parts, signal);
   const side = sideOf(rules.users, targets);
   const [preview] = rules.previews;
-  const leadTo = (to: SideName | null, rule: OtherRule): boolean =>
+  const leadTo = (to: GroupColor | null, rule: OtherRule): boolean =>
     to !== null && forwardedTo(rule).some((arn) => targets[to].includes(arn));
   const stranded = others.filter((each) => !each.isTagged && leadTo(side, each));
   const isHalf = others.some((each) => each.isTagged && side !== null && !leadTo(side, each));
@@ -55,6 +55,6 @@ export const readRouting = async (parts: ByRules, signal: AbortSignal): Promise<
 /** The same on another side: the counterparts of what a rule leads to; another target group stays. */
 export const counterparts = (
   rule: Pick<Rule, 'Actions'>,
-  side: SideName,
+  side: GroupColor,
   pairs: Pairs,
 ): readonly string[] => [...new Set(forwardedTo(rule).map((arn) => pairs.get(arn)?.[side] ?? arn))];

@@ -12,12 +12,12 @@ import {
   paginateDescribeLoadBalancers,
 } from '@aws-sdk/client-auto-scaling';
 import { fleetOn, noSuchSide } from '../../../config/fleet.ts';
-import { otherSide, type Routing, type SideName } from '../../../core/observation.ts';
+import { type GroupColor, oppositeGroup, type Routing } from '../../../core/observation.ts';
 import { done, failed, knowing, mutate, type Result } from '../sdk/act-result.ts';
 import { pagesOf } from '../sdk/call.ts';
 import type { RoutedBy } from './routing.ts';
 
-type Attached = Readonly<Record<SideName, boolean>>;
+type Attached = Readonly<Record<GroupColor, boolean>>;
 
 /** @throws CallFailed */
 export const readClassicRouting = async (
@@ -32,12 +32,12 @@ export const readClassicRouting = async (
 /** Off the other group, then to this one; interrupted in between, it goes on from there. */
 export const switchClassic = async (
   parts: RoutedBy<'classic'>,
-  side: SideName,
+  side: GroupColor,
   signal: AbortSignal,
 ): Promise<Result> =>
   await knowing(readAttached(parts, signal), async (attached) => {
     if (fleetOn(parts.fleet, side) === null) return failed(noSuchSide(parts.fleet, side));
-    const other = otherSide(side);
+    const other = oppositeGroup(side);
     const left = attached[other] ? await detach(parts, other, signal) : done('');
     if (left.outcome !== 'done') return left;
     return attached[side]
@@ -49,7 +49,7 @@ const readAttached = async (
   { fleet, clients, routing }: RoutedBy<'classic'>,
   signal: AbortSignal,
 ): Promise<Attached> => {
-  const isOn = async (side: SideName): Promise<boolean> => {
+  const isOn = async (side: GroupColor): Promise<boolean> => {
     const there = fleetOn(fleet, side);
     if (there === null) return false;
     const states = await readStates(clients.retried.autoScaling, there.group, signal);
@@ -75,14 +75,14 @@ const readStates = async (
   return new Map(all.map(({ LoadBalancerName = '', State = '' }) => [LoadBalancerName, State]));
 };
 
-const inputOf = ({ fleet, routing }: RoutedBy<'classic'>, side: SideName) => ({
+const inputOf = ({ fleet, routing }: RoutedBy<'classic'>, side: GroupColor) => ({
   AutoScalingGroupName: fleetOn(fleet, side)?.group,
   LoadBalancerNames: [routing.balancer],
 });
 
 const detach = async (
   parts: RoutedBy<'classic'>,
-  side: SideName,
+  side: GroupColor,
   abortSignal: AbortSignal,
 ): Promise<Result> => {
   const command = new DetachLoadBalancersCommand(inputOf(parts, side));
@@ -94,7 +94,7 @@ const detach = async (
 
 const attach = async (
   parts: RoutedBy<'classic'>,
-  side: SideName,
+  side: GroupColor,
   abortSignal: AbortSignal,
 ): Promise<Result> => {
   const command = new AttachLoadBalancersCommand(inputOf(parts, side));

@@ -6,7 +6,7 @@ import {
   DescribeListenersCommand,
   ModifyListenerCommand,
 } from '@aws-sdk/client-elastic-load-balancing-v2';
-import type { Routing, SideName } from '../../../core/observation.ts';
+import type { GroupColor, Routing } from '../../../core/observation.ts';
 import { AnswerUnusable } from '../inventory/group.ts';
 import { done, failed, knowing, mutate, type Result } from '../sdk/act-result.ts';
 import { call } from '../sdk/call.ts';
@@ -28,7 +28,7 @@ export const readNetworkRouting = async (
 /** All new connections to one side, in one call. Those that are open stay where they are until they end, or their target goes. */
 export const switchNetwork = async (
   parts: RoutedBy<'network'>,
-  side: SideName,
+  side: GroupColor,
   abortSignal: AbortSignal,
 ): Promise<Result> =>
   await knowing(readAll(parts, abortSignal), async ([users, { [side]: wanted }]) => {

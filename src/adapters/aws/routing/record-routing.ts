@@ -7,7 +7,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ResourceRecordSet, Route53Client } from '@aws-sdk/client-route-53';
-import type { Routing, SideName } from '../../../core/observation.ts';
+import type { GroupColor, Routing } from '../../../core/observation.ts';
 import { AnswerUnusable } from '../inventory/group.ts';
 import { done, knowing, mutate, type Result } from '../sdk/act-result.ts';
 import { call } from '../sdk/call.ts';
@@ -18,7 +18,7 @@ import type { RoutedBy } from './routing.ts';
 /** The SDK's client for it, which no fleet without such records loads. */
 const loadRoute53 = async () => await import('./route-53.ts');
 
-type Records = Readonly<Record<SideName, ResourceRecordSet>>;
+type Records = Readonly<Record<GroupColor, ResourceRecordSet>>;
 
 /** Route 53's largest page. No fleet has so many weighted records for one name. */
 const RECORDS_MAX = 300;
@@ -36,7 +36,7 @@ export const readRecordRouting = async (
 /** All of the weight to one side, in one change; then it is waited for until all name servers have it, or until time is over. */
 export const switchRecords = async (
   parts: RoutedBy<'record'>,
-  side: SideName,
+  side: GroupColor,
   abortSignal: AbortSignal,
 ): Promise<Result> =>
   await knowing(readRecords(parts, abortSignal), async (records) => {
@@ -88,7 +88,7 @@ const isInSync = async (
   }
 };
 
-const sideOf = ({ blue, green }: Records): SideName | null => {
+const sideOf = ({ blue, green }: Records): GroupColor | null => {
   const isBlue = (blue.Weight ?? 0) > 0;
   const isGreen = (green.Weight ?? 0) > 0;
   return isBlue === isGreen ? null : isBlue ? 'blue' : 'green';

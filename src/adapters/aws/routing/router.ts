@@ -1,5 +1,5 @@
 /** One interface for everything that can route a fleet's users, with a file for each kind. */
-import type { Routing, SideName } from '../../../core/observation.ts';
+import type { GroupColor, Routing } from '../../../core/observation.ts';
 import type { Clock } from '../../../loop/ports.ts';
 import { done, failed, type Result } from '../sdk/act-result.ts';
 import { readRouting } from './application-routing.ts';
@@ -15,9 +15,9 @@ export interface Router {
   /** Where users are sent now. @throws CallFailed, AnswerUnusable */
   readonly read: (signal: AbortSignal) => Promise<Routing>;
   /** All users to one side. */
-  readonly switchTo: (side: SideName, signal: AbortSignal) => Promise<Result>;
+  readonly switchTo: (side: GroupColor, signal: AbortSignal) => Promise<Result>;
   /** Calls with our header to one side. */
-  readonly preview: (side: SideName, signal: AbortSignal) => Promise<Result>;
+  readonly preview: (side: GroupColor, signal: AbortSignal) => Promise<Result>;
   readonly endPreview: (signal: AbortSignal) => Promise<Result>;
 }
 

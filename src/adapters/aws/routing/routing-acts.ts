@@ -11,7 +11,7 @@ import {
 } from '@aws-sdk/client-elastic-load-balancing-v2';
 import { balancerOf, isNetworkListener } from '../../../config/balancer-arn.ts';
 import { type Fleet, noSuchSide } from '../../../config/fleet.ts';
-import type { SideName } from '../../../core/observation.ts';
+import type { GroupColor } from '../../../core/observation.ts';
 import { PREVIEW_HEADER } from '../../preview-header.ts';
 import { FLEET_TAG } from '../inventory/group.ts';
 import { done, failed, gone, knowing, mutate, type Result, worstOf } from '../sdk/act-result.ts';
@@ -44,7 +44,7 @@ const GROUPS_MAX = 5;
  */
 export const switchTo = async (
   parts: Parts,
-  side: SideName,
+  side: GroupColor,
   signal: AbortSignal,
 ): Promise<Result> =>
   await leading(parts, side, signal, async ({ rules, others, pairs, wanted }) => {
@@ -89,7 +89,11 @@ const lead = async (
 };
 
 /** A rule before that of the users, for calls with our header alone. */
-export const preview = async (parts: Parts, side: SideName, signal: AbortSignal): Promise<Result> =>
+export const preview = async (
+  parts: Parts,
+  side: GroupColor,
+  signal: AbortSignal,
+): Promise<Result> =>
   await leading(parts, side, signal, async (known) => {
     const { rules, wanted } = known;
     if (authenticates(rules.users)) {
@@ -107,7 +111,7 @@ export const preview = async (parts: Parts, side: SideName, signal: AbortSignal)
 
 const create = async (
   { fleet, clients }: Parts,
-  side: SideName,
+  side: GroupColor,
   { rules, others, pairs, wanted }: Known,
   abortSignal: AbortSignal,
 ): Promise<Result> => {
@@ -177,7 +181,7 @@ const deleteAll = async (
 /** An act that leads users to a side, by the present rules. */
 const leading = async (
   parts: Parts,
-  side: SideName,
+  side: GroupColor,
   signal: AbortSignal,
   act: (known: Known) => Promise<Result>,
 ): Promise<Result> =>
@@ -192,7 +196,7 @@ const leading = async (
   });
 
 /** For people, when there is nothing that a side could be led to by. */
-export const withoutTargets = (fleet: Fleet, side: SideName): string =>
+export const withoutTargets = (fleet: Fleet, side: GroupColor): string =>
   side === 'green' && fleet.standby === null
     ? noSuchSide(fleet, side)
     : `the group of the ${side} side has no target group: attach one`;

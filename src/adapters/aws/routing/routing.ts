@@ -10,7 +10,7 @@ import {
 } from '@aws-sdk/client-elastic-load-balancing-v2';
 import { listenerOf } from '../../../config/balancer-arn.ts';
 import { type Fleet, type FleetRouting, fleetOn } from '../../../config/fleet.ts';
-import type { SideName } from '../../../core/observation.ts';
+import type { GroupColor } from '../../../core/observation.ts';
 import { PREVIEW_HEADER } from '../../preview-header.ts';
 import { AnswerUnusable, readGroup } from '../inventory/group.ts';
 import { pagesOf } from '../sdk/call.ts';
@@ -84,7 +84,7 @@ export const readSideTargets = async (
   { fleet, clients }: RoutingParts,
   signal: AbortSignal,
 ): Promise<SideTargets> => {
-  const of = async (side: SideName): Promise<readonly string[]> => {
+  const of = async (side: GroupColor): Promise<readonly string[]> => {
     const there = fleetOn(fleet, side);
     if (there === null) return [];
     return (await readGroup(clients.retried.autoScaling, there, signal)).targetGroupArns;
@@ -100,7 +100,7 @@ export const readSideTargets = async (
 };
 
 /** `null`: the rule does not send all calls to one of the sides. */
-export const sideOf = (rule: Pick<Rule, 'Actions'>, targets: SideTargets): SideName | null => {
+export const sideOf = (rule: Pick<Rule, 'Actions'>, targets: SideTargets): GroupColor | null => {
   const used = forwardedTo(rule);
   if (used.length === 0) return null;
   const all = (arns: readonly string[]): boolean => used.every((arn) => arns.includes(arn));

@@ -4,15 +4,15 @@
  */
 import type { TargetGroup } from '@aws-sdk/client-elastic-load-balancing-v2';
 import type { Fleet } from '../../../config/fleet.ts';
-import { otherSide, type SideName } from '../../../core/observation.ts';
+import { type GroupColor, oppositeGroup } from '../../../core/observation.ts';
 import { AnswerUnusable } from '../inventory/group.ts';
 import type { Layout } from './layout.ts';
 
 /** The target groups of each side. */
-export type SideTargets = Readonly<Record<SideName, readonly string[]>>;
+export type SideTargets = Readonly<Record<GroupColor, readonly string[]>>;
 
 /** By the ARN of one that is used on either side: its counterpart on each side, itself included. */
-export type Pairs = ReadonlyMap<string, Readonly<Record<SideName, string>>>;
+export type Pairs = ReadonlyMap<string, Readonly<Record<GroupColor, string>>>;
 
 interface DescribedTargets {
   /** Without those that were deleted: Auto Scaling groups go on naming them. */
@@ -55,7 +55,7 @@ export const pairsOf = (
   const pairs = used.flatMap((arn) => {
     const side = blue.includes(arn) ? 'blue' : green.includes(arn) ? 'green' : null;
     if (side === null) return [];
-    const other = otherSide(side);
+    const other = oppositeGroup(side);
     const alike = alikeOf(arn, targets[other], described);
     const [counterpart] = alike;
     if (counterpart === undefined || alike.length > 1) {

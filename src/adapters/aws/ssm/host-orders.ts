@@ -4,7 +4,7 @@
  */
 import { SendCommandCommand } from '@aws-sdk/client-ssm';
 import type { Fleet } from '../../../config/fleet.ts';
-import type { Act, Question } from '../../../core/acts.ts';
+import type { Act, HostQuery } from '../../../core/acts.ts';
 import type { InstanceId } from '../../../core/observation.ts';
 import { done, explained, mutate, type Result } from '../sdk/act-result.ts';
 import type { FleetParts } from '../sdk/clients.ts';
@@ -42,7 +42,7 @@ export const orderHosts = async (
 /** The answer is one word, and the last line of the command's output. */
 export const askHost = async (
   parts: FleetParts,
-  { kind, target: { instanceId } }: Question,
+  { kind, target: { instanceId } }: HostQuery,
   abortSignal: AbortSignal,
 ): Promise<Result> => {
   const parameters = { InstanceId: instanceId };

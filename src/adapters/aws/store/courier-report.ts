@@ -2,7 +2,7 @@
  * The courier's own item in the state table, from the controller's side. It reads the courier's report, and writes one number: jobs up to
  * this one must end. The rest of the item belongs to the courier.
  */
-import { CourierReport, type Reading } from '../../../core/observation.ts';
+import { type Reading, ReplicationReport } from '../../../core/observation.ts';
 import { done, mutate, type Result } from '../sdk/act-result.ts';
 import type { CourierTable } from './courier-row.ts';
 import { changeItem } from './items.ts';
@@ -12,8 +12,8 @@ import { readReport } from './report-item.ts';
 export const readCourierReport = async (
   parts: CourierTable,
   signal: AbortSignal,
-): Promise<Reading<CourierReport | null>> => {
-  const kind = { schema: CourierReport, whose: 'courier' };
+): Promise<Reading<ReplicationReport | null>> => {
+  const kind = { schema: ReplicationReport, whose: 'courier' };
   return await readReport(parts, `courier#${parts.fleet}`, kind, signal);
 };
 

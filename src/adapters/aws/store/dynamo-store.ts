@@ -15,7 +15,7 @@
  * The row has no `ttl`: expiring it would forget evictions in flight and the fence number.
  */
 import type { AttributeValue } from '@aws-sdk/client-dynamodb';
-import type { Order, Pause } from '../../../core/observation.ts';
+import type { OperatorCommand, Pause } from '../../../core/observation.ts';
 import { StoreUnavailable } from '../../../loop/errors.ts';
 import { withOrder } from '../../../loop/order-list.ts';
 import type { StateStore, StateWrite } from '../../../loop/ports.ts';
@@ -124,7 +124,7 @@ const pauseOf = (pause: Pause | null, expectedVersion: number | undefined): Chan
   values: { one: 1, expected: expectedVersion, pause: JSON.stringify(pause) },
 });
 
-const ordersOf = (version: number, orders: readonly Order[]): Change => ({
+const ordersOf = (version: number, orders: readonly OperatorCommand[]): Change => ({
   onlyIf: isUnchanged(version),
   update: 'SET #orders = :orders ADD #version :one',
   values: { orders: JSON.stringify(orders), one: 1, expected: version },

@@ -2,14 +2,14 @@
  * The item of the state table with the vault's report. Its key begins like the courier's, so that one condition in the courier's role
  * covers both.
  */
-import { type Reading, VaultReport } from '../../../core/observation.ts';
+import { type Reading, SnapshotReport } from '../../../core/observation.ts';
 import type { KeeperRow } from '../../../courier/ports.ts';
 import { readingOf, within } from '../sdk/call.ts';
 import { type CourierTable, ROW_DEADLINE_MS } from './courier-row.ts';
 import { changeItem } from './items.ts';
 import { readReport, reportIn } from './report-item.ts';
 
-const VAULT = { schema: VaultReport, whose: 'vault' };
+const VAULT = { schema: SnapshotReport, whose: 'vault' };
 
 const keyOf = (fleet: string): string => `courier#${fleet}#vault`;
 
@@ -17,7 +17,7 @@ const keyOf = (fleet: string): string => `courier#${fleet}#vault`;
 export const readVaultReport = async (
   parts: CourierTable,
   signal: AbortSignal,
-): Promise<Reading<VaultReport | null>> =>
+): Promise<Reading<SnapshotReport | null>> =>
   await readReport(parts, keyOf(parts.fleet), VAULT, signal);
 
 export const createKeeperRow = ({ table, fleet, clients }: CourierTable): KeeperRow => {

@@ -1,7 +1,7 @@
 /** Announces that users are about to be moved to another cluster, and that they were: for client programs and support staff. */
 
 import { isRestoring } from '../../../core/failover/sessions.ts';
-import type { CourierReport } from '../../../core/observation.ts';
+import type { ReplicationReport } from '../../../core/observation.ts';
 import type { Failover } from '../../../core/state.ts';
 import type { Report } from '../../../loop/ports.ts';
 import type { EventDetail, QuorateEvent } from './event-schemas.ts';
@@ -37,22 +37,26 @@ const detailOf = (
 };
 
 /** What the courier says of this job; nothing else counts. */
-export const sessionsOf = (carried: CourierReport | null, fence: number): CourierReport | null =>
-  carried?.job === fence ? carried : null;
+export const sessionsOf = (
+  carried: ReplicationReport | null,
+  fence: number,
+): ReplicationReport | null => (carried?.job === fence ? carried : null);
 
 /**
  * Counts users whose session lives in the cluster; sessions that were about to expire are not counted. Users who logged in after the
  * vault's last generation are logged out, even if all of it was restored.
  */
 const loggedOutBy = (
-  word: CourierReport | null,
+  word: ReplicationReport | null,
   isVault: boolean,
 ): EventDetail<'UsersMoving'>['loggedOut'] => {
   if (!isVault && word !== null && word.passes > 0 && word.unreachable === 0) return 'nobody';
   return word !== null && word.moved > 0 ? 'some' : 'everybody';
 };
 
-export const counted = (word: CourierReport | null): EventDetail<'FailoverEnded'>['sessions'] => {
+export const counted = (
+  word: ReplicationReport | null,
+): EventDetail<'FailoverEnded'>['sessions'] => {
   if (word === null) return null;
   const { moved, expired, unreachable, conflicts } = word;
   return { moved, expired, unreachable, conflicts };

@@ -7,8 +7,8 @@
  */
 import type { MetricDatum } from '@aws-sdk/client-cloudwatch';
 import { blocksOf } from '../../../core/acts.ts';
-import { vaultAgeMs } from '../../../core/failover/sessions.ts';
-import { majorityOf } from '../../../core/state.ts';
+import { latestSnapshotAgeMs } from '../../../core/failover/sessions.ts';
+import { quorumOf } from '../../../core/state.ts';
 import type { Report } from '../../../loop/ports.ts';
 
 /** What has happened since the metrics were last sent. */
@@ -61,7 +61,7 @@ const canJudge = ({ cluster, plan, isScaledToZero }: Report): boolean =>
 
 /** One more loss ends the quorum, or it is lost; and not by design: a fleet of two is always one loss away. */
 const isAtRisk = ({ cluster: { condition, core }, seats }: Report): boolean =>
-  condition !== 'Blind' && core.length < seats && core.length <= majorityOf(seats);
+  condition !== 'Blind' && core.length < seats && core.length <= quorumOf(seats);
 
 /** @param isFrugal the fleet is looked at once a minute */
 export const metricsOf = (report: Report, tally: Tally, isFrugal: boolean): MetricDatum[] => {
@@ -91,7 +91,7 @@ export const metricsOf = (report: Report, tally: Tally, isFrugal: boolean): Metr
   const counts = Object.entries(gauges).map(([name, value]): MetricDatum => {
     return { ...every, MetricName: name, Value: value, Unit: 'Count' };
   });
-  const ageMs = vaultAgeMs(report.vault, report.atMs);
+  const ageMs = latestSnapshotAgeMs(report.vault, report.atMs);
   if (ageMs !== null) {
     counts.push({ ...every, MetricName: 'VaultAgeS', Value: ageMs / 1_000, Unit: 'Seconds' });
   }

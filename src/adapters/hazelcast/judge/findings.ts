@@ -4,7 +4,7 @@ import type {
   Finding,
   InstanceId,
   Judgement,
-  Known,
+  MemberProbeHistory,
   Round,
 } from '../../../core/observation.ts';
 import { judge, noListWords } from './judge.ts';
@@ -13,7 +13,7 @@ import type { Names, Sight, SightedRound, Sights } from './sight.ts';
 import { toldBy } from './told.ts';
 import { HOST_NAMES, healthOf, namesOf, viewOf, withNamedView } from './ways.ts';
 
-type KnownNodes = Readonly<Record<InstanceId, Known>>;
+type KnownNodes = Readonly<Record<InstanceId, MemberProbeHistory>>;
 
 /** @param known what is remembered of the nodes; nothing of those that are new, or in a look without a memory */
 export const findingsOf = (
@@ -37,7 +37,7 @@ export const judgedRound = (round: Round | SightedRound, known: KnownNodes): Rou
 const NOTHING: Answered = { health: false, view: false };
 
 /** @param given as it came, for people */
-const findingOf = (given: Sight, sight: Sight, known: Known | undefined): Finding => {
+const findingOf = (given: Sight, sight: Sight, known: MemberProbeHistory | undefined): Finding => {
   const { canary, application, memory, safe, client } = sight;
   const answered = known?.answered ?? NOTHING;
   // An older controller does not tell whether a node that it knows has worked.

@@ -1,6 +1,6 @@
 /** What one observer was answered by one node in one round, before it is judged; and how that is checked when a prober sends it. */
 import * as v from 'valibot';
-import type { Crossing, DataOf, InstanceId } from '../../../core/observation.ts';
+import type { DataOf, InstanceId, PeerCheck } from '../../../core/observation.ts';
 
 /** Far above any real cluster (the largest known have some hundreds), far below what would hurt us. */
 export const MEMBERS_MAX = 1_000;
@@ -178,6 +178,6 @@ export interface SightedRound {
   readonly observer: string;
   readonly sighted: boolean;
   readonly sights: Sights;
-  readonly crossings: readonly Crossing[];
+  readonly crossings: readonly PeerCheck[];
   readonly missed?: string;
 }

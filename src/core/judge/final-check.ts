@@ -1,29 +1,29 @@
 /** The final check: evaluates one more probe of a member immediately before an action against it. */
 
 import { failingApplications, type InstanceId, type Round } from '../observation.ts';
-import type { SideMemory } from '../side.ts';
+import type { GroupState } from '../side.ts';
 import type { Eviction } from '../state.ts';
-import { translated } from './membership.ts';
+import { withEc2Addresses } from './membership.ts';
 import { peerVerdict } from './peers.ts';
-import { addressesOf, findingsOf, observersOf, verdictOf, whyNoList } from './round.ts';
+import { addressesOf, findingsOf, observersOf, unreadableListReason, verdictOf } from './round.ts';
 
 /**
  * Only a clear failure lets the eviction proceed. The result is unclear if one prober gets a good answer and another
  * does not.
  */
-export const lastLook = (
-  { nodes, core }: Pick<SideMemory, 'nodes' | 'core'>,
+export const finalCheckVerdict = (
+  { nodes, core }: Pick<GroupState, 'nodes' | 'core'>,
   { instanceId, condition }: Pick<Eviction, 'instanceId' | 'condition'>,
   seen: readonly Round[],
 ): 'works' | 'fails' | 'unclear' => {
-  const rounds = translated(seen, nodes);
+  const rounds = withEc2Addresses(seen, nodes);
   const known = nodes[instanceId];
   const as = condition === 'Stuck' ? 'ifStuck' : undefined;
   const { verdict, byObserver } = verdictOf(instanceId, rounds, as);
   const others = core.filter((id) => id !== instanceId);
   if (verdict === 'works' && condition === 'Island') {
     const addresses = others.flatMap((id) => nodes[id]?.address ?? []);
-    if (whyNoList(instanceId, rounds) !== null) return 'unclear';
+    if (unreadableListReason(instanceId, rounds) !== null) return 'unclear';
     const own = known?.address ?? '';
     const isFailingOutside =
       failingApplications(rounds).includes(instanceId) &&

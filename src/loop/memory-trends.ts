@@ -3,9 +3,9 @@
  * takes a few minutes longer and nothing else is lost, so an unavailable store is not an error here.
  */
 import * as v from 'valibot';
-import { LEAST_GROWTH } from '../core/judge/memory.ts';
+import { MIN_MEMORY_GROWTH } from '../core/judge/memory.ts';
 import { type DataOf, InstanceId } from '../core/observation.ts';
-import { Filling, type NodeMemory, type SideMemory } from '../core/side.ts';
+import { type GroupState, type MemberState, MemoryTrend } from '../core/side.ts';
 import type { State } from '../core/state.ts';
 import { parseJson } from '../text/parse-json.ts';
 import { StoreUnavailable } from './errors.ts';
@@ -14,20 +14,20 @@ import type { StateStore } from './ports.ts';
 const DEADLINE_MS = 500;
 
 /** The trends by instance id. `sinceMs` identifies the process that a trend belongs to. */
-const Note = v.record(InstanceId, v.looseObject({ sinceMs: v.number(), filling: Filling }));
+const Note = v.record(InstanceId, v.looseObject({ sinceMs: v.number(), filling: MemoryTrend }));
 type Note = DataOf<typeof Note>;
 
 /** Every change of these fields is saved: they decide when a host is queried again, and whether its next answer counts. */
 const ALWAYS_SAVED_FIELDS = ['isFree', 'askedAtS', 'collections', 'collectedAtS'] as const;
 
-export interface FillingNotes {
+export interface MemoryTrendStore {
   /** @returns the state with the saved trends of the processes that are still running */
   recall(state: State): Promise<State>;
   /** Called after every tick. Writes only after a significant change, which most ticks do not have. */
   note(state: State): Promise<void>;
 }
 
-export const createFillingNotes = ({ notes }: StateStore, fleet: string): FillingNotes => {
+export const createMemoryTrendStore = ({ notes }: StateStore, fleet: string): MemoryTrendStore => {
   let noted: Note = {};
   return {
     recall: async (state) => {
@@ -53,7 +53,7 @@ export const createFillingNotes = ({ notes }: StateStore, fleet: string): Fillin
 };
 
 /** Adds the saved trends for display. `null`: the note cannot be read, which is not the same as having no trends. */
-export const withFilling = async (
+export const withMemoryTrends = async (
   { notes }: Pick<StateStore, 'notes'>,
   fleet: string,
   state: State,
@@ -78,11 +78,11 @@ const noteOf = ({ sides }: State): Note =>
   );
 
 const withNote = (state: State, note: Note): State => {
-  const known = (id: InstanceId, node: NodeMemory): NodeMemory => {
+  const known = (id: InstanceId, node: MemberState): MemberState => {
     const noted = note[id];
     return noted?.sinceMs === node.uuidSinceMs ? { ...node, filling: noted.filling } : node;
   };
-  const filled = (side: SideMemory): SideMemory => {
+  const filled = (side: GroupState): GroupState => {
     const nodes = Object.entries(side.nodes).map(([id, node]) => [id, known(id, node)] as const);
     return { ...side, nodes: Object.fromEntries(nodes) };
   };
@@ -103,13 +103,13 @@ const tryStore = async <T>(work: (signal: AbortSignal) => Promise<T>): Promise<T
  * Whether the latest sample is worth saving: it differs significantly from the saved one, or is much newer.
  * @param before the saved trend of the same process
  */
-const hasSignificantSample = (before: Filling, now: Filling): boolean =>
+const hasSignificantSample = (before: MemoryTrend, now: MemoryTrend): boolean =>
   (['classes', 'heap'] as const).some((pool) => {
     const [[last], [next]] = [before[pool], now[pool]];
     return (
       next !== undefined &&
       (last === undefined ||
-        Math.abs(next.full - last.full) >= LEAST_GROWTH ||
+        Math.abs(next.full - last.full) >= MIN_MEMORY_GROWTH ||
         next.atS - last.atS >= STEADY_SAVE_INTERVAL_S)
     );
   });

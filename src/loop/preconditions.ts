@@ -1,28 +1,28 @@
 /** Reads AWS again just before acting, and refuses the actions that the fresh data no longer supports. */
 
-import type { Act, Hold, MoveAct, NodeAct, Plan, Question } from '../core/acts.ts';
-import { takenFrom } from '../core/evict/fence.ts';
+import type { Act, GroupAction, HostQuery, MemberAction, Plan, SafetyBlock } from '../core/acts.ts';
+import { reassignedAddresses } from '../core/evict/fence.ts';
 import {
+  type GroupColor,
   type Inventory,
   isDraining,
   isLeaving,
-  otherSide,
+  oppositeGroup,
   type Reading,
   type Routing,
-  type SideName,
   type Target,
   withOwnStandby,
 } from '../core/observation.ts';
 import { blocksKept } from '../core/safety/operator-intent.ts';
 import { ghostProblems, notOptedIn, ownershipProblems } from '../core/safety/ownership.ts';
-import { activeSide, type State } from '../core/state.ts';
-import type { LookContext } from './inventory-cache.ts';
+import { activeGroupState, type State } from '../core/state.ts';
+import type { ObserveContext } from './inventory-cache.ts';
 
-export type Refusal = Pick<Hold, 'rail' | 'reason'>;
+export type Refusal = Pick<SafetyBlock, 'rail' | 'reason'>;
 
 /** The fresh readings. Only what the actions depend on is read. */
-export interface Fresh {
-  readonly sides: Readonly<Record<SideName, Reading<Inventory>>>;
+export interface FreshReadings {
+  readonly sides: Readonly<Record<GroupColor, Reading<Inventory>>>;
   readonly routing: Reading<Routing>;
 }
 
@@ -32,12 +32,12 @@ const UNREAD = { ok: false, error: 'it was not read again' } as const;
 
 /** Reads what the actions depend on, bypassing the cache. */
 export const readAgain = async (
-  context: LookContext,
+  context: ObserveContext,
   { active, sides }: State,
   acts: readonly Act[],
-): Promise<Fresh> => {
+): Promise<FreshReadings> => {
   const needed = new Set(acts.flatMap((act) => ('target' in act ? [active] : sidesOf(act))));
-  const side = async (name: SideName): Promise<Reading<Inventory>> =>
+  const side = async (name: GroupColor): Promise<Reading<Inventory>> =>
     needed.has(name)
       ? await context.cache.inventory(context, { side: name, nodes: sides[name].nodes }, 0)
       : UNREAD;
@@ -53,7 +53,7 @@ export const readAgain = async (
 
 /** The first reason in the fresh readings against any of the actions, or `null` if there is none. */
 export const refusalFor = (
-  fresh: Fresh,
+  fresh: FreshReadings,
   state: State,
   { acts, lastLook: isFirst }: Extract<Plan, { kind: 'act' }>,
 ): Refusal | null => {
@@ -69,7 +69,7 @@ export const refusalFor = (
 const refusalForNode = (
   inventory: Reading<Inventory>,
   state: State,
-  act: NodeAct | Question,
+  act: MemberAction | HostQuery,
   isFirst: boolean,
 ): Refusal | null => {
   // Lifting a fence harms no member.
@@ -97,7 +97,7 @@ const DISRUPTIVE_ACTIONS: readonly Act['kind'][] = [
  * Whether the action disrupts a member. A fence that some host has applied does not count: it must be completed,
  * because a partial fence is worse (docs/adr/0006).
  */
-const isDisruptive = (act: NodeAct | Question, { fences }: State): boolean =>
+const isDisruptive = (act: MemberAction | HostQuery, { fences }: State): boolean =>
   act.kind === 'fence'
     ? fences.every(
         ({ fence, hosts }) => fence !== act.fence || hosts.every(({ status }) => status !== 'done'),
@@ -123,16 +123,16 @@ const RESTORING_ACTIONS: readonly Act['kind'][] = [
  * These actions run even if others in the same plan are refused: a group that cannot be read must not keep the other
  * group's Auto Scaling processes suspended.
  */
-export const isReleasing = ({ kind }: Act): boolean => RESTORING_ACTIONS.includes(kind);
+export const isRestoringAction = ({ kind }: Act): boolean => RESTORING_ACTIONS.includes(kind);
 
 /** The groups that an action affects; none for an action that only restores. */
-const sidesOf = (act: MoveAct): readonly SideName[] => {
-  if (isReleasing(act)) return [];
+const sidesOf = (act: GroupAction): readonly GroupColor[] => {
+  if (isRestoringAction(act)) return [];
   // Session replication reads from the members of one group and writes to the members of the other.
-  return act.kind === 'carry' ? [act.side, otherSide(act.side)] : [act.side];
+  return act.kind === 'carry' ? [act.side, oppositeGroup(act.side)] : [act.side];
 };
 
-const refusalForSide = ({ sides, routing }: Fresh, act: MoveAct): Refusal | null => {
+const refusalForSide = ({ sides, routing }: FreshReadings, act: GroupAction): Refusal | null => {
   const problems = sidesOf(act).flatMap((side) => refusalForGroup(side, sides[side]) ?? []);
   const [problem] = [
     ...problems,
@@ -147,7 +147,7 @@ const refusalForSide = ({ sides, routing }: Fresh, act: MoveAct): Refusal | null
 
 /** The instances that an action terminates. */
 const terminatedBy = (
-  act: MoveAct,
+  act: GroupAction,
   inventory: Reading<Inventory>,
 ): readonly Pick<Target, 'instanceId'>[] => {
   if (act.kind === 'dismiss') return [act.node];
@@ -156,14 +156,14 @@ const terminatedBy = (
 };
 
 /** The members that an action names, each with the group that it must be in. */
-const nodesOf = (act: MoveAct): readonly (readonly [SideName, Target])[] => {
+const nodesOf = (act: GroupAction): readonly (readonly [GroupColor, Target])[] => {
   if (act.kind === 'dismiss') return [[act.side, act.node]];
   if (act.kind === 'restore') return act.to.map((node) => [act.side, node] as const);
   if (act.kind === 'keep') return act.nodes.map((node) => [act.side, node] as const);
   if (act.kind !== 'carry') return [];
   const { side, from, to } = act;
   return [
-    ...from.map((node) => [otherSide(side), node] as const),
+    ...from.map((node) => [oppositeGroup(side), node] as const),
     ...to.map((node) => [side, node] as const),
   ];
 };
@@ -171,7 +171,7 @@ const nodesOf = (act: MoveAct): readonly (readonly [SideName, Target])[] => {
 const refusalForMember = (inventory: Reading<Inventory>, node: Target): Refusal | null =>
   inventory.ok ? refusalForTarget(inventory.value, node, false) : null;
 
-const refusalForGroup = (side: SideName, inventory: Reading<Inventory>): Refusal | null => {
+const refusalForGroup = (side: GroupColor, inventory: Reading<Inventory>): Refusal | null => {
   if (!inventory.ok) return { rail: 'I2', reason: `the ${side} group: ${inventory.error}` };
   if (inventory.value.groupTagged) return null;
   const [reason = 'the group is not tagged'] = notOptedIn(inventory.value);
@@ -210,17 +210,21 @@ const refusalForTarget = (
 const refusalForFence = (
   inventory: Inventory,
   state: State,
-  { target: { instanceId, address }, otherAddresses, hosts }: Extract<NodeAct, { kind: 'fence' }>,
+  {
+    target: { instanceId, address },
+    otherAddresses,
+    hosts,
+  }: Extract<MemberAction, { kind: 'fence' }>,
 ): Refusal | null => {
   const victim = {
     instanceId,
     address,
-    tagged: activeSide(state).nodes[instanceId]?.tagged === true,
+    tagged: activeGroupState(state).nodes[instanceId]?.tagged === true,
   };
   const [problem] = [
     ...hosts.flatMap((host) => ownershipProblems(inventory, host)),
     ...ghostProblems(inventory, victim),
-    ...takenFrom(instanceId, otherAddresses, inventory.instances).map((each) => ({
+    ...reassignedAddresses(instanceId, otherAddresses, inventory.instances).map((each) => ({
       rail: 'I12' as const,
       reason: `its address ${each} has been given to another instance`,
     })),

@@ -1,9 +1,9 @@
 /** The word of a host for a member that fails: without memory its JVM does not get well, and nothing else makes Quorate hurry. */
 import { describe, expect, it } from 'vitest';
 import type { Sight } from '../../../src/adapters/hazelcast/judge/sight.ts';
-import { withCommands } from '../../../src/core/evict/ask-hosts.ts';
+import { withQueryCommandIds } from '../../../src/core/evict/host-queries.ts';
 import type { CommandStatus } from '../../../src/core/observation.ts';
-import { activeSide } from '../../../src/core/state.ts';
+import { activeGroupState } from '../../../src/core/state.ts';
 import { step } from '../../judged.ts';
 import * as w from '../world.ts';
 
@@ -27,7 +27,7 @@ const play = (
     if (w.actsOf(stepped.plan).includes('kill')) return { askedS, killedS: s };
     const names = stepped.questions.map(({ target }) => [target.instanceId, `command-${s}`]);
     if (names.length > 0) askedS.push(s);
-    state = withCommands(stepped.state, Object.fromEntries(names));
+    state = withQueryCommandIds(stepped.state, Object.fromEntries(names));
   }
   return { askedS, killedS: null };
 };
@@ -116,7 +116,7 @@ describe('a member that works, and whose memory no metrics tell', () => {
         return [target.instanceId, `command-${n}-${s}`];
       });
       if (stepped.questions.some(({ target }) => target.instanceId === 'i-3')) askedS.push(s);
-      state = withCommands(stepped.state, Object.fromEntries(names));
+      state = withQueryCommandIds(stepped.state, Object.fromEntries(names));
     }
     return { askedS, state, plan: null };
   };
@@ -124,7 +124,7 @@ describe('a member that works, and whose memory no metrics tell', () => {
   it('has its host asked every five minutes', () => {
     const { askedS, state } = watch(() => 'running classes=5000', 16);
     expect(askedS).toEqual([280, 585, 890]);
-    expect(activeSide(state).nodes['i-3']?.filling?.classes.map(({ full }) => full)).toEqual([
+    expect(activeGroupState(state).nodes['i-3']?.filling?.classes.map(({ full }) => full)).toEqual([
       5_000, 5_000, 5_000,
     ]);
     expect(state.asked).toBeUndefined();

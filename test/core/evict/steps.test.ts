@@ -1,16 +1,16 @@
 import { describe, expect, it } from 'vitest';
-import type { ActOutcome, Plan } from '../../../src/core/acts.ts';
+import type { ActionOutcome, Plan } from '../../../src/core/acts.ts';
 import { inFlightOf } from '../../../src/core/evictions.ts';
 import { settle } from '../../../src/core/settle.ts';
 import { evictionsOf, type State } from '../../../src/core/state.ts';
-import type { Stepped } from '../../../src/core/step.ts';
+import type { StepResult } from '../../../src/core/step.ts';
 import { describeTick } from '../../../src/report/tick-words.ts';
 import { step } from '../../judged.ts';
 import * as w from '../world.ts';
 
 const { T0, POLICY, actsOf: acts, firstAct, withVictim } = w;
 
-const done = (kind: ActOutcome['kind'], more: Partial<ActOutcome> = {}): ActOutcome => ({
+const done = (kind: ActionOutcome['kind'], more: Partial<ActionOutcome> = {}): ActionOutcome => ({
   kind,
   startedAtMs: T0,
   finishedAtMs: T0,
@@ -23,7 +23,7 @@ const done = (kind: ActOutcome['kind'], more: Partial<ActOutcome> = {}): ActOutc
   ...more,
 });
 
-const describeProgress = ({ nodes, cluster, symptoms, plan, state }: Stepped): string =>
+const describeProgress = ({ nodes, cluster, symptoms, plan, state }: StepResult): string =>
   describeTick({
     nowMs: T0,
     inventory: { ok: false, error: 'not read' },
@@ -38,7 +38,7 @@ const describeProgress = ({ nodes, cluster, symptoms, plan, state }: Stepped): s
 
 describe('the ladder', () => {
   const start = () => firstAct(withVictim(w.hung))!;
-  const confirmed = (outcomes: ActOutcome[] = [done('deregister'), done('kill')]): State =>
+  const confirmed = (outcomes: ActionOutcome[] = [done('deregister'), done('kill')]): State =>
     settle(POLICY, start().state, { kind: 'acted', confirmed: true, outcomes }, T0 + 12_000);
   const next = (state: State, atMs: number, scene: w.Scene) =>
     step(POLICY, state, w.observationAt(atMs, scene));
@@ -148,7 +148,7 @@ describe('the ladder', () => {
     },
   );
 
-  const replacing = (outcome: ActOutcome['outcome'] = 'done'): State => {
+  const replacing = (outcome: ActionOutcome['outcome'] = 'done'): State => {
     const gone = { ...withVictim(w.killed, [1, 2]), more: killed };
     const planned = next(next(confirmed(), T0 + 13_000, gone).state, T0 + 14_000, gone).state;
     return settle(
@@ -267,7 +267,7 @@ describe('the ladder', () => {
   it('puts a node back that works again after a death between commit and act', () => {
     const { plan, state } = next(start().state, T0 + 13_000, w.HEALTHY_THREE);
     expect(acts(plan)).toEqual(['register']);
-    const answered = (outcome: ActOutcome['outcome']) =>
+    const answered = (outcome: ActionOutcome['outcome']) =>
       settle(
         POLICY,
         state,

@@ -1,7 +1,7 @@
 /** What sources other than Quorate's own probers say about a member. */
 import type { Situation } from '../acts.ts';
 import { type InstanceId, instanceIn } from '../observation.ts';
-import { activeSide, type Diagnosis } from '../state.ts';
+import { activeGroupState, type Diagnosis } from '../state.ts';
 import { isExhausted } from './memory.ts';
 import { peerVerdict } from './peers.ts';
 
@@ -15,7 +15,7 @@ export const isCutOff = (
 ): boolean => {
   const { rounds, commands } = observation;
   const { ec2State = 'running' } = instanceIn(observation, instanceId) ?? {};
-  const { uuidSinceMs = Infinity } = activeSide(state).nodes[instanceId] ?? {};
+  const { uuidSinceMs = Infinity } = activeGroupState(state).nodes[instanceId] ?? {};
   return (
     ec2State !== 'running' ||
     peerVerdict(instanceId, rounds, cluster.core) === 'unreached' ||

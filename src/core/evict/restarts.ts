@@ -5,11 +5,11 @@
  */
 import {
   type Act,
-  type ActOutcome,
-  type Hold,
+  type ActionOutcome,
+  type MaintenanceActions,
   NOT_REGISTERED,
+  type SafetyBlock,
   type Tick,
-  type Upkeep,
 } from '../acts.ts';
 import { isNewProcess } from '../judge/host-reports.ts';
 import { canServeWithoutMember } from '../judge/quorum-loss.ts';
@@ -20,8 +20,8 @@ import { blocksQuorumLoss } from '../safety/quorum.ts';
 import { graceEndOf } from '../safety/restart-grace.ts';
 import { blocksDeregistration } from '../safety/rules.ts';
 import {
-  type Aside,
-  activeSide,
+  activeGroupState,
+  type DeregisteredMember,
   type Diagnosis,
   evictionsOf,
   hostOf,
@@ -30,7 +30,7 @@ import {
 } from '../state.ts';
 
 /** Adds a record for each member that is newly outside the cluster, and updates the records from the host reports. */
-export const setAside = (tick: Tick): Tick => {
+export const trackRestarts = (tick: Tick): Tick => {
   const { state, nodes } = tick;
   const added = nodes
     .filter((node) => ![...evictionsOf(state), ...state.aside].some(isSame(node)))
@@ -39,7 +39,7 @@ export const setAside = (tick: Tick): Tick => {
       (node) =>
         isOutsideCluster(tick, node) && blocksDeregistration(tick, node.instanceId).length === 0,
     )
-    .map((node) => asideOf(tick, node));
+    .map((node) => restartRecordOf(tick, node));
   const known = state.aside.map((aside) => {
     const node = nodes.find(isSame(aside));
     return node?.suspicion == null ? aside : { ...aside, ...fromHostRecord(tick, node) };
@@ -47,7 +47,7 @@ export const setAside = (tick: Tick): Tick => {
   return { ...tick, state: { ...state, aside: [...known, ...added] } };
 };
 
-export const asideOf = (tick: Tick, node: Diagnosis): Aside => ({
+export const restartRecordOf = (tick: Tick, node: Diagnosis): DeregisteredMember => ({
   ...targetOf(node),
   failingSinceMs: node.suspicion?.sinceMs ?? tick.observation.nowMs,
   isOut: false,
@@ -57,7 +57,10 @@ export const asideOf = (tick: Tick, node: Diagnosis): Aside => ({
 const fromHostRecord = (
   tick: Tick,
   node: Diagnosis,
-): Pick<Aside, 'untilMs' | 'askedAtMs' | 'commandId' | 'service' | 'isStartedAgain'> => {
+): Pick<
+  DeregisteredMember,
+  'untilMs' | 'askedAtMs' | 'commandId' | 'service' | 'isStartedAgain'
+> => {
   const { outage, report } = hostOf(tick.state, node.instanceId) ?? {};
   return {
     untilMs: graceEndOf(tick, node),
@@ -79,7 +82,7 @@ const isOutsideCluster = (tick: Tick, node: Diagnosis): boolean => {
   if (isLeaving(instance) || (condition !== 'Dead' && condition !== 'Island')) return false;
   // Without quorum, the island may be the real cluster.
   if (condition === 'Island' && blocksQuorumLoss(tick, instanceId).length > 0) return false;
-  const hasWorked = activeSide(tick.state).nodes[instanceId]?.hasWorked === true;
+  const hasWorked = activeGroupState(tick.state).nodes[instanceId]?.hasWorked === true;
   return (condition === 'Dead' && hasWorked) || blocksDestruction(tick, instanceId).length > 0;
 };
 
@@ -87,7 +90,7 @@ const isOutsideCluster = (tick: Tick, node: Diagnosis): boolean => {
  * Whether the member is within its startup grace period, which is not reported as a block. The exception is a stopped
  * member once quorum is lost.
  */
-export const isWaitedFor = (tick: Tick, node: Diagnosis): boolean => {
+export const isInStartupGrace = (tick: Tick, node: Diagnosis): boolean => {
   const [block] = node.isResponsive === true ? [] : blocksDestruction(tick, node.instanceId);
   if (block === undefined || tick.holds.length > 0) return false;
   const isInGrace = tick.observation.nowMs < graceEndOf(tick, node);
@@ -95,14 +98,17 @@ export const isWaitedFor = (tick: Tick, node: Diagnosis): boolean => {
 };
 
 /** Killing a member whose process is gone helps only if another instance can replace it. */
-export const blocksUselessKill = (tick: Tick, node: Diagnosis): readonly Hold[] =>
+export const blocksUselessKill = (tick: Tick, node: Diagnosis): readonly SafetyBlock[] =>
   tick.state.aside.some(isSame(node)) &&
   hostOf(tick.state, node.instanceId)?.outage?.mayRestart === true
     ? blocksReplacement(tick, node.instanceId)
     : [];
 
 /** Deregisters the tracked members, and registers them again when they have recovered. */
-export const keepAsides = (tick: Tick, state: State): Upkeep & Pick<State, 'aside'> => {
+export const updateRegistrations = (
+  tick: Tick,
+  state: State,
+): MaintenanceActions & Pick<State, 'aside'> => {
   const isBlocked = tick.holds.length > 0;
   const kept = state.aside
     .filter((aside) => !isRecordObsolete(tick, state, aside))
@@ -121,7 +127,11 @@ export const keepAsides = (tick: Tick, state: State): Upkeep & Pick<State, 'asid
  * Whether the record can be dropped without registering the member again: it is being evicted, or its instance is
  * leaving. An instance that is only missing from the inventory may come back.
  */
-const isRecordObsolete = ({ observation }: Tick, state: State, aside: Aside): boolean => {
+const isRecordObsolete = (
+  { observation }: Tick,
+  state: State,
+  aside: DeregisteredMember,
+): boolean => {
   const { inventory, nowMs } = observation;
   const instance = instanceIn(observation, aside.instanceId);
   return (
@@ -135,11 +145,11 @@ const isRecordObsolete = ({ observation }: Tick, state: State, aside: Aside): bo
 const EC2_RETENTION_MS = 3_600_000;
 
 interface RegistrationUpdate {
-  readonly aside: Aside | null;
+  readonly aside: DeregisteredMember | null;
   readonly acts: readonly Act[];
 }
 
-const updateRegistration = (tick: Tick, aside: Aside): RegistrationUpdate => {
+const updateRegistration = (tick: Tick, aside: DeregisteredMember): RegistrationUpdate => {
   const { nodes } = tick;
   const { instanceId, isOut } = aside;
   const target = targetOf(aside);
@@ -158,13 +168,13 @@ const updateRegistration = (tick: Tick, aside: Aside): RegistrationUpdate => {
 };
 
 /** Applies the outcomes of the register and deregister calls to the records. */
-export const asidesAfter = (
-  asides: readonly Aside[],
-  outcomes: readonly ActOutcome[],
-): readonly Aside[] =>
+export const restartRecordsAfter = (
+  asides: readonly DeregisteredMember[],
+  outcomes: readonly ActionOutcome[],
+): readonly DeregisteredMember[] =>
   asides.flatMap((aside) => {
     const own = outcomes.filter(isSame(aside));
-    if (own.some(isUndone)) return [];
+    if (own.some(isRegisterSettled)) return [];
     const isOut = aside.isOut || own.some((each) => each.kind === 'deregister' && isCertain(each));
     // Only the first call shows who deregistered it: a retry may see the effect of a call whose response was lost.
     const isFirst = !aside.isOut && aside.deregistrations === 1;
@@ -173,8 +183,8 @@ export const asidesAfter = (
   });
 
 /** Whether a register call succeeded or failed permanently. A call that was lost or throttled is retried. */
-export const isUndone = (outcome: ActOutcome): boolean =>
+export const isRegisterSettled = (outcome: ActionOutcome): boolean =>
   outcome.kind === 'register' && isCertain(outcome);
 
-const isCertain = ({ outcome }: ActOutcome): boolean =>
+const isCertain = ({ outcome }: ActionOutcome): boolean =>
   outcome !== 'deferred' && outcome !== 'unknown';

@@ -1,10 +1,10 @@
 /** Members that fail and that no other one lists: their process is started again, or has failed for good. */
 import { describe, expect, it } from 'vitest';
 import type { Sight } from '../../../src/adapters/hazelcast/judge/sight.ts';
-import { type ActOutcome, NOT_REGISTERED } from '../../../src/core/acts.ts';
+import { type ActionOutcome, NOT_REGISTERED } from '../../../src/core/acts.ts';
 import type { CommandResult } from '../../../src/core/observation.ts';
 import { settle } from '../../../src/core/settle.ts';
-import { activeSide, type State } from '../../../src/core/state.ts';
+import { activeGroupState, type State } from '../../../src/core/state.ts';
 import { step } from '../../judged.ts';
 import { ANSWER_S, hostsThat } from '../hosts.ts';
 import * as w from '../world.ts';
@@ -28,7 +28,7 @@ interface Story {
   readonly service?: string | ((s: number, n: number) => string);
   readonly pausedUntilS?: number;
   /** What comes of taking a member out of the load balancer. */
-  readonly deregistered?: (s: number) => Partial<ActOutcome>;
+  readonly deregistered?: (s: number) => Partial<ActionOutcome>;
   /** What the next process answers while it joins. */
   readonly joining?: Sight;
   readonly untilS: number;
@@ -102,7 +102,7 @@ const play = ({
     state = hosts.asked(stepped, s);
     sentence = JSON.stringify(plan.kind === 'hold' ? plan.holds : plan.kind);
     if (plan.kind !== 'act') continue;
-    const outcomes = plan.acts.map((act): ActOutcome => {
+    const outcomes = plan.acts.map((act): ActionOutcome => {
       const instanceId = w.instanceOf(act);
       const n = Number(instanceId?.slice(2));
       acts.push(`${s} ${act.kind} ${n || 'checks'}`);
@@ -142,7 +142,7 @@ describe('a member whose process is started again', () => {
         ...(service !== undefined && { service }),
       });
       expect(acts).toEqual(OUT_AND_BACK);
-      expect([activeSide(state).cluster, state.aside]).toEqual(['Quorate', []]);
+      expect([activeGroupState(state).cluster, state.aside]).toEqual(['Quorate', []]);
     },
   );
 
@@ -158,7 +158,7 @@ describe('a member whose process is started again', () => {
     const { acts, state } = play({ size: 5, away, service: 'running', untilS: 310 });
     expect(acts.filter((each) => !each.includes('register'))).toEqual([]);
     expect(acts).toHaveLength(10);
-    expect(activeSide(state).cluster).toBe('Quorate');
+    expect(activeGroupState(state).cluster).toBe('Quorate');
   });
 
   it('is not killed when nothing was seen of it before', () => {
@@ -170,7 +170,7 @@ describe('a member whose process is started again', () => {
   it('is put back in a fleet of two', () => {
     const { acts, state } = play({ size: 2, away: { 2: [1, 10] }, service: 'running', untilS: 40 });
     expect(acts).toEqual(['6 deregister 2', '13 register 2']);
-    expect(activeSide(state).cluster).toBe('Quorate');
+    expect(activeGroupState(state).cluster).toBe('Quorate');
   });
 
   it('is not killed when AWS has told nothing of the group meanwhile', () => {
@@ -290,7 +290,7 @@ describe('two of three members that are away at once', () => {
   it('are waited for while the third one serves and their hosts say that they come', () => {
     const { acts, state } = play({ away, service: 'running', untilS: 60 });
     expect(acts.filter((each) => !each.includes('register'))).toEqual([]);
-    expect(activeSide(state).cluster).toBe('Quorate');
+    expect(activeGroupState(state).cluster).toBe('Quorate');
   });
 
   it('have their startup grace when their hosts say nothing', () => {

@@ -5,13 +5,13 @@
  * The last seconds may be missing, because an unchanged state is written only every 5 s.
  */
 
-import type { MoveNeeds } from '../core/judge/questions.ts';
+import type { RequiredFailoverReads } from '../core/judge/questions.ts';
 import type { Observation } from '../core/observation.ts';
 import type { Policy } from '../core/policy.ts';
 import { INITIAL_STATE, type State } from '../core/state.ts';
-import { type Stepped, step } from '../core/step.ts';
-import { createFillingNotes } from './filling.ts';
+import { type StepResult, step } from '../core/step.ts';
 import { InventoryCache } from './inventory-cache.ts';
+import { createMemoryTrendStore } from './memory-trends.ts';
 import { observe } from './observe.ts';
 import type { Deps, Row } from './ports.ts';
 
@@ -26,14 +26,14 @@ export interface Watchable {
   readonly sessions: { readonly maps: readonly string[] } | null;
 }
 
-export interface Look {
+export interface FleetEvaluation {
   readonly fleet: string;
   readonly policy: Policy;
   readonly row: Row;
   /** The row's state, or the initial state of a fleet that was never watched. */
   readonly before: State;
   readonly observation: Observation;
-  readonly stepped: Stepped;
+  readonly stepped: StepResult;
 }
 
 /** @throws StoreUnavailable, StateUnreadable */
@@ -44,11 +44,14 @@ export const loadRow = async ({ name, deps }: Watchable): Promise<Row> =>
  * @param needs what to read about the other group. Absent: what the state requires.
  * @throws StoreUnavailable, StateUnreadable
  */
-export const lookOnce = async (fleet: Watchable, needs?: MoveNeeds): Promise<Look> => {
+export const evaluateOnce = async (
+  fleet: Watchable,
+  needs?: RequiredFailoverReads,
+): Promise<FleetEvaluation> => {
   const row = await loadRow(fleet);
-  const notes = createFillingNotes(fleet.deps.store, fleet.name);
+  const notes = createMemoryTrendStore(fleet.deps.store, fleet.name);
   const before = row.state === null ? INITIAL_STATE : await notes.recall(row.state);
-  const observation = await see(fleet, row, needs);
+  const observation = await observeOnce(fleet, row, needs);
   const { name, policy } = fleet;
   return {
     fleet: name,
@@ -61,10 +64,10 @@ export const lookOnce = async (fleet: Watchable, needs?: MoveNeeds): Promise<Loo
 };
 
 /** Performs the reads of one tick. It needs no store: without a state, the fleet is observed as if it were new. */
-export const see = async (
+export const observeOnce = async (
   { name, policy, deps }: Watchable,
   { state, pause, orders }: Pick<Row, 'state' | 'pause' | 'orders'>,
-  needs?: MoveNeeds,
+  needs?: RequiredFailoverReads,
 ): Promise<Observation> => {
   const dueAtMs = deps.clock.nowMs();
   const context = {

@@ -17,24 +17,30 @@
  * number and AWS accepts a repeated termination.
  */
 
-import type { Act, ActOutcome, Situation } from '../acts.ts';
+import type { Act, ActionOutcome, Situation } from '../acts.ts';
 import { type CommandStatus, type Instance, targetOf } from '../observation.ts';
-import { type Eviction, type Fence, type Rung, type RungName, rungOf } from '../state.ts';
+import {
+  type Eviction,
+  type EvictionStep,
+  type EvictionStepName,
+  evictionStepOf,
+  type Fence,
+} from '../state.ts';
 import {
   beginFence,
+  commandBatchesOf,
   fenceAct,
-  isHalf,
-  ordersOf,
+  isPartialMasterFence,
   type Peers,
   refusalForFence,
+  rollBackFence,
   stateOfFence,
-  undo,
 } from './fence.ts';
 
 /** Starts an eviction step, and replaces the record of an earlier attempt. */
 const beginStep = (
   eviction: Eviction,
-  rung: RungName,
+  rung: EvictionStepName,
   startedAtMs: number,
   deadlineMs: number,
 ): Eviction => ({
@@ -47,35 +53,39 @@ const beginStep = (
 
 const withStepOutcome = (
   eviction: Eviction,
-  name: RungName,
-  outcome: Rung['outcome'],
+  name: EvictionStepName,
+  outcome: EvictionStep['outcome'],
   detail: string,
 ): Eviction => ({
   ...eviction,
   rungs: eviction.rungs.map((rung) => (rung.rung === name ? { ...rung, outcome, detail } : rung)),
 });
 
-const withDeadline = (eviction: Eviction, name: RungName, deadlineMs: number): Eviction => ({
+const withDeadline = (
+  eviction: Eviction,
+  name: EvictionStepName,
+  deadlineMs: number,
+): Eviction => ({
   ...eviction,
   rungs: eviction.rungs.map((rung) => (rung.rung === name ? { ...rung, deadlineMs } : rung)),
 });
 
 /** Marks the termination as done. The instance is gone, whether or not Quorate terminated it. */
-export const terminated = (eviction: Eviction): Eviction =>
+export const withTerminationDone = (eviction: Eviction): Eviction =>
   withStepOutcome(
     eviction,
-    rungOf(eviction, 'terminate') ? 'terminate' : 'replace',
+    evictionStepOf(eviction, 'terminate') ? 'terminate' : 'replace',
     'done',
     'gone',
   );
 
 /** No response was recorded: the call may or may not have happened, and is safe to repeat. */
-const hasNoAnswer = (rung: Rung | undefined): boolean => rung?.outcome === 'unknown';
+const hasNoAnswer = (rung: EvictionStep | undefined): boolean => rung?.outcome === 'unknown';
 
 /** Records the outcome of an AWS call in its eviction step. */
-export const record = (
+export const withActionOutcome = (
   eviction: Eviction,
-  { kind, outcome, detail, commandId }: ActOutcome,
+  { kind, outcome, detail, commandId }: ActionOutcome,
 ): Eviction => ({
   ...eviction,
   rungs: eviction.rungs.map((rung) =>
@@ -86,7 +96,10 @@ export const record = (
 });
 
 /** An accepted kill, fence or termination stays pending until its effect is observed. */
-const outcomeOf = (kind: Act['kind'], outcome: ActOutcome['outcome']): Pick<Rung, 'outcome'> => {
+const outcomeOf = (
+  kind: Act['kind'],
+  outcome: ActionOutcome['outcome'],
+): Pick<EvictionStep, 'outcome'> => {
   if (outcome === 'deferred') return { outcome: 'unknown' };
   // A failed fence may have been applied on some hosts. It stays pending until `followFence` has dealt with them.
   if (kind === 'fence') return { outcome: 'pending' };
@@ -115,7 +128,7 @@ export interface EvictionContext extends Pick<Situation, 'policy'> {
 }
 
 /** The result of advancing an eviction. Without actions, the eviction waits. */
-export interface Step {
+export interface EvictionProgress {
   readonly eviction: Eviction;
   readonly fence: Fence | null;
   readonly acts: readonly Act[];
@@ -123,7 +136,7 @@ export interface Step {
   readonly reason: string;
 }
 
-const wait = (eviction: Eviction, { fence }: Pick<EvictionContext, 'fence'>): Step => ({
+const wait = (eviction: Eviction, { fence }: Pick<EvictionContext, 'fence'>): EvictionProgress => ({
   eviction,
   fence,
   acts: [],
@@ -135,7 +148,7 @@ const wait = (eviction: Eviction, { fence }: Pick<EvictionContext, 'fence'>): St
  * Whether the final check is missing or outdated. None is needed if AWS is terminating the victim, its peers are
  * fencing it, or an operator or a graceful replacement began the eviction: it then continues in any case.
  */
-export const needsLook = (
+export const needsFinalCheck = (
   { confirmedAtMs, begunBy }: Eviction,
   { policy, instance, fence, nowMs }: EvictionContext,
 ): boolean =>
@@ -148,7 +161,10 @@ const isTerminating = (instance: Instance | null): boolean =>
   instance?.ec2State === 'shutting-down' || instance?.lifecycle.startsWith('Terminat') === true;
 
 /** The first steps, deregister and kill. They run together once the final check has confirmed the diagnosis. */
-export const firstRungs = (before: Eviction, context: EvictionContext): Step => {
+export const firstEvictionSteps = (
+  before: Eviction,
+  context: EvictionContext,
+): EvictionProgress => {
   const { policy, fence, nowMs } = context;
   const opened = beginStep(before, 'deregister', nowMs, nowMs);
   const eviction = beginStep(opened, 'kill', nowMs, nowMs + policy.killDeadlineMs);
@@ -158,25 +174,25 @@ export const firstRungs = (before: Eviction, context: EvictionContext): Step => 
   return context.hostSilent ? withFence(step, context) : step;
 };
 
-const firstActs = (eviction: Eviction): readonly Extract<Act, { kind: RungName }>[] => [
+const firstActs = (eviction: Eviction): readonly Extract<Act, { kind: EvictionStepName }>[] => [
   { kind: 'deregister', target: targetOf(eviction) },
   {
     kind: 'kill',
     target: targetOf(eviction),
     fence: eviction.fence,
-    notAfterMs: rungOf(eviction, 'kill')?.deadlineMs ?? eviction.startedAtMs,
+    notAfterMs: evictionStepOf(eviction, 'kill')?.deadlineMs ?? eviction.startedAtMs,
     startedBeforeMs: eviction.failingSinceMs,
   },
 ];
 
 /** Advances an eviction that has passed its final check. */
-export const climb = (before: Eviction, context: EvictionContext): Step => {
+export const nextEvictionStep = (before: Eviction, context: EvictionContext): EvictionProgress => {
   const known = withEvictedAt(withCommand(before, context), context);
-  if (context.isGone) return fenceTerminatedMember(terminated(known), context);
+  if (context.isGone) return fenceTerminatedMember(withTerminationDone(known), context);
   if (context.instance === null) return wait(known, context);
-  const terminate = rungOf(known, 'terminate');
+  const terminate = evictionStepOf(known, 'terminate');
   if (terminate !== undefined) return followTermination(known, terminate, context);
-  const replace = rungOf(known, 'replace');
+  const replace = evictionStepOf(known, 'replace');
   if (replace !== undefined) {
     const isOverdue = context.nowMs >= replace.deadlineMs || replace.outcome === 'failed';
     return isOverdue
@@ -189,7 +205,7 @@ export const climb = (before: Eviction, context: EvictionContext): Step => {
       : startTermination(known, 'replace', context);
   const { eviction, step } = advanceFence(known, context);
   if (step !== null) return step;
-  const kill = rungOf(eviction, 'kill');
+  const kill = evictionStepOf(eviction, 'kill');
   const isKillOver =
     kill === undefined || kill.outcome === 'failed' || context.nowMs >= kill.deadlineMs;
   return isKillOver
@@ -202,7 +218,7 @@ export const climb = (before: Eviction, context: EvictionContext): Step => {
  * only the host's answer, which arrives a little later, shows that.
  */
 const isKillResultAwaited = (eviction: Eviction, { fence, nowMs }: EvictionContext): boolean => {
-  const kill = rungOf(eviction, 'kill');
+  const kill = evictionStepOf(eviction, 'kill');
   const isOpen = kill?.outcome === 'pending' || kill?.outcome === 'unknown';
   return isOpen && eviction.begunBy !== 'order' && fence === null && nowMs < kill.deadlineMs;
 };
@@ -223,12 +239,16 @@ const withEvictedAt = (eviction: Eviction, { listed, nowMs }: EvictionContext): 
  * Retries the first steps if they got no response; the kill is retried until its original deadline. Each retry of the
  * kill gets a full deadline of its own, because SSM takes seconds just to dispatch it.
  */
-const retryFirstSteps = (before: Eviction, kill: Rung, context: EvictionContext): Step => {
+const retryFirstSteps = (
+  before: Eviction,
+  kill: EvictionStep,
+  context: EvictionContext,
+): EvictionProgress => {
   const { policy, fence, nowMs } = context;
   const isLost = hasNoAnswer(kill) && nowMs < kill.startedAtMs + policy.killDeadlineMs;
   const eviction = isLost ? withDeadline(before, 'kill', nowMs + policy.killDeadlineMs) : before;
   const acts = firstActs(eviction).filter(({ kind }) =>
-    kind === 'kill' ? isLost : hasNoAnswer(rungOf(eviction, kind)),
+    kind === 'kill' ? isLost : hasNoAnswer(evictionStepOf(eviction, kind)),
   );
   return { eviction, fence, acts, lastLook: false, reason: 'ask again' };
 };
@@ -237,7 +257,7 @@ const startTermination = (
   eviction: Eviction,
   rung: 'replace' | 'terminate',
   context: EvictionContext,
-): Step => ({
+): EvictionProgress => ({
   eviction: beginStep(
     eviction,
     rung,
@@ -246,7 +266,7 @@ const startTermination = (
   ),
   fence: context.fence,
   acts: [terminationAction(rung, eviction)],
-  lastLook: needsLook(eviction, context),
+  lastLook: needsFinalCheck(eviction, context),
   reason: rung === 'replace' ? replaceReason(eviction) : 'it is still there',
 });
 
@@ -266,16 +286,20 @@ const terminationAction = (kind: 'replace' | 'terminate', eviction: Eviction): A
 
 const replaceReason = (eviction: Eviction): string => {
   if (eviction.evictedAtMs !== null) return 'it is out of the cluster';
-  const fence = rungOf(eviction, 'fence');
+  const fence = evictionStepOf(eviction, 'fence');
   const tried = fence === undefined ? '' : `, and its peers could not fence it (${fence.detail})`;
   return `it is still a cluster member, and ${unconfirmedKillReason(eviction)}${tried}`;
 };
 
 const unconfirmedKillReason = (eviction: Eviction): string =>
-  `the kill was not confirmed (${rungOf(eviction, 'kill')?.detail || 'no answer in time'})`;
+  `the kill was not confirmed (${evictionStepOf(eviction, 'kill')?.detail || 'no answer in time'})`;
 
 /** Waits for a termination in progress, or retries it if the response was lost or throttled. */
-const followTermination = (eviction: Eviction, rung: Rung, context: EvictionContext): Step => {
+const followTermination = (
+  eviction: Eviction,
+  rung: EvictionStep,
+  context: EvictionContext,
+): EvictionProgress => {
   const kind = rung.rung === 'terminate' ? 'terminate' : 'replace';
   if (kind === 'terminate' && (context.nowMs >= rung.deadlineMs || rung.outcome === 'failed')) {
     return startTermination(eviction, 'terminate', context);
@@ -285,13 +309,13 @@ const followTermination = (eviction: Eviction, rung: Rung, context: EvictionCont
   const isDraining = context.instance?.lifecycle === 'EnteringStandby';
   if (kind === 'replace' && isDraining) return wait(eviction, context);
   const acts = [terminationAction(kind, eviction)];
-  const lastLook = needsLook(eviction, context);
+  const lastLook = needsFinalCheck(eviction, context);
   return { eviction, fence: context.fence, acts, lastLook, reason: `ask again to ${kind}` };
 };
 
 /** The instance is gone, so the only step left is to fence its address while the cluster still lists it. */
-const fenceTerminatedMember = (eviction: Eviction, context: EvictionContext): Step => {
-  const rung = rungOf(eviction, 'fence');
+const fenceTerminatedMember = (eviction: Eviction, context: EvictionContext): EvictionProgress => {
+  const rung = evictionStepOf(eviction, 'fence');
   if (context.listed !== true || isFailedOrSkipped(rung)) return wait(eviction, context);
   if (rung !== undefined) return followFence(eviction, rung, context);
   const step = withFence(
@@ -301,18 +325,18 @@ const fenceTerminatedMember = (eviction: Eviction, context: EvictionContext): St
   return step.acts.length > 0 ? step : wait(step.eviction, context);
 };
 
-const isFailedOrSkipped = (rung: Rung | undefined): boolean =>
+const isFailedOrSkipped = (rung: EvictionStep | undefined): boolean =>
   rung?.outcome === 'failed' || rung?.outcome === 'skipped';
 
 /** The result of considering the fence step. `step` is `null` when the eviction continues without a fence. */
 interface FenceDecision {
   readonly eviction: Eviction;
-  readonly step: Step | null;
+  readonly step: EvictionProgress | null;
 }
 
 /** Starts the fence step when it is due, and monitors it afterwards. The step is skipped if a fence is not possible. */
 const advanceFence = (eviction: Eviction, context: EvictionContext): FenceDecision => {
-  const rung = rungOf(eviction, 'fence');
+  const rung = evictionStepOf(eviction, 'fence');
   // A step without a response or a fence record has not begun: a check just before the action prevented it.
   const isBegun = rung !== undefined && (!hasNoAnswer(rung) || context.fence !== null);
   if (isBegun) {
@@ -322,7 +346,7 @@ const advanceFence = (eviction: Eviction, context: EvictionContext): FenceDecisi
     };
   }
   if (!isFenceDue(eviction, context) || !context.listedLast) return { eviction, step: null };
-  const lastLook = needsLook(eviction, context);
+  const lastLook = needsFinalCheck(eviction, context);
   const reason = context.hostSilent
     ? 'its host cannot run SSM commands'
     : unconfirmedKillReason(eviction);
@@ -334,7 +358,7 @@ const isFenceDue = (
   eviction: Eviction,
   { policy, hostSilent, nowMs }: EvictionContext,
 ): boolean => {
-  const kill = rungOf(eviction, 'kill');
+  const kill = evictionStepOf(eviction, 'kill');
   if (hostSilent || kill === undefined || kill.outcome === 'failed') return true;
   // A kill that SSM has not accepted yet is retried first, because SSM would not accept the fence either. For a kill
   // that was accepted late, `fenceAfterMs` counts from then, as its deadline does.
@@ -343,14 +367,14 @@ const isFenceDue = (
 };
 
 /** Adds the fence step, or records why it is skipped. */
-const withFence = (step: Step, context: EvictionContext): Step => {
+const withFence = (step: EvictionProgress, context: EvictionContext): EvictionProgress => {
   const { policy, peers, seats, nowMs } = context;
   const why = refusalForFence(peers, seats);
   const eviction = beginStep(step.eviction, 'fence', nowMs, nowMs + policy.fenceDeadlineMs);
   if (why !== null)
     return { ...step, eviction: withStepOutcome(eviction, 'fence', 'skipped', why) };
   const fence = beginFence(eviction, context);
-  const acts = ordersOf(fence).map((hosts) => fenceAct(fence, hosts, nowMs, seats));
+  const acts = commandBatchesOf(fence).map((hosts) => fenceAct(fence, hosts, nowMs, seats));
   return { ...step, eviction, fence, acts: [...step.acts, ...acts] };
 };
 
@@ -358,7 +382,11 @@ const withFence = (step: Step, context: EvictionContext): Step => {
  * Waits for the hosts' results. A fence that fails, or has no effect by its deadline, is lifted, unless it is a partly
  * applied fence of the master.
  */
-const followFence = (eviction: Eviction, rung: Rung, context: EvictionContext): Step => {
+const followFence = (
+  eviction: Eviction,
+  rung: EvictionStep,
+  context: EvictionContext,
+): EvictionProgress => {
   const { fence, nowMs } = context;
   const state = fence === null ? 'failed' : stateOfFence(fence);
   if (fence !== null && state !== 'failed' && nowMs < rung.deadlineMs) {
@@ -368,10 +396,10 @@ const followFence = (eviction: Eviction, rung: Rung, context: EvictionContext): 
       context,
     );
   }
-  const isStaying = fence !== null && isHalf(fence);
+  const isStaying = fence !== null && isPartialMasterFence(fence);
   const detail = `${fenceFailureReason(fence)}; ${isStaying ? FENCE_STAYS : 'undone'}`;
   return wait(withStepOutcome(eviction, 'fence', 'failed', detail), {
-    fence: fence === null || isStaying ? fence : undo(fence),
+    fence: fence === null || isStaying ? fence : rollBackFence(fence),
   });
 };
 

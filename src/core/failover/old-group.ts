@@ -2,48 +2,58 @@
  * The last phases of a failover, after the traffic switch: the old group's last writes are replicated, and then the group
  * is removed. A failback is possible until then, so the old group is kept while only it has quorum.
  */
-import { heldBy, holding, type MoveAct, type Planned, type Tick } from '../acts.ts';
+import { blockedBy, blockedPlan, type GroupAction, type Planned, type Tick } from '../acts.ts';
 import {
+  type GroupColor,
   type Instance,
   type Inventory,
   inventoryOf,
   isLeaving,
   type Observation,
-  type SideName,
   targetOf,
 } from '../observation.ts';
 import { mayRetireGroup } from '../safety/gate.ts';
 import { blocksKept } from '../safety/operator-intent.ts';
 import { harmProblems } from '../safety/ownership.ts';
-import { type Failover, isCurable, type SideDiagnosis } from '../state.ts';
-import { carryOut, isLate, nextPhase, planUndo } from './failover.ts';
-import { isCarried, isLevel, reportOf, withCourier } from './sessions.ts';
-import { isCourierOver, restore, withRetainedGroup } from './undo.ts';
+import { clusterHasQuorum, type Failover, type GroupDiagnosis } from '../state.ts';
+import { isLate, nextPhase, planFailoverActions, planUndo } from './failover.ts';
+import {
+  ensureReplication,
+  hasReplicationCaughtUp,
+  isReplicationRequested,
+  reportOf,
+} from './sessions.ts';
+import { isReplicationOver, restore, withRetainedGroup } from './undo.ts';
 
-const OLD_GROUP_KEPT_BLOCK = heldBy(
+const OLD_GROUP_KEPT_BLOCK = blockedBy(
   'I10',
   'the new group has lost quorum, so the old group, which has quorum, is kept. Abort to switch back: npx quorate abort --reason "..."',
 );
 
 /** @param seen the old group; `null`: no prober can see it */
-const hasOnlyOldGroupQuorum = ({ cluster }: Tick, seen: SideDiagnosis | null): boolean =>
-  seen !== null && isCurable(seen.cluster) && !isCurable(cluster);
+const hasOnlyOldGroupQuorum = ({ cluster }: Tick, seen: GroupDiagnosis | null): boolean =>
+  seen !== null && clusterHasQuorum(seen.cluster) && !clusterHasQuorum(cluster);
 
 /** The old group finishes its open requests and their writes are replicated. A replication worker that died is restarted. */
-export const drain = (tick: Tick, failover: Failover, seen: SideDiagnosis | null): Planned => {
+export const drain = (tick: Tick, failover: Failover, seen: GroupDiagnosis | null): Planned => {
   const { policy, observation } = tick;
   const isBehind =
-    isCarried(failover) && !isLevel(tick, failover) && !hasReplicationEnded(observation, failover);
+    isReplicationRequested(failover) &&
+    !hasReplicationCaughtUp(tick, failover) &&
+    !hasReplicationEnded(observation, failover);
   const isOver = isLate(tick, failover, policy.drainMs + (isBehind ? policy.levelDeadlineMs : 0));
   if (isOver && hasOnlyOldGroupQuorum(tick, seen)) {
-    return holding(tick, { ...tick.state, failover }, [OLD_GROUP_KEPT_BLOCK]);
+    return blockedPlan(tick, { ...tick.state, failover }, [OLD_GROUP_KEPT_BLOCK]);
   }
   if (!isOver) {
-    return isCarried(failover)
-      ? carryOut(...withCourier(tick, failover), 'copying the last writes from the old group')
-      : carryOut(tick, failover, [], '');
+    return isReplicationRequested(failover)
+      ? planFailoverActions(
+          ...ensureReplication(tick, failover),
+          'copying the last writes from the old group',
+        )
+      : planFailoverActions(tick, failover, [], '');
   }
-  if (!isCarried(failover) || isCourierOver(observation, failover)) {
+  if (!isReplicationRequested(failover) || isReplicationOver(observation, failover)) {
     const old = inventoryOf(tick, failover.from);
     const isDeleted = !old.ok && old.isGone === true;
     return isDeleted || mayRetireGroup(tick, failover, seen)
@@ -51,7 +61,7 @@ export const drain = (tick: Tick, failover: Failover, seen: SideDiagnosis | null
       : retain(tick, failover);
   }
   const act = { kind: 'endCarry', side: failover.to, job: failover.fence } as const;
-  return carryOut(tick, failover, [act], 'finishing session replication');
+  return planFailoverActions(tick, failover, [act], 'finishing session replication');
 };
 
 /** The failover ends, and the old group keeps running. */
@@ -76,12 +86,12 @@ export const retire = (tick: Tick, failover: Failover): Planned => {
     : [];
   if (holds.length > 0) {
     // The removal deadline does not run out while the removal is blocked.
-    const isHeld = isLate(tick, failover, LINGERING_MS);
+    const isHeld = isLate(tick, failover, SCALE_IN_WAIT_MS);
     const phaseSinceMs = isHeld ? observation.nowMs : failover.phaseSinceMs;
     const waiting = { ...failover, changed: left, phaseSinceMs };
     return acts.length > 0
-      ? carryOut(tick, waiting, acts, 'rolling back its changes')
-      : holding(tick, { ...state, failover: waiting }, holds);
+      ? planFailoverActions(tick, waiting, acts, 'rolling back its changes')
+      : blockedPlan(tick, { ...state, failover: waiting }, holds);
   }
   const isEmpty = old.ok
     ? old.value.desired === 0 && old.value.instances.every(isEnded)
@@ -89,12 +99,12 @@ export const retire = (tick: Tick, failover: Failover): Planned => {
   const isOver = isEmpty || isLate(tick, failover, policy.goDeadlineMs);
   if (isOver && left.length === 0) return planUndo(tick, { ...failover, changed: [] });
   const isAsked = old.ok && old.value.desired === 0 && old.value.min === 0;
-  const scale: readonly MoveAct[] = isAsked
+  const scale: readonly GroupAction[] = isAsked
     ? []
     : [{ kind: 'scale', side: failover.from, min: 0, desired: 0 }];
-  const isKeeping = isAsked && isLate(tick, failover, LINGERING_MS);
-  const kept = isKeeping ? dismissAll(failover.from, old.value) : [];
-  return carryOut(
+  const isKeeping = isAsked && isLate(tick, failover, SCALE_IN_WAIT_MS);
+  const kept = isKeeping ? terminateLeftoverInstances(failover.from, old.value) : [];
+  return planFailoverActions(
     tick,
     { ...failover, changed: left },
     [...scale, ...kept, ...acts],
@@ -103,7 +113,7 @@ export const retire = (tick: Tick, failover: Failover): Planned => {
 };
 
 /** How long a scale-in may take before instances are terminated by id. Auto Scaling takes 12 to 15 s to act on a size. */
-export const LINGERING_MS = 60_000;
+export const SCALE_IN_WAIT_MS = 60_000;
 
 /**
  * Terminates the instances that a group keeps above its desired capacity. Scale-in protection does not prevent
@@ -111,11 +121,11 @@ export const LINGERING_MS = 60_000;
  *
  * @param untilMs instances launched at or after this time are left alone
  */
-export const dismissAll = (
-  side: SideName,
+export const terminateLeftoverInstances = (
+  side: GroupColor,
   inventory: Inventory,
   untilMs: number = Number.POSITIVE_INFINITY,
-): readonly MoveAct[] =>
+): readonly GroupAction[] =>
   inventory.instances
     .filter(
       (each) =>

@@ -7,9 +7,9 @@
  *
  * judge/host-reports.ts records the answers.
  */
-import type { Planned, Question, Situation } from '../acts.ts';
+import type { HostQuery, Planned, Situation } from '../acts.ts';
 import { HOST_ANSWER_MS, reportCountsFromMs } from '../judge/host-reports.ts';
-import { toldIn, UNTOLD } from '../judge/memory.ts';
+import { EMPTY_MEMORY_HISTORY, memoryLevelsFromMetrics } from '../judge/memory.ts';
 import {
   type InstanceId,
   instanceIn,
@@ -22,10 +22,10 @@ import { ownershipProblems } from '../safety/ownership.ts';
 import { blocksDuringRestart } from '../safety/restart-grace.ts';
 import { blocksAnyAction } from '../safety/rules.ts';
 import {
-  type AskedHost,
-  activeSide,
+  activeGroupState,
   type Diagnosis,
   evictionsOf,
+  type HostRecord,
   hostOf,
   type State,
   withNode,
@@ -38,10 +38,10 @@ const QUERY_INTERVAL_MAX_MS = 60_000;
 /** The longest interval if an operator has stopped the service, perhaps for the weekend. */
 const QUERY_INTERVAL_STOPPED_MS = 600_000;
 
-export const askHosts = (
+export const planHostQueries = (
   situation: Situation,
   planned: Planned,
-): { readonly state: State; readonly questions: readonly Question[] } => {
+): { readonly state: State; readonly questions: readonly HostQuery[] } => {
   const { nodes, observation } = situation;
   const { nowMs } = observation;
   const { asked: known = [], ...state } = planned.state;
@@ -49,7 +49,7 @@ export const askHosts = (
   const isBlocked = blocksAnyAction(situation).length > 0;
   const counted = isBlocked ? [] : dueForMemorySample(situation, state);
   const due = isBlocked ? [] : [...nodes.filter((node) => isDue(tick, node)), ...counted];
-  const asking = due.map((node): AskedHost => {
+  const asking = due.map((node): HostRecord => {
     const before = known.find(isSame(node));
     return { ...before, ...targetOf(node), askedAtMs: nowMs, commandId: null, isExhausted: false };
   });
@@ -62,14 +62,14 @@ export const askHosts = (
 };
 
 /** A host's record is kept while its member is known and is failing, has an outage, or has a query pending. */
-const isRecordNeeded = ({ state, nodes }: Situation, host: AskedHost): boolean =>
-  activeSide(state).nodes[host.instanceId] !== undefined &&
+const isRecordNeeded = ({ state, nodes }: Situation, host: HostRecord): boolean =>
+  activeGroupState(state).nodes[host.instanceId] !== undefined &&
   (host.commandId !== null ||
     host.outage !== undefined ||
     nodes.some((node) => isSame(host)(node) && isFailing(state, node)));
 
 /** The kill is recorded before it is sent, so that the stopped service is never attributed to an operator. */
-const withKill = (host: AskedHost, { plan }: Planned): AskedHost =>
+const withKill = (host: HostRecord, { plan }: Planned): HostRecord =>
   host.outage !== undefined &&
   plan.kind === 'act' &&
   plan.acts.some((act) => act.kind === 'kill' && isSame(host)(act.target))
@@ -109,7 +109,7 @@ const needsHostReport = (tick: Situation, node: Diagnosis): boolean => {
     instance !== undefined &&
     isLeaving(instance);
   return (
-    activeSide(state).nodes[node.instanceId]?.hasWorked === true &&
+    activeGroupState(state).nodes[node.instanceId]?.hasWorked === true &&
     !isGone &&
     !evictionsOf(state).some(isSame(node))
   );
@@ -126,7 +126,7 @@ const dueForMemorySample = (
   state: State,
 ): readonly Diagnosis[] => {
   const { nowMs } = observation;
-  const known = activeSide(state).nodes;
+  const known = activeGroupState(state).nodes;
   const isCalm =
     nodes.every(({ suspicion }) => suspicion === null) &&
     evictionsOf(state).length === 0 &&
@@ -141,7 +141,7 @@ const dueForMemorySample = (
       return (
         isDue &&
         (condition === 'Healthy' || condition === 'Impaired') &&
-        toldIn(instanceId, observation.rounds) === null &&
+        memoryLevelsFromMetrics(instanceId, observation.rounds) === null &&
         mayQueryHost(observation, instanceId)
       );
     })
@@ -151,7 +151,7 @@ const dueForMemorySample = (
 /** Records when the members' memory was last queried. */
 const withSampleTimes = (state: State, counted: readonly Diagnosis[], nowMs: number): State =>
   counted.reduce((known, { instanceId }) => {
-    const before = activeSide(known).nodes[instanceId]?.filling ?? UNTOLD;
+    const before = activeGroupState(known).nodes[instanceId]?.filling ?? EMPTY_MEMORY_HISTORY;
     const filling = { ...before, askedAtS: Math.round(nowMs / 1_000) };
     return withNode(known, instanceId, { filling });
   }, state);
@@ -161,7 +161,7 @@ const withSampleTimes = (state: State, counted: readonly Diagnosis[], nowMs: num
  * and its host can have answered by then.
  */
 const isFailing = (state: State, { instanceId, suspicion }: Diagnosis): boolean =>
-  suspicion !== null || activeSide(state).nodes[instanceId]?.unservedSinceMs != null;
+  suspicion !== null || activeGroupState(state).nodes[instanceId]?.unservedSinceMs != null;
 
 /** A query also runs a script on the host, so the ownership rules apply to it. */
 const mayQueryHost = (observation: Observation, instanceId: InstanceId): boolean =>
@@ -170,7 +170,7 @@ const mayQueryHost = (observation: Observation, instanceId: InstanceId): boolean
   instanceIn(observation, instanceId)?.ec2State === 'running';
 
 /** Records the SSM command ids of the host queries. A query whose response was lost has no id, and is repeated. */
-export const withCommands = (
+export const withQueryCommandIds = (
   { asked = [], ...state }: State,
   outcomes: Readonly<Record<InstanceId, string | null>>,
 ): State =>

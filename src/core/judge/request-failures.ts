@@ -10,10 +10,10 @@ import {
   type Instance,
   type InstanceId,
   type Inventory,
-  isSighted,
   type Observation,
+  passedSelfTest,
 } from '../observation.ts';
-import type { NodeMemory, SideMemory } from '../side.ts';
+import type { GroupState, MemberState } from '../side.ts';
 import type { ClusterDiagnosis, Diagnosis } from '../state.ts';
 
 /** Single requests fail occasionally, so even a failure on all members must last this long. */
@@ -33,10 +33,10 @@ interface ClusterFindings {
   readonly listed: ReadonlySet<Address>;
 }
 
-type RequestFailureFields = Pick<SideMemory, 'usersFail' | 'symptomsSinceMs'>;
+type RequestFailureFields = Pick<GroupState, 'usersFail' | 'symptomsSinceMs'>;
 
 /** @returns no `usersFail` field until requests have been seen to succeed */
-export const usersAfter = (
+export const requestFailuresAfter = (
   { usersFail: before, symptomsSinceMs }: RequestFailureFields,
   { rounds, inventory, nowMs }: Pick<Observation, 'rounds' | 'inventory' | 'nowMs'>,
   { nodes, cluster, listed }: ClusterFindings,
@@ -57,7 +57,7 @@ export const usersAfter = (
   const toleranceMs =
     failing.length > 0 && failing.length === healthy.length
       ? ALL_FAILING_TOLERANCE_MS
-      : isFelt(failing, inventory.value)
+      : isFailureUserVisible(failing, inventory.value)
         ? SOME_FAILING_TOLERANCE_MS
         : null;
   const symptoms = { symptomsSinceMs: failing.length > 0 ? (symptomsSinceMs ?? nowMs) : null };
@@ -75,13 +75,16 @@ export const isPartlyServed = ({
   usersFail,
   symptomsSinceMs,
   lastTickMs,
-}: RequestFailureFields & Pick<SideMemory, 'lastTickMs'>): boolean =>
+}: RequestFailureFields & Pick<GroupState, 'lastTickMs'>): boolean =>
   usersFail === null &&
   symptomsSinceMs !== null &&
   lastTickMs - symptomsSinceMs >= PARTIAL_FAILURE_TOLERANCE_MS;
 
 /** Traffic is still routed to a member whose application fails, or the load balancer has no healthy target. */
-export const isFelt = (failing: readonly string[], { instances }: Inventory): boolean => {
+export const isFailureUserVisible = (
+  failing: readonly string[],
+  { instances }: Inventory,
+): boolean => {
   const judged = instances.filter(({ target }) => target === 'healthy' || target === 'unhealthy');
   return (
     (judged.length > 0 && judged.every(({ target }) => target === 'unhealthy')) ||
@@ -93,14 +96,14 @@ export const isFelt = (failing: readonly string[], { instances }: Inventory): bo
 };
 
 /** The time since which requests have failed, once the tolerance is over; otherwise `null`. */
-export const usersFailSince = ({
+export const requestsFailingSince = ({
   usersFail,
   lastTickMs,
-}: Pick<SideMemory, 'usersFail' | 'lastTickMs'>): number | null =>
+}: Pick<GroupState, 'usersFail' | 'lastTickMs'>): number | null =>
   usersFail != null && lastTickMs >= usersFail.ripeAtMs ? usersFail.sinceMs : null;
 
 /** The only member of the majority partition whose application fails; `null`: there is none, or there are several. */
-export const unservedAlone = (
+export const onlyMemberFailingRequests = (
   core: readonly InstanceId[],
   rounds: Observation['rounds'],
 ): InstanceId | null => {
@@ -110,13 +113,13 @@ export const unservedAlone = (
 };
 
 /** @returns no field until the member's application has been seen to serve, because a new instance would not fix that */
-export const unservedAfter = (
+export const applicationFailureAfter = (
   { instance: { instanceId }, memory: { unservedSinceMs: before } }: TrackedMember,
   alone: InstanceId | null,
   { rounds, nowMs }: Pick<Observation, 'rounds' | 'nowMs'>,
-): Pick<NodeMemory, 'unservedSinceMs'> => {
+): Pick<MemberState, 'unservedSinceMs'> => {
   const serves = rounds.some(
-    (round) => isSighted(round) && round.findings[instanceId]?.application.answer === 'ok',
+    (round) => passedSelfTest(round) && round.findings[instanceId]?.application.answer === 'ok',
   );
   if (before === undefined && !serves) return {};
   return { unservedSinceMs: alone === instanceId ? (before ?? nowMs) : null };
@@ -124,5 +127,5 @@ export const unservedAfter = (
 
 interface TrackedMember {
   readonly instance: Pick<Instance, 'instanceId'>;
-  readonly memory: Pick<NodeMemory, 'unservedSinceMs'>;
+  readonly memory: Pick<MemberState, 'unservedSinceMs'>;
 }

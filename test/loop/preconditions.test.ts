@@ -1,10 +1,10 @@
 /** What a fresh reading says against the acts of a move, and which acts need no reading. */
 import { describe, expect, it } from 'vitest';
-import type { MoveAct } from '../../src/core/acts.ts';
-import type { Inventory, Reading, SideName, Target } from '../../src/core/observation.ts';
+import type { GroupAction } from '../../src/core/acts.ts';
+import type { GroupColor, Inventory, Reading, Target } from '../../src/core/observation.ts';
 import { INITIAL_STATE } from '../../src/core/state.ts';
 import { InventoryCache } from '../../src/loop/inventory-cache.ts';
-import { type Fresh, readAgain, refusalFor } from '../../src/loop/second-look.ts';
+import { type FreshReadings, readAgain, refusalFor } from '../../src/loop/preconditions.ts';
 import { addressOf, idOf, instance, inventoryOf, POLICY, quorate } from '../core/world.ts';
 import { FakeFleet } from '../fakes/fleet.ts';
 import { VirtualClock } from '../fakes/virtual-clock.ts';
@@ -16,7 +16,7 @@ const UNTAGGED: Reading<Inventory> = {
 };
 const UNREAD: Reading<Inventory> = { ok: false, error: 'AWS is away' };
 
-const ACTS: readonly MoveAct[] = [
+const ACTS: readonly GroupAction[] = [
   { kind: 'scale', side: 'green', min: 3, desired: 3 },
   { kind: 'suspend', side: 'green', processes: ['AZRebalance'] },
   { kind: 'preview', side: 'green' },
@@ -25,16 +25,16 @@ const ACTS: readonly MoveAct[] = [
   { kind: 'restore', side: 'green', job: 1, to: [] },
   { kind: 'keep', side: 'green', nodes: [] },
 ];
-const RELEASING: readonly MoveAct[] = [
+const RELEASING: readonly GroupAction[] = [
   { kind: 'unsuspend', side: 'green', processes: ['AZRebalance'] },
   { kind: 'endPreview', side: 'green' },
   { kind: 'endCarry', side: 'green', job: 1 },
 ];
 
-const planOf = (...acts: readonly MoveAct[]) =>
+const planOf = (...acts: readonly GroupAction[]) =>
   ({ kind: 'act', acts, lastLook: false, reason: 'a test', nextCheckAtMs: 0 }) as const;
 
-const check = (act: MoveAct, change: Partial<Fresh> = {}) =>
+const check = (act: GroupAction, change: Partial<FreshReadings> = {}) =>
   refusalFor(
     {
       sides: { blue: TAGGED, green: TAGGED },
@@ -71,7 +71,7 @@ const NODE = { instanceId: idOf(1), address: addressOf(1) };
 const MOVED = { instanceId: idOf(1), address: '10.0.0.99' };
 const STRANGER = { instanceId: idOf(7), address: addressOf(1) };
 
-describe.each<[string, (node: Target) => MoveAct]>([
+describe.each<[string, (node: Target) => GroupAction]>([
   [
     'carry, from',
     (node) => ({ kind: 'carry', side: 'green', job: 1, undoes: null, from: [node], to: [NODE] }),
@@ -95,9 +95,9 @@ describe.each<[string, (node: Target) => MoveAct]>([
 });
 
 describe('switch', () => {
-  const act: MoveAct = { kind: 'switch', side: 'green' };
+  const act: GroupAction = { kind: 'switch', side: 'green' };
 
-  it.each<SideName>(['blue', 'green'])('is done while users go to %s', (side) => {
+  it.each<GroupColor>(['blue', 'green'])('is done while users go to %s', (side) => {
     expect(check(act, { routing: { ok: true, value: { side, preview: null } } })).toBeNull();
   });
 
@@ -127,7 +127,7 @@ it('reads again what the acts rest on, and no more', async () => {
   const deps = {
     ...fleet.deps(),
     inventory: {
-      read: async (side: SideName) => {
+      read: async (side: GroupColor) => {
         asked.push(side);
         return await Promise.resolve(TAGGED);
       },
@@ -142,7 +142,7 @@ it('reads again what the acts rest on, and no more', async () => {
     },
   };
   const common = { fleet: 'api', policy: POLICY, deps, dueAtMs: 0, pause: null, orders: [] };
-  const reads = async (...acts: readonly MoveAct[]): Promise<readonly string[]> => {
+  const reads = async (...acts: readonly GroupAction[]): Promise<readonly string[]> => {
     asked.length = 0;
     await readAgain({ ...common, cache: new InventoryCache() }, INITIAL_STATE, acts);
     return asked.toSorted();
