@@ -1,5 +1,5 @@
 /**
- * `node test/properties/long.ts [--ticks N] [--seed N]`: plays stories of the property tests with fresh seeds until the controller has
+ * `node test/properties/long.ts [--ticks N] [--seed N] [--no-shrink]`: plays stories of the property tests with fresh seeds until the controller has
  * ticked that often (default 2,000,000), and prints the shortest story of each kind that went wrong. Exit 1 when there is one.
  * It also prints how many actionable faults were mitigated within their tolerance + 6 s, and the safety rules that delayed the rest.
  */
@@ -12,6 +12,7 @@ const { values } = parseArgs({
   options: {
     ticks: { type: 'string', default: '2000000' },
     seed: { type: 'string', default: String(Date.now() % 2 ** 31) },
+    'no-shrink': { type: 'boolean', default: false },
   },
 });
 const wanted = Number(values.ticks);
@@ -29,8 +30,10 @@ const claim = <Story>(
 ) =>
   fc.asyncProperty(stories, async (story) => {
     const { played, flaws } = await play(story);
-    count.ticks += played.reports.length;
-    if (!isShrinking) outcomes.push(...played.mitigation.outcomes);
+    if (!isShrinking) {
+      count.ticks += played.reports.length;
+      outcomes.push(...played.mitigation.outcomes);
+    }
     isShrinking ||= flaws.length > 0;
     if (flaws.length > 0) throw new Error(flaws.join('\n'));
   });
@@ -45,7 +48,11 @@ for (let seed = Number(values.seed); count.ticks < wanted; seed += 1) {
   const before = count.ticks;
   for (const each of claims) {
     isShrinking = false;
-    const details = await fc.check(each as fc.IAsyncProperty<unknown>, { seed, numRuns: RUNS });
+    const details = await fc.check(each as fc.IAsyncProperty<unknown>, {
+      seed,
+      numRuns: RUNS,
+      endOnFailure: values['no-shrink'],
+    });
     if (!details.failed) continue;
     count.failures += 1;
     console.log(`seed ${seed}: ${fc.defaultReportMessage(details)}`);
