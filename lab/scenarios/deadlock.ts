@@ -70,14 +70,16 @@ export const quorumDeadlocked: Scenario = {
   title: 'Two of three members are deadlocked for good',
   story:
     'All partition threads of two members are deadlocked. The members still respond and hold their sessions, so Quorate must not kill ' +
-    `them. It pages, and after the stall time (${STALL_FAILOVER_S} s here) it fails over to the standby. The sessions cannot be copied, ` +
-    'so users log in again and the old members keep running until an operator types quorate retire.',
+    `them. It pages, and after the stall time (${STALL_FAILOVER_S} s here) it fails over to the standby. Most sessions cannot be copied, ` +
+    'so their users log in again and the old members keep running until an operator types quorate retire.',
   evidence: 'fault',
   mayStay: true,
   logsOut: true,
   hasPager: true,
   stallFailoverS: STALL_FAILOVER_S,
-  cureCapMs: 300_000,
+  // `quorate retire` returns when the old instances have drained and shut down.
+  drainS: 10,
+  cureCapMs: 420_000,
   isOver: (stage) => found !== null && isSettled(stage),
   strike: async (stage, cast) => {
     soon(async () => await retireAfterSwitch(stage, cast));
