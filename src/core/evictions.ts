@@ -26,7 +26,10 @@ export const withoutEviction = (state: State, { fence }: Eviction): State => ({
   evictions: state.evictions.filter((each) => each.fence !== fence),
 });
 
-export const asInFlight = ({ isFinishing: _, ...eviction }: Eviction): Eviction => eviction;
+export const asInFlight = (finishing: Eviction): Eviction => {
+  const { isFinishing: _, ...eviction } = finishing;
+  return eviction;
+};
 
 export const asFinishing = (eviction: Eviction): Eviction => ({ ...eviction, isFinishing: true });
 

@@ -136,10 +136,10 @@ const dueForMemorySample = (
     .filter(({ instanceId, condition }) => {
       const { worksSinceMs = null, filling } = known[instanceId] ?? {};
       const lastSampleS = Math.max(filling?.askedAtS ?? 0, filling?.classes[0]?.atS ?? 0);
-      const isDue =
+      const isSampleDue =
         nowMs - Math.max(worksSinceMs ?? nowMs, 1_000 * lastSampleS) >= SAMPLE_INTERVAL_MS;
       return (
-        isDue &&
+        isSampleDue &&
         (condition === 'Healthy' || condition === 'Impaired') &&
         memoryLevelsFromMetrics(instanceId, observation.rounds) === null &&
         mayQueryHost(observation, instanceId)

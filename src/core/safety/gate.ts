@@ -89,8 +89,27 @@ const victimOf = ({ state, nodes }: Situation, act: Act): InstanceId | null => {
       // A fence that has begun is completed and renewed: half of one would split the cluster (docs/adr/0006).
       return state.fences.some(({ fence }) => fence === act.fence) ? null : act.target.instanceId;
     // A graceful stop hands the data over. `scale` and `dismiss` roll back a standby, or retire a group that
-    // `mayRetireGroup` released.
-    default:
+    // `mayRetireGroup` released. Every kind is listed, so that a new one has to be classified here.
+    case 'stop':
+    case 'scale':
+    case 'dismiss':
+    case 'ask':
+    case 'carry':
+    case 'deregister':
+    case 'endCarry':
+    case 'endPreview':
+    case 'enterStandby':
+    case 'exitStandby':
+    case 'keep':
+    case 'lift':
+    case 'markHealthy':
+    case 'preview':
+    case 'register':
+    case 'resize':
+    case 'restore':
+    case 'suspend':
+    case 'switch':
+    case 'unsuspend':
       return null;
   }
 };

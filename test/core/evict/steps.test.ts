@@ -173,10 +173,10 @@ describe('the ladder', () => {
   });
 
   it('leaves the instance to people who detached it meanwhile', () => {
-    const killed = confirmed([done('deregister'), done('kill', { commandId: 'command-1' })]);
+    const afterKill = confirmed([done('deregister'), done('kill', { commandId: 'command-1' })]);
     const results = [w.result(3, 'command-1', { status: 'succeeded', detail: 'killed' })];
     const detached = { ...going({ lifecycle: 'Detached' }), more: { commands: results } };
-    const first = next(killed, T0 + 13_000, detached);
+    const first = next(afterKill, T0 + 13_000, detached);
     const { plan, state } = next(first.state, T0 + 14_000, detached);
     expect([acts(first.plan), acts(plan), inFlightOf(state)]).toEqual([[], [], null]);
   });
