@@ -111,8 +111,8 @@ const targetTeller = (story: Story, { balancer, region }: Stage): (() => void) =
       .health()
       .filter(({ state, targetGroupArn }) => state !== 'draining' && arns.includes(targetGroupArn));
     const healthy = targets.filter(({ state }) => state === 'healthy').length;
-    const count = `The load balancer finds ${healthy} of ${targets.length} servers healthy`;
-    return healthy === 0 ? `${count}, and then sends calls to all of them.` : `${count}.`;
+    const count = `The load balancer reports ${healthy} of ${targets.length} servers healthy`;
+    return healthy === 0 ? `${count}, so it routes requests to all of them.` : `${count}.`;
   };
   let told = sentence();
   return () => {
