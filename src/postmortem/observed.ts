@@ -6,10 +6,23 @@ const orNull = <Schema extends v.GenericSchema>(schema: Schema) =>
   v.fallback(v.nullable(schema), null);
 const orEmpty = <Schema extends v.GenericSchema>(item: Schema) => v.fallback(v.array(item), []);
 
+interface Told {
+  readonly probe: string;
+  readonly answer: string;
+}
+
+/** Checked in place, because a schema would copy each answer, and ten minutes of 20 members have 150,000 of them. */
+const isToldList = (value: unknown): boolean =>
+  Array.isArray(value) &&
+  value.every(
+    (each: Partial<Told> | null) =>
+      typeof each?.probe === 'string' && typeof each.answer === 'string',
+  );
+
 const Pool = orNull(v.object({ usedBytes: v.number(), maxBytes: v.number() }));
 const Finding = v.object({
   judgement: v.object({ says: v.string(), cause: v.optional(v.string()) }),
-  told: orEmpty(v.object({ probe: v.string(), answer: v.string() })),
+  told: v.fallback(v.custom<readonly Told[]>(isToldList), []),
   memory: orNull(v.object({ value: v.object({ metaspace: Pool, heapAfterGc: Pool }) })),
 });
 const Round = v.object({

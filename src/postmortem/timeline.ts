@@ -120,12 +120,22 @@ const addTick = (draft: Draft, tick: Tick, next: Tick | null): void => {
 /** Appends a span, or lengthens the last one when the new one continues it with the same values. */
 export const extend = <Span extends Period>(spans: Span[], span: Span): void => {
   const last = spans.at(-1);
-  const joined = last && { ...span, fromMs: last.fromMs };
-  const isContinued =
-    last?.toMs === span.fromMs &&
-    JSON.stringify({ ...last, toMs: span.toMs }) === JSON.stringify(joined);
-  if (joined && isContinued) spans[spans.length - 1] = joined;
-  else spans.push(span);
+  if (last?.toMs === span.fromMs && isAlike(last, span)) {
+    spans[spans.length - 1] = { ...span, fromMs: last.fromMs };
+  } else spans.push(span);
+};
+
+/** Whether two spans, or two of their parts, are equal but for their times. Both have the same shape. */
+const isAlike = (a: unknown, b: unknown): boolean => {
+  if (typeof a !== 'object' || typeof b !== 'object' || a === null || b === null) return a === b;
+  const keys = Object.keys(a);
+  return (
+    keys.length === Object.keys(b).length &&
+    keys.every(
+      (key) =>
+        key === 'fromMs' || key === 'toMs' || isAlike(Reflect.get(a, key), Reflect.get(b, key)),
+    )
+  );
 };
 
 const periodOf = (moments: readonly Moment[], scope: Scope | undefined): Period => {

@@ -1,5 +1,6 @@
 /** Reads a recording line by line in bounded memory. Damage costs the lines it touches, never the whole recording. */
 import { pipeline, Readable } from 'node:stream';
+import { StringDecoder } from 'node:string_decoder';
 import { constants, createGunzip } from 'node:zlib';
 import * as v from 'valibot';
 import { QuorateError } from '../loop/errors.ts';
@@ -15,7 +16,6 @@ export class RecordingRefused extends QuorateError {
 export const UNPACKED_MAX_BYTES = 1024 ** 3;
 /** A tick of 50 members has 0.5 MB. */
 const LINE_MAX_BYTES = 16 * 1024 ** 2;
-const NEWLINE = 0x0a;
 
 /** Marks the place of lines that were cut off or corrupt. */
 export interface Damage {
@@ -33,10 +33,25 @@ const Envelope = v.object({
   version: v.optional(v.unknown()),
 });
 
+interface ReadOptions {
+  readonly maxBytes?: number;
+  /** Leaves out what only a replay needs. */
+  readonly isForReport?: boolean;
+}
+
+/**
+ * Every member lists every other one, in the observation and in the state. With 20 members these lists are most of a tick, and removing
+ * them is faster than parsing them. The pattern cannot start inside a JSON string, where quotes are escaped.
+ */
+const MEMBER_LISTS =
+  /([{,]"(?:members|view|lastView)":)\[(?:(?:\{"address":"[\w.-]*","uuid":"[\w-]*"\}|"[\w.-]*"),?)+\]/g;
+
+const withoutLists = (text: string): string => text.replace(MEMBER_LISTS, '$1null');
+
 /** @throws RecordingRefused, and what the source throws. */
 export async function* readRecording(
   source: Source,
-  maxBytes: number = UNPACKED_MAX_BYTES,
+  { maxBytes = UNPACKED_MAX_BYTES, isForReport = false }: ReadOptions = {},
 ): AsyncGenerator<Entry> {
   let unpackedBytes = 0;
   const count = (bytes: number): void => {
@@ -49,7 +64,7 @@ export async function* readRecording(
   let hasHeader = false;
   for await (const bytes of source) {
     for await (const text of linesOf(bytes, count)) {
-      const entry = text === null ? DAMAGE : entryOf(text);
+      const entry = text === null ? DAMAGE : entryOf(isForReport ? withoutLists(text) : text);
       hasHeader ||= entry?.type === 'header';
       // The rest of a file or segment cannot be interpreted without a header.
       if (!hasHeader) break;
@@ -84,22 +99,22 @@ async function* linesOf(
   bytes: Uint8Array,
   count: (bytes: number) => void,
 ): AsyncGenerator<string | null> {
-  let rest: Buffer = Buffer.alloc(0);
+  const decoder = new StringDecoder('utf8');
+  let rest = '';
   try {
     for await (const chunk of unpacked(bytes)) {
       count(chunk.length);
-      rest = Buffer.concat([rest, chunk]);
-      for (let end = rest.indexOf(NEWLINE); end !== -1; end = rest.indexOf(NEWLINE)) {
-        if (end > 0) yield rest.toString('utf8', 0, end);
-        rest = rest.subarray(end + 1);
-      }
+      const [first = '', ...others] = decoder.write(chunk).split('\n');
+      const lines = [rest + first, ...others];
+      rest = lines.pop() ?? '';
+      for (const line of lines) if (line !== '') yield line;
       if (rest.length > LINE_MAX_BYTES) {
         throw new RecordingRefused(
           `the recording has a line of more than ${LINE_MAX_BYTES / 1024 ** 2} MiB unpacked: Quorate did not write it`,
         );
       }
     }
-    if (rest.length > 0) yield rest.toString('utf8');
+    if (rest !== '') yield rest;
   } catch (error) {
     if (error instanceof RecordingRefused) throw error;
     yield null;

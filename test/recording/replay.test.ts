@@ -112,7 +112,7 @@ describe('the reader', () => {
   });
 
   it('refuses a recording over the unpacked limit', async () => {
-    await expect(replay(readRecording([eviction.bytes], 100_000))).rejects.toThrow(
+    await expect(replay(readRecording([eviction.bytes], { maxBytes: 100_000 }))).rejects.toThrow(
       /larger than .* unpacked/,
     );
   });
