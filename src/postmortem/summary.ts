@@ -206,7 +206,8 @@ const impactOf = (timeline: Timeline): readonly string[] => {
     const { failingChecks, members } = worst;
     lines.push(`Application checks failed on up to ${failingChecks} of ${members} members.`);
   }
-  if (replication !== null) {
+  // The controller's own account of a loss names the copied sessions already.
+  if (replication !== null && incident?.loss === undefined) {
     const { moved, unreachable } = replication;
     const unread = unreachable > 0 ? `; ${count(unreachable)} could not be read` : '';
     lines.push(`Replication copied ${plural(moved, 'session')} to the new cluster${unread}.`);
