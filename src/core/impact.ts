@@ -54,7 +54,7 @@ const DELAYS = {
   /** No listener forwards to the active group. The inventory that shows this may be 15 s old already. */
   unrouted: pageAfter(8_000),
   /** A member is unresponsive, stalled or an island past its tolerance. An eviction normally reports it first. */
-  member: { notifyMs: 15_000, pageMs: MITIGATE_MS },
+  member: { notifyMs: 10_000, pageMs: MITIGATE_MS },
   /** Requests fail on several members. */
   requests: { notifyMs: CONFIRM_MS, pageMs: CONFIRM_MS + MITIGATE_MS },
   /** Members report that backups are not in sync. Re-replication normally takes seconds. */
@@ -199,9 +199,13 @@ const lostQuorum = ({ cluster, state }: Situation): readonly Found[] => {
 const hurtsCluster = ({ observation, state, cluster }: Situation, node: Diagnosis): boolean => {
   const { instanceId, condition, suspicion } = node;
   const { rounds, nowMs } = observation;
+  const isListed = activeGroupState(state).nodes[instanceId]?.listedSinceMs != null;
+  const isCutOff = activeGroupState(state).cuts.some(({ to }) => to === instanceId);
+  // In an availability zone that is cut off, a member still answers the prober of that zone.
+  if (condition === 'Unreachable' && isListed && isCutOff) return true;
   if (suspicion === null || nowMs < suspicion.ripeAtMs || condition === 'Starting') return false;
   if (condition === 'Island' || condition === 'Ghost' || node.isLeftToPeople === true) return true;
-  if (activeGroupState(state).nodes[instanceId]?.listedSinceMs == null) return false;
+  if (!isListed) return false;
   if (condition === 'Unreachable') {
     // When a prober or a peer gets answers, only the path from the other prober is broken.
     const answers = findingsOf(instanceId, rounds).some((each) => each.judgement.says === 'works');

@@ -3,13 +3,16 @@ import { quorumOf } from '../../src/core/state.ts';
 import type { Report } from '../../src/loop/ports.ts';
 import { POLICY, T0 } from '../core/world.ts';
 import { toleranceOf } from './judge.ts';
-import { applicationMs, isAnswering } from './node.ts';
+import { applicationMs, isAnswering, type Node } from './node.ts';
 import type { Truth } from './truth.ts';
 
 const NOTIFY_MS = 30_000;
 const NOTIFY_BACKUPS_MS = 300_000;
 /** A fleet that ticks rarely has this many ticks to notify, however long they take. */
 const NOTIFY_TICKS = 2;
+/** Good answers earn tolerance back, so the tolerance of a member that fails only some probes ends later. */
+const INTERMITTENT_MS = 60_000;
+const isIntermittent = (node: Node): boolean => node.process === 'zombie' && node.goodIn10 > 0;
 const BACKUPS = 'backups are missing';
 
 export class Silence {
@@ -59,9 +62,11 @@ export class Silence {
     const ticksRarely = truth.policy.tickEveryMs > NOTIFY_MS;
     const hurting = staying.filter(
       (node) =>
-        // Two ticks may see nothing but the good answers of a zombie.
-        !(ticksRarely && node.process === 'zombie' && node.goodIn10 > 0) &&
-        nowMs - (node.badSinceMs ?? nowMs) >= toleranceOf(node, truth.policy) &&
+        // Two ticks may see nothing but the good answers of a zombie, or the late ones of a slow member.
+        !(ticksRarely && (isIntermittent(node) || node.process === 'up')) &&
+        !truth.isLeftOut(node) &&
+        nowMs - (node.badSinceMs ?? nowMs) >=
+          toleranceOf(node, truth.policy) + (isIntermittent(node) ? INTERMITTENT_MS : 0) &&
         (node.process === 'island' || truth.isListed(node)),
     );
     // A member counts until its tolerance is over, and so does one that a person has detached.

@@ -238,6 +238,11 @@ export class Truth {
     );
   }
 
+  /** AWS omits the instance from its answers, so Quorate does not probe it. */
+  isLeftOut(node: Node): boolean {
+    return this.lasting('leftOut').some((each) => this.#hit(each, node));
+  }
+
   #hit(trouble: Trouble, node: Node): boolean {
     return this.#struck.get(trouble)?.includes(node) === true;
   }
