@@ -20,6 +20,8 @@ const UNPLAYED: Readonly<Record<string, string>> = {
   'carry/Keep0 s3:DeleteObject':
     'the third generation makes the first one too many; test/contract/vault.test.ts calls it',
   'invoke/Undelivered sqs:SendMessage': 'the scheduler of the lab loses no tick',
+  'people/Forward sns:Publish':
+    "the lab delivers events to a topic without checking the rule's role",
 };
 
 type Played = Pick<ScenarioResult, 'rights'>;

@@ -34,6 +34,8 @@ const QUESTIONS = [
 const NOT_HERE = {
   'query/See ec2:DescribeSpotInstanceRequests': 'no instance here is a spot instance',
   'invoke/Undelivered sqs:SendMessage': 'the scheduler of the lab loses no tick',
+  'people/Forward sns:Publish':
+    "the lab delivers events to a topic without checking the rule's role",
   pause: 'it is for programs; test/contract/pause.test.ts plays it',
   audit: 'once a day; test/contract/cloud-rights.test.ts plays it',
   resume: 'for a controller that is gone; test/contract/cloud-rights.test.ts plays that',
