@@ -55,6 +55,8 @@ const DELAYS = {
   unrouted: pageAfter(8_000),
   /** A member is unresponsive, stalled or an island past its tolerance. An eviction normally reports it first. */
   member: { notifyMs: 10_000, pageMs: MITIGATE_MS },
+  /** The network between members is cut. */
+  network: { notifyMs: 10_000, pageMs: MITIGATE_MS },
   /** Requests fail on several members. */
   requests: { notifyMs: CONFIRM_MS, pageMs: CONFIRM_MS + MITIGATE_MS },
   /** Members report that backups are not in sync. Re-replication normally takes seconds. */
@@ -146,6 +148,7 @@ const impactsOf = (
       .slice(0, MEMBERS_MAX)
       .map((id): Found => ({ kind: 'member', instanceIds: [id] })),
     ...(members.length > 0 ? [] : failingRequests(situation, inventory.value)),
+    ...networkCut(situation, known),
     ...missingBackups(situation, known),
     ...failedLaunches(situation, inventory.value),
     ...(slow.length > 0 ? [{ kind: 'slow', instanceIds: slow } as const] : []),
@@ -199,13 +202,9 @@ const lostQuorum = ({ cluster, state }: Situation): readonly Found[] => {
 const hurtsCluster = ({ observation, state, cluster }: Situation, node: Diagnosis): boolean => {
   const { instanceId, condition, suspicion } = node;
   const { rounds, nowMs } = observation;
-  const isListed = activeGroupState(state).nodes[instanceId]?.listedSinceMs != null;
-  const isCutOff = activeGroupState(state).cuts.some(({ to }) => to === instanceId);
-  // In an availability zone that is cut off, a member still answers the prober of that zone.
-  if (condition === 'Unreachable' && isListed && isCutOff) return true;
   if (suspicion === null || nowMs < suspicion.ripeAtMs || condition === 'Starting') return false;
   if (condition === 'Island' || condition === 'Ghost' || node.isLeftToPeople === true) return true;
-  if (!isListed) return false;
+  if (activeGroupState(state).nodes[instanceId]?.listedSinceMs == null) return false;
   if (condition === 'Unreachable') {
     // When a prober or a peer gets answers, only the path from the other prober is broken.
     const answers = findingsOf(instanceId, rounds).some((each) => each.judgement.says === 'works');
@@ -216,6 +215,26 @@ const hurtsCluster = ({ observation, state, cluster }: Situation, node: Diagnosi
   const isStopping =
     (instance !== undefined && isLeaving(instance)) || state.retirement?.instanceId === instanceId;
   return !(isStopping && suspicion.evidence === 'fault');
+};
+
+/**
+ * In an availability zone that is cut off, members still answer the prober of that zone, and their peers list them
+ * until the heartbeat timeout. Peer checks tell this from a fault of one prober. They rotate and pause during a stall,
+ * so the impact lasts for as long as members answer only one prober.
+ */
+const networkCut = ({ nodes, state }: Situation, known: readonly Impact[]): readonly Found[] => {
+  const { cuts, nodes: memory } = activeGroupState(state);
+  const instanceIds = idsOf(nodes).filter(
+    (id) => Object.values(memory[id]?.streaks ?? {}).filter(({ reached }) => !reached).length === 1,
+  );
+  const isCut = nodes.some(
+    ({ instanceId, condition }) =>
+      condition === 'Unreachable' &&
+      instanceIds.includes(instanceId) &&
+      cuts.some(({ to }) => to === instanceId),
+  );
+  const continues = instanceIds.length > 0 && known.some(({ kind }) => kind === 'network');
+  return isCut || continues ? [{ kind: 'network', instanceIds }] : [];
 };
 
 /** Counts only applications that have served before: one that warms up, or a wrong path in the fleets file, is no outage. */

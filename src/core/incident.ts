@@ -83,7 +83,7 @@ export const incidentAfter = (tick: TickRecord, impacts: readonly Impact[]): Inc
 };
 
 /** The kinds of impact that make requests fail. */
-const USER_FACING_IMPACTS: readonly string[] = ['quorum', 'unrouted', 'member'];
+const USER_FACING_IMPACTS: readonly string[] = ['quorum', 'unrouted', 'member', 'network'];
 
 /** Why a failover is being rolled back; `null` if it is not, an operator aborted it, or the cluster recovered first. */
 export const failureOf = (failover: Failover | null): string | null =>

@@ -280,6 +280,7 @@ export interface Message {
     | 'member'
     | 'blind'
     | 'unrouted'
+    | 'network'
     | 'backups'
     | 'launch'
     | 'slow'

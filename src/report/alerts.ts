@@ -93,6 +93,7 @@ const TOPICS: Readonly<Record<string, Message['topic']>> = {
   requests: 'users',
   blind: 'blind',
   unrouted: 'unrouted',
+  network: 'network',
   backups: 'backups',
   launch: 'launch',
   slow: 'slow',

@@ -7,6 +7,7 @@ export const IMPACT_WORDS: Readonly<Record<ImpactKind, string>> = {
   quorum: 'quorum lost',
   unrouted: 'no listener forwards to the active group',
   member: 'an unhealthy member is affecting requests',
+  network: 'the network between members is cut',
   requests: 'requests are failing on several members',
   backups: 'backups are not in sync',
   launch: 'new instances fail to start',

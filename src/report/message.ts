@@ -233,6 +233,13 @@ const WORDS: Readonly<
       quorate: `does not change the listener. Point it at the ${state.active} group, or name the group that serves in the fleets file`,
     };
   },
+  network: () => ({
+    title: IMPACT_WORDS.network,
+    why: ['members respond to only one prober, and their peers cannot reach them'],
+    users: 'requests that need data from the other side of the cut wait or fail',
+    quorate:
+      'cannot fix this. Check the health of the availability zones, route tables and network ACLs',
+  }),
   backups: () => ({
     title: IMPACT_WORDS.backups,
     why: ['members have reported for over 4 min that some partitions lack a backup'],
