@@ -190,10 +190,16 @@ const isBlind = ({ cluster, state }: Situation, inventory: Inventory): boolean =
   activeGroupState(state).seats.length > 0 &&
   inService(inventory).length > 0;
 
-/** A fleet of two serves with one member, as during each eviction and each rolling deploy. */
-const lostQuorum = ({ cluster, state }: Situation): readonly Found[] => {
+/**
+ * A fleet of two serves with one member, as during each eviction and each rolling deploy. It has lost quorum if the
+ * other member is still running apart from it, because that is a split-brain.
+ */
+const lostQuorum = ({ cluster, state, nodes }: Situation): readonly Found[] => {
   const expected = activeGroupState(state).seats.length;
-  const required = expected < 3 ? Math.min(expected, 1) : quorumOf(expected);
+  const isRunningApart =
+    cluster.condition === 'QuorumLost' &&
+    nodes.some(({ isResponsive, suspicion }) => isResponsive === true && suspicion !== null);
+  const required = expected < 3 && !isRunningApart ? Math.min(expected, 1) : quorumOf(expected);
   const isLost = cluster.core.length < required || cluster.condition === 'Split';
   return isLost ? [{ kind: 'quorum', instanceIds: [] }] : [];
 };
