@@ -21,7 +21,20 @@ export const lastCopyRisk = (situation: Situation, node: Diagnosis): string | nu
   );
   if (!isMember && !backups.covered.includes(node.instanceId))
     return 'backups were not confirmed in sync while it was a member';
-  return otherLoss(situation, node, backups);
+  return otherLoss(situation, node, backups) ?? unstablePeer(situation, node);
+};
+
+/** A member that fails only some probes looks healthy in some ticks, but the backups on it cannot be relied on. */
+const unstablePeer = (
+  { policy, state, cluster, observation: { nowMs } }: Situation,
+  node: Diagnosis,
+): string | null => {
+  const { nodes } = activeGroupState(state);
+  const peer = cluster.core.find(
+    (id) =>
+      id !== node.instanceId && nowMs - (nodes[id]?.worksSinceMs ?? nowMs) < policy.stableAfterMs,
+  );
+  return peer === undefined ? null : `${peer} has been healthy for only a few seconds`;
 };
 
 /** Names another member that was lost or has failed since backups were in sync; `null`: there is none. */

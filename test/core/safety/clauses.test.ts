@@ -102,6 +102,12 @@ describe('a stalled member may hold the last copy', () => {
     ['nothing else is wrong', false, all()],
     ['a peer is outside the healthy set', true, core(1)],
     ['a peer in the healthy set is suspected', true, node(2, { suspicion: SUSPICION })],
+    ['a peer failed a probe a moment ago', true, memory(2, { worksSinceMs: NOW_MS - 1_000 })],
+    [
+      'only the member itself failed a probe',
+      false,
+      all(core(1, 2, 3), memory(3, { worksSinceMs: null })),
+    ],
     ['a healthy peer is being evicted', true, evicting(2)],
     ['a peer is still listed, but its instance is forgotten', true, all(forgotten, core(1))],
   ])('when %s: %s', (_, isAtRisk, change) => {
