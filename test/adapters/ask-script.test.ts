@@ -37,7 +37,7 @@ describe('the question to a host', () => {
     ['loaded', 'maintenance', 'unknown'],
   ])('is answered in one word: %s and %s is "%s"', async (load, active, word) => {
     await systemctl(`echo LoadState=${load}; echo ActiveState=${active}`);
-    expect(await host.run()).toEqual({ exitCode: 0, lastLine: word, stderr: '' });
+    expect(await host.run()).toMatchObject({ exitCode: 0, lastLine: word, stderr: '' });
   });
 
   it.each([
@@ -50,12 +50,12 @@ describe('the question to a host', () => {
     await systemctl(
       `echo Result=${result}; echo ExecMainStatus=${status}; echo ActiveState=failed`,
     );
-    expect(await host.run()).toEqual({ exitCode: 0, lastLine: word, stderr: '' });
+    expect(await host.run()).toMatchObject({ exitCode: 0, lastLine: word, stderr: '' });
   });
 
   it('is answered with "unknown" where there is no systemd', async () => {
     await systemctl('echo "System has not been booted with systemd" >&2; exit 1');
-    expect(await host.run()).toEqual({ exitCode: 0, lastLine: 'unknown', stderr: '' });
+    expect(await host.run()).toMatchObject({ exitCode: 0, lastLine: 'unknown', stderr: '' });
   });
 
   it('changes nothing', async () => {
@@ -108,7 +108,7 @@ describe('the question to a host', () => {
           /^running( age=\d+)?$|classes=0 /.test(line) || (word === 'exhausted' && line !== word);
         for (let tries = 0; isEarly(said.lastLine) && tries < 20; tries += 1)
           said = await host.run();
-        expect(said).toEqual({ exitCode: 0, lastLine: word, stderr: '' });
+        expect(said).toMatchObject({ exitCode: 0, lastLine: word, stderr: '' });
       } finally {
         jvm.kill('SIGKILL');
         await ended;

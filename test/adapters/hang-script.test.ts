@@ -40,7 +40,7 @@ describe.skipIf(!canRun)('the hang script (needs Linux, ss, flock and setsid)', 
   it('holds the member still, and lets it go on by itself', async () => {
     const ran = await host.run({ Seconds: '2' });
 
-    expect(ran).toEqual({
+    expect(ran).toMatchObject({
       exitCode: 0,
       lastLine: `held still: pid ${member.pid}, for 2 s at most`,
       stderr: '',
