@@ -153,11 +153,13 @@ const overLines = (told: Told, message: Message, flags: string): readonly string
   const check = { command: 'failover --dry-run', why: 'the next failover may fail as well' };
   const you = state.retained === undefined ? (failure === undefined ? null : check) : RETIRE;
   const left = nodes.filter(({ condition }) => condition !== 'Healthy');
+  // Members that a failover left running were not replaced.
+  const isOldGroupRunning = state.retained !== undefined && state.retained.sinceMs >= sinceMs;
   return [
     `${isScaledToZero ? 'The group was scaled to 0' : cluster.because}. It took ${seconds(Math.round((atMs - sinceMs) / 1_000) * 1_000)}.`,
     `Data: ${isScaledToZero ? 'an empty group holds no sessions' : dataWords(state)}.`,
     ...(failure === undefined ? [] : [`Failover: failed and was rolled back: ${failure}.`]),
-    ...(isScaledToZero ? [] : victims).map((id) =>
+    ...(isScaledToZero || isOldGroupRunning ? [] : victims).map((id) =>
       nodes.some(({ instanceId, condition }) => instanceId === id && condition === 'Healthy')
         ? `${id} has recovered.`
         : `${id} was replaced by a new instance.`,
