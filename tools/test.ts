@@ -19,8 +19,8 @@ import { checkAll } from './check.ts';
 
 const CHECKOUT = resolve(import.meta.dirname, '..');
 
-/** Against a run that hangs; the longest one takes a few minutes. */
-const RUN_TIMEOUT_MS = 1_200_000;
+/** Against a run that hangs; the longest one takes about 15 minutes on two cores. */
+const RUN_TIMEOUT_MS = 2_400_000;
 
 interface Tally {
   readonly passed: number;
