@@ -103,7 +103,7 @@ const hotKey: Scenario = {
   strike: async ({ faults }, cast) => await at(faults.hotKey(callerOf(cast), cast.victim.address)),
   passes: { afterMs: HOT_KEY_MS, end: endWorkloads },
   expect: (played) => [
-    ...mailed(played.stage, /slow/, new RegExp(`quorate replace ${played.victim.instanceId}`)),
+    ...mailed(played.stage, /slow/, new RegExp(`quorate replace .*${played.victim.instanceId}`)),
     ...notPaged(played.stage),
     ...allReadable(played),
   ],

@@ -74,7 +74,11 @@ describe.skipIf(skipWithoutMoto)('the size of an Auto Scaling group in the lab',
     await aws.autoScaling.send(
       new SetDesiredCapacityCommand({ AutoScalingGroupName, DesiredCapacity: 4 }),
     );
-    const [first] = await steady(4);
+    // The instance is one of the two that share a zone, so that later tests start with three zones.
+    const four = await steady(4);
+    const first = four.find((one) =>
+      four.some((other) => other !== one && other.AvailabilityZone === one.AvailabilityZone),
+    );
     const shrink = async (InstanceId = first!.InstanceId) =>
       await aws.autoScaling.send(
         new TerminateInstanceInAutoScalingGroupCommand({

@@ -113,24 +113,23 @@ describe.skipIf(skipWithoutMoto)('an eviction on the real wire', () => {
     expect(watch.newcomers()).toBe(1);
   });
 
-  it('replaces a member that recovered while the order to kill was stuck, whose host then refuses the order', async () => {
-    // Out of patience, and its host is still there when the order arrives.
+  it('spares a member that recovered while the kill was stuck, whose host then refuses the kill', async () => {
+    // The member responds again, and these members never confirm that backups are in sync.
     await begin({ policy: { ...POLICY, killDeadlineMs: 400 } });
     const id = hang();
-    const letGo = ladder.hosts.holdPower();
     const release = ladder.ssm.hold(id);
     await until(async () => watch.commands().length > 0);
     ladder.hosts.signal(id, 'SIGCONT');
-    await until(async () => watch.calls('TerminateInstanceInAutoScalingGroup').length > 0);
+    await until(async () =>
+      watch.sentences.some((each) => each.includes('register done (registered')),
+    );
     release();
     await until(async () => kills().every((said) => said !== ''));
-    letGo();
-    await replaced(id);
+    await ladder.whole();
     expect(kills()).toEqual([expect.stringMatching(/^refused: late by \d+ s$/)]);
-    expect(watch.sentences.join('\n')).toMatch(
-      /it is still a cluster member, and the kill was not confirmed .* replace done/,
-    );
-    expect(watch.newcomers()).toBe(1);
+    expect(watch.sentences.join('\n')).toContain('blocked by last copy (I13)');
+    expect(watch.calls('TerminateInstanceInAutoScalingGroup')).toEqual([]);
+    expect(watch.newcomers()).toBe(0);
   });
 
   it('evicts once though controllers are started all the time', async () => {

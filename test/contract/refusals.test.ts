@@ -109,7 +109,9 @@ describe.skipIf(skipWithoutMoto)('on the packaged functions', () => {
       release();
 
       expect(first).toMatchObject({ status: 0 });
-      expect(said).toMatchObject(refused(`one action at a time (I1): ${victim} is being removed`));
+      expect(said).toMatchObject(
+        refused(`one action at a time \\(I1\\): ${victim} is being removed`),
+      );
       expect(changes).toEqual([]);
       await terminated(victim);
     },
@@ -128,7 +130,9 @@ describe.skipIf(skipWithoutMoto)('on the packaged functions', () => {
 
       for (const id of hung) fleet.hosts.signal(id, 'SIGCONT');
       expect(said).toMatchObject(
-        refused('I3: eviction would break quorum: 0 of 3 healthy, 2 required'),
+        refused(
+          'quorum protection \\(I3\\): eviction would break quorum: 0 of 3 healthy, 2 required',
+        ),
       );
       expect(fleet.changes(after)).toEqual([]);
     },
