@@ -249,8 +249,9 @@ const failingRequests = (
   inventory: Inventory,
 ): readonly Found[] => {
   const memory = activeGroupState(state).nodes;
-  // One hung member fails requests on all of them. It becomes an impact of its own when its tolerance ends.
-  const isTolerated = nodes.some((node) => {
+  // One hung member fails requests on all of them. It becomes an impact of its own when its tolerance ends. Several
+  // failing members have a shared cause, which is reported without waiting for their tolerances.
+  const tolerated = nodes.filter((node) => {
     const { listedSinceMs = null, late } = memory[node.instanceId] ?? {};
     const suspicion = toleratedSuspicion(node, nowMs);
     // A slow member looks stalled until each late reply arrives, so its tolerance never ends.
@@ -261,7 +262,7 @@ const failingRequests = (
     (id) => memory[id]?.unservedSinceMs !== undefined && memory[id].listedSinceMs !== null,
   );
   const failing = failingApplications(rounds).filter((id) => serving.includes(id));
-  if (isTolerated || failing.length < 2) return [];
+  if (tolerated.length === 1 || failing.length < 2) return [];
   const found = { kind: 'requests', instanceIds: failing } as const;
   if (failing.length === serving.length) return [{ ...found, ...pageAfter(CONFIRM_MS) }];
   // A load balancer that routes around the failing members has mitigated the impact.
