@@ -18,7 +18,7 @@ import {
   type Situation,
 } from '../acts.ts';
 import { isCopyVerified } from '../failover/sessions.ts';
-import { type InstanceId, isSame } from '../observation.ts';
+import { type InstanceId, inventoryOf, isSame } from '../observation.ts';
 import { evictionsOf, type Failover, type GroupDiagnosis, type State } from '../state.ts';
 import { lastCopyRisk } from './last-copy.ts';
 import { failedRemedy } from './remedy.ts';
@@ -129,10 +129,16 @@ export const mayRetireGroup = (
   if (!situation.policy.sessions)
     return old?.nodes.every(({ condition }) => condition !== 'Stuck') ?? true;
   if (old === null) return false;
-  // Only in a move back has a group that started during the failover served users.
-  const isEmpty = (instanceId: InstanceId): boolean =>
-    failover.wasCopied === undefined &&
-    (old.memory.nodes[instanceId]?.uuidSinceMs ?? 0) > failover.startedAtMs;
+  const group = inventoryOf(situation, failover.from);
+  const isEmpty = (instanceId: InstanceId): boolean => {
+    const { uuidSinceMs = 0, firstSeenMs = 0 } = old.memory.nodes[instanceId] ?? {};
+    const instance = group.ok ? group.value.instances.find(isSame({ instanceId })) : undefined;
+    // An instance that AWS omitted for a while is seen anew, although its process is old.
+    const isStartKnown =
+      firstSeenMs <= failover.startedAtMs || (instance?.launchedAtMs ?? 0) > failover.startedAtMs;
+    // Only in a move back has a group that started during the failover served users.
+    return failover.wasCopied === undefined && isStartKnown && uuidSinceMs > failover.startedAtMs;
+  };
   return old.nodes.every(
     ({ instanceId, isResponsive }) => isResponsive !== true || isEmpty(instanceId),
   );

@@ -9,6 +9,7 @@ import {
   type Fence,
   type State,
   toForwardPhase,
+  withNode,
 } from '../../../src/core/state.ts';
 import { addressOf, idOf, T0 } from '../world.ts';
 import { play, STALLED, type Story } from './cluster.ts';
@@ -179,14 +180,28 @@ describe('the old group after a failover', () => {
     ).toBe(false);
   });
 
-  it('may go when its responsive members started during the failover, and so never had the sessions', () => {
-    expect(mayGo({ passes: 0 }, responsive, { startedAtMs: T0 - 60_000 })).toBe(true);
+  /** Their instances were launched before this time, and their processes first seen after it. */
+  const MINUTE_AGO = { startedAtMs: T0 - 60_000 };
+  const BEFORE_LAUNCH = { startedAtMs: T0 - 86_400_000 };
+
+  it('may go when its responsive members were launched during the failover, and so never had the sessions', () => {
+    expect(mayGo({ passes: 0 }, responsive, BEFORE_LAUNCH)).toBe(true);
+  });
+
+  it('may go when its members were seen to restart during the failover', () => {
+    const state = responsive.nodes.reduce(
+      (each, { instanceId }) => withNode(each, instanceId, { firstSeenMs: T0 - 120_000 }),
+      responsive.state,
+    );
+    expect(mayGo({ passes: 0 }, { ...responsive, state }, MINUTE_AGO)).toBe(true);
+  });
+
+  it('stays when older instances were first seen during the failover', () => {
+    expect(mayGo({ passes: 0 }, responsive, MINUTE_AGO)).toBe(false);
   });
 
   it('stays in a move back, although its members started during the failover', () => {
-    expect(mayGo({ passes: 0 }, responsive, { startedAtMs: T0 - 60_000, wasCopied: true })).toBe(
-      false,
-    );
+    expect(mayGo({ passes: 0 }, responsive, { ...BEFORE_LAUNCH, wasCopied: true })).toBe(false);
   });
 
   it('may go when the fleets file names no maps to copy, unless it is stalled', () => {
