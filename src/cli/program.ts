@@ -51,7 +51,7 @@ export const run = async (
   }
 };
 
-const createProgram = (about: Omit<Run, 'optionsOf'>): Command => {
+export const createProgram = (about: Omit<Run, 'optionsOf'>): Command => {
   const { terminal, setExit } = about;
   const program = new Command('quorate')
     .description('Keeps a stateful cluster on EC2 quorate.')

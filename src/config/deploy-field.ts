@@ -13,7 +13,9 @@ export const deployField = v.pipe(
     block({
       region: v.pipe(
         v.exactOptional(text(/^[a-z]{2,5}(-[a-z]+)+-\d$/, 'an AWS region such as eu-central-1')),
-        v.description('AWS region of the groups and of Quorate. Default: as the AWS CLI has it.'),
+        v.description(
+          'AWS region of the groups and of Quorate. If omitted, the region of the AWS CLI.',
+        ),
       ),
       account: v.pipe(
         v.exactOptional(text(/^\d{12}$/, 'an account id of 12 digits')),
@@ -21,7 +23,7 @@ export const deployField = v.pipe(
       ),
       stage: v.pipe(
         v.exactOptional(text(/^[A-Za-z0-9-]{1,32}$/, 'letters, digits and dashes, such as prod')),
-        v.description('Part of the names of all deployed parts. Default prod.'),
+        v.description('Part of every resource name: quorate-STAGE-... Default prod.'),
       ),
       subnets: v.pipe(
         v.exactOptional(
@@ -45,22 +47,24 @@ export const deployField = v.pipe(
       slack: v.pipe(
         v.exactOptional(secretName),
         v.description(
-          'A secret of Secrets Manager: what follows https://hooks.slack.com/services/ in the address of an incoming webhook. Notifications are also posted there.',
+          'Name of a Secrets Manager secret that holds the path of a Slack incoming webhook, after /services/. Slack gets all notifications.',
         ),
       ),
       pagerduty: v.pipe(
         v.exactOptional(secretName),
         v.description(
-          'A secret of Secrets Manager: the key of an integration with the Events API v2. Incidents that need a person page there.',
+          'Name of a Secrets Manager secret that holds a PagerDuty Events API v2 integration key. PagerDuty gets the pages.',
         ),
       ),
       pagerdutyRegion: v.pipe(
         v.exactOptional(words(['us', 'eu'])),
-        v.description('Where the account of PagerDuty is. Default us.'),
+        v.description('Service region of the PagerDuty account. Default us.'),
       ),
       dashboard: v.pipe(
         v.exactOptional(v.boolean(allowed('true or false'))),
-        v.description('A dashboard of all watched fleets, for $3 a month. Default false.'),
+        v.description(
+          'A CloudWatch dashboard of all continuously monitored fleets, for $3 a month. Default false.',
+        ),
       ),
     }),
     {},

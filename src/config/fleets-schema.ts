@@ -50,11 +50,13 @@ const sideFields = {
       block({
         group: v.pipe(
           groupName,
-          v.description('Auto Scaling group, usually with no instances. Tagged as the first one.'),
+          v.description(
+            'Standby Auto Scaling group, usually empty. It has the tag quorate:fleet too.',
+          ),
         ),
         cluster: v.pipe(
           clusterName,
-          v.description("Hazelcast's cluster name there; never the same as in member."),
+          v.description('Cluster name of the standby. It must differ from member.cluster.'),
         ),
       }),
     ),
@@ -172,7 +174,7 @@ export const fleetSchema = block({
         secret: v.pipe(
           secretName,
           v.description(
-            'Secret of Secrets Manager: the value of the header x-quorate-key. Never the key itself.',
+            'Name of a Secrets Manager secret whose value is sent in the header x-quorate-key.',
           ),
         ),
       }),

@@ -78,7 +78,7 @@ const FIELDS: Readonly<Record<PolicyKey, readonly [Range, help: string]>> = {
   replaceDeadlineMs: [DURATION, 'From the Auto Scaling terminate until EC2 terminates with force.'],
   replaceUnprovenDeadlineMs: [
     DURATION,
-    'The same while the member is not proven out of the cluster.',
+    'Replaces replaceDeadline while the member is not confirmed to have left the cluster.',
   ],
   terminateDeadlineMs: [DURATION, 'From an EC2 terminate until it is tried again.'],
   ghostPatienceMs: [
@@ -110,7 +110,7 @@ const FIELDS: Readonly<Record<PolicyKey, readonly [Range, help: string]>> = {
     'Kills per member slot (an instance and its replacements) within seatBudgetWindow.',
   ],
   seatBudgetWindowMs: [DURATION, 'Window of seatKillsMax.'],
-  fleetKillsMax: [COUNT, 'Kills per fleet within fleetBudgetWindow.'],
+  fleetKillsMax: [COUNT, 'Incidents with a kill per fleet within fleetBudgetWindow.'],
   fleetBudgetWindowMs: [DURATION, 'Window of fleetKillsMax.'],
   cooldownMs: [
     DURATION_OR_NONE,

@@ -16,18 +16,18 @@ const balancerArn = (kind: keyof typeof BALANCER_ARNS) =>
 const record = block({
   zone: v.pipe(
     text(/^Z[A-Z0-9]{1,31}$/, 'the id of a hosted zone such as Z0123456789ABCDEFGHIJ'),
-    v.description('Hosted zone of Route 53.'),
+    v.description('Route 53 hosted zone id.'),
   ),
   name: v.pipe(
     text(
       /^([a-z0-9_]([a-z0-9-]{0,61}[a-z0-9])?\.)+[a-z]([a-z0-9-]{0,61}[a-z0-9])?$/,
       'a host name in lower case such as api.example.com',
     ),
-    v.description('Of two weighted records, whose set identifiers are blue and green.'),
+    v.description('Name of two weighted records with the set identifiers blue and green.'),
   ),
   type: v.pipe(
     v.optional(words(['A', 'AAAA', 'CNAME']), 'A'),
-    v.description('Type of both. Default A.'),
+    v.description('Record type. Default A.'),
   ),
 });
 
@@ -37,12 +37,12 @@ export const routingField = v.pipe(
       listener: v.pipe(
         v.optional(balancerArn('listener')),
         v.description(
-          'Its default action sends users to one of the groups. Of an Application Load Balancer, or (unproven) of a Network Load Balancer.',
+          'ARN of the listener whose default action forwards to the active group: Application Load Balancer, or Network Load Balancer (experimental).',
         ),
       ),
       rule: v.pipe(
         v.optional(balancerArn('rule')),
-        v.description('Instead of the listener: the rule that sends users.'),
+        v.description('Instead of listener: ARN of the rule that forwards to the active group.'),
       ),
       classic: v.pipe(
         v.optional(
@@ -52,20 +52,24 @@ export const routingField = v.pipe(
           ),
         ),
         v.description(
-          'Instead: a Classic Load Balancer that is attached to one of the groups (unproven).',
+          'Instead of listener: name of a Classic Load Balancer attached to the active group (experimental).',
         ),
       ),
       record: v.pipe(
         v.optional(record),
-        v.description('Instead: weighted records of Route 53, one for each group (unproven).'),
+        v.description(
+          'Instead of listener: weighted Route 53 records, one for each group (experimental).',
+        ),
       ),
       protocol: v.pipe(
         v.optional(words(['http', 'https'])),
-        v.description("The Application Load Balancer listener's. Default http."),
+        v.description("Protocol of the Application Load Balancer's listener. Default http."),
       ),
       port: v.pipe(
         v.optional(port),
-        v.description("The Application Load Balancer listener's. Default 80, or 443 for https."),
+        v.description(
+          "Port of the Application Load Balancer's listener. Default 80, or 443 for https.",
+        ),
       ),
     }),
   ),

@@ -1,0 +1,96 @@
+/** The CLI reference, generated from commander's definition of the commands. */
+import type { Argument, Command, Option } from 'commander';
+import { createProgram } from '../../src/cli/program.ts';
+import { code, escaped, page, table } from './markdown.ts';
+
+const INTRODUCTION = `Run every command as \`npx quorate COMMAND\` in the folder that holds your \`fleets.yml\`.
+Credentials and profiles work as for the AWS CLI; region and stage come from the fleets file.
+[IAM and security](deploy.md#who-may-do-what) has the permissions that each command needs.
+With \`--json\`, all output is JSON on stdout, errors included.`;
+
+const EXIT_CODES = [
+  ['0', 'Success, or the fleet is healthy'],
+  ['1', 'The fleet is unhealthy, or the command was refused'],
+  ['2', 'Wrong usage, or an invalid fleets file'],
+  ['3', 'Unknown: the answer could not be determined'],
+];
+
+/** This default depends on the files in the working directory, so it would differ between checkouts. */
+const LOCAL_DEFAULT = '--template';
+
+const describe = (input: Argument | Option): string => {
+  const isOption = 'flags' in input;
+  const fallback: unknown =
+    isOption && input.long === LOCAL_DEFAULT ? undefined : input.defaultValue;
+  const notes = [
+    ...(isOption && input.mandatory ? ['required'] : []),
+    ...(input.argChoices === undefined ? [] : [`one of ${input.argChoices.map(code).join(', ')}`]),
+    ...(typeof fallback === 'string' ? [`default: ${code(fallback)}`] : []),
+  ];
+  return notes.length === 0 ? input.description : `${input.description} (${notes.join('; ')})`;
+};
+
+const termOf = (argument: Argument): string => {
+  const name = `${argument.name()}${argument.variadic ? '...' : ''}`;
+  return argument.required ? `<${name}>` : `[${name}]`;
+};
+
+const optionRows = ({ options }: Command): readonly (readonly string[])[] =>
+  options.filter(({ hidden }) => !hidden).map((option) => [code(option.flags), describe(option)]);
+
+const sentence = (text: string): string => `${text.charAt(0).toUpperCase()}${text.slice(1)}.`;
+
+const commandBlocks = (command: Command, parent: string): readonly string[] => {
+  const name = `${parent} ${command.name()}`;
+  const { registeredArguments } = command;
+  return [
+    `### ${name}`,
+    escaped(sentence(command.description())),
+    `\`\`\`\nnpx ${[name, ...registeredArguments.map(termOf), '[options]'].join(' ')}\n\`\`\``,
+    table(
+      ['Argument or option', 'Description'],
+      [
+        ...registeredArguments.map((argument) => [code(termOf(argument)), describe(argument)]),
+        ...optionRows(command),
+      ],
+    ),
+    ...command.commands.flatMap((child) => commandBlocks(child, name)),
+  ];
+};
+
+const ignore = (): void => {};
+
+export const cliReference = (): string => {
+  const { signal } = new AbortController();
+  const terminal = {
+    out: ignore,
+    error: ignore,
+    colours: false,
+    nowMs: () => 0,
+    ask: null,
+    signal,
+  };
+  const program = createProgram({ terminal, setExit: ignore });
+  const groups = [...new Set(program.commands.map((command) => command.helpGroup()))].map(
+    (group) => ({
+      title: group.replace(/:$/, ''),
+      commands: program.commands.filter((command) => command.helpGroup() === group),
+    }),
+  );
+  const link = (command: Command): string => `[${command.name()}](#quorate-${command.name()})`;
+  return page('CLI reference', 'src/cli', [
+    INTRODUCTION,
+    table(
+      ['Group', 'Commands'],
+      groups.map(({ title, commands }) => [title, commands.map(link).join(', ')]),
+    ),
+    '## Global options',
+    table(['Option', 'Description'], optionRows(program)),
+    '## Exit codes',
+    table(['Code', 'Meaning'], EXIT_CODES),
+    ...groups.flatMap(({ title, commands }) => [
+      `## ${title}`,
+      ...commands.flatMap((command) => commandBlocks(command, 'quorate')),
+    ]),
+  ]);
+};
