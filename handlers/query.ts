@@ -1,4 +1,4 @@
-/** Questions of people and programs. Its role may read, ask the observers, and nothing else. */
+/** Questions of people and programs. Its role may read, invoke the probers and the check of session replication, and nothing else. */
 import { createFunctionLog } from '../src/adapters/system/log.ts';
 import { composeFleets } from '../src/compose/controller.ts';
 import { asItIs, handled } from '../src/compose/handled.ts';

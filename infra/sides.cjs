@@ -6,6 +6,7 @@
 const { allow, changeRouting, GROUPS, seeRouting, taggedAs } = require('./routing.cjs');
 
 const LEADERS = ['ScheduleRole', 'AlarmRole', 'CommandRole'];
+const COURIER = { 'Fn::GetAtt': ['CourierLambdaFunction', 'Arn'] };
 
 /** On groups, by the tag of a fleet that acts; on what leads users, as routing.cjs says. */
 const leadStatements = (moving) => {
@@ -16,11 +17,7 @@ const leadStatements = (moving) => {
     ...changeRouting(moving),
     // carry.ts callCourier.
     ...(moving.some(({ sessions }) => sessions !== null)
-      ? [
-          allow('Carry', ['lambda:InvokeFunction'], {
-            'Fn::GetAtt': ['CourierLambdaFunction', 'Arn'],
-          }),
-        ]
+      ? [allow('Carry', ['lambda:InvokeFunction'], COURIER)]
       : []),
   ];
 };
@@ -123,6 +120,9 @@ const sideResources = ({ fleets, stack }) => {
   const carrying = fleets.filter(({ sessions }) => sessions !== null);
   const routed = fleets.filter(({ routing }) => routing !== null);
   const see = seeRouting(routed);
+  // check-replication.ts: the dry run of a failover asks the courier for its read-only check.
+  const check =
+    carrying.length > 0 ? [allow('CheckReplication', ['lambda:InvokeFunction'], COURIER)] : [];
   const lead = policy('lead', [...see, ...(moving.length > 0 ? leadStatements(moving) : [])]);
   return {
     ...(routed.length > 0
@@ -130,7 +130,7 @@ const sideResources = ({ fleets, stack }) => {
           ...Object.fromEntries(LEADERS.map((role) => [role, beside(lead)])),
           // It has a second one, for the daily audit.
           AlarmRole: beside(lead, {}),
-          QueryRole: beside(policy('routing', see)),
+          QueryRole: beside(policy('routing', [...see, ...check])),
         }
       : {}),
     ...(carrying.length > 0 ? { CourierRole: courierRole(carrying, stack) } : {}),

@@ -2,6 +2,7 @@
 import { createActuator } from '../adapters/aws/actions/actuator.ts';
 import { createMoveReader } from '../adapters/aws/actions/move-reader.ts';
 import { createInventory } from '../adapters/aws/inventory/inventory.ts';
+import { createReplicationChecker } from '../adapters/aws/lambda/check-replication.ts';
 import { lambdaObserver } from '../adapters/aws/lambda/lambda-observer.ts';
 import { createOutputReader } from '../adapters/aws/recording/command-output.ts';
 import { createSegmentWriter } from '../adapters/aws/recording/segment-writer.ts';
@@ -47,6 +48,9 @@ export const composeDeps = (
     actuator: createActuator({ fleet, settings, clients, clock }),
     store,
     reporter: createReporter({ fleet, settings, clients, clock, log, history }),
+    ...(fleet.sessions !== null && {
+      checkReplication: createReplicationChecker({ fleet, settings, clients }),
+    }),
     ...(settings.recordings !== undefined && {
       recorder: composeRecorder(fleet, clients, log, {
         writer: createSegmentWriter(settings.recordings, clients),

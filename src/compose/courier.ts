@@ -8,15 +8,17 @@ import { systemClock } from '../adapters/system/clock.ts';
 import type { Fleet } from '../config/fleet.ts';
 import { readTable } from '../config/settings.ts';
 import type { SnapshotReport } from '../core/observation.ts';
+import type { ReplicationCheck } from '../core/replication-check.ts';
 import { type Carried, type CourierParts, carry } from '../courier/courier.ts';
 import type { CourierRequest, End } from '../courier/event.ts';
 import type { CourierJob } from '../courier/job.ts';
+import { checkReplication } from './replication-check.ts';
 import { composeVault } from './vault.ts';
 
 type Slice = Pick<CourierJob, 'holder' | 'untilMs'>;
 
 /** What an invocation came to. */
-export type Worked = Carried | SnapshotReport;
+export type Worked = Carried | SnapshotReport | ReplicationCheck;
 
 /** @returns one invocation: never rejects. @throws ConfigInvalid when its environment is wrong. */
 export const composeCourier = (): ((
@@ -29,6 +31,7 @@ export const composeCourier = (): ((
   const vault = composeVault();
   return async (fleet, asked, slice) => {
     const own = { table, fleet: fleet.name, clients };
+    if ('check' in asked) return await checkReplication(fleet, asked.check, { own, vault });
     if ('keep' in asked) return await vault.keep(fleet, asked.keep, { own, slice });
     const carried = async (
       connect: CourierParts['connect'],

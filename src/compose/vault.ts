@@ -6,7 +6,7 @@ import { connectKept, connectRestored } from '../adapters/hazelcast/courier/conn
 import { vaultEndpointOf } from '../adapters/hazelcast/courier/endpoints.ts';
 import { systemClock } from '../adapters/system/clock.ts';
 import type { Fleet } from '../config/fleet.ts';
-import type { SnapshotReport } from '../core/observation.ts';
+import type { Reading, SnapshotReport } from '../core/observation.ts';
 import type { CourierParts } from '../courier/courier.ts';
 import type { End } from '../courier/event.ts';
 import type { CourierJob } from '../courier/job.ts';
@@ -28,11 +28,17 @@ export interface ComposedVault {
   ) => Promise<SnapshotReport | { readonly stoodBack: string }>;
   /** The ends of a courier that carries the last generation. */
   readonly restored: (fleet: Fleet, to: End) => CourierParts['connect'];
+  /** Lists the fleet's snapshots; `null`: the fleet takes none. Never rejects. */
+  readonly list: (fleet: Fleet) => Promise<Reading<unknown> | null>;
 }
 
 export const composeVault = (): ComposedVault => {
   const client = createVaultClient();
   return {
+    list: async ({ name, sessions }) => {
+      const place = sessions?.vault ?? null;
+      return place === null ? null : await createVault(client, name, place).list();
+    },
     keep: async (fleet, from, { own, slice }) => {
       const way = vaultEndpointOf(fleet, from);
       if (!way.ok) return { stoodBack: way.error };

@@ -40,7 +40,17 @@ export type RestoreRequest = DataOf<typeof RestoreRequest>;
 const KeepRequest = v.strictObject({ fleet: Fleet, keep: End });
 export type KeepRequest = DataOf<typeof KeepRequest>;
 
-export type CourierRequest = CarryRequest | RestoreRequest | KeepRequest;
+/** Checks, without writing anything, that the courier reaches its row, these members and the snapshot bucket. */
+const CheckRequest = v.strictObject({
+  fleet: Fleet,
+  check: v.strictObject({
+    side: GroupColor,
+    nodes: v.pipe(v.array(Node), v.maxLength(NODES_MAX)),
+  }),
+});
+export type CheckRequest = DataOf<typeof CheckRequest>;
+
+export type CourierRequest = CarryRequest | RestoreRequest | KeepRequest | CheckRequest;
 
 export const readCourierRequest = (event: unknown): Reading<CourierRequest> => {
   const parsed = v.safeParse(shapeOf(event), event);
@@ -52,6 +62,7 @@ export const readCourierRequest = (event: unknown): Reading<CourierRequest> => {
 const shapeOf = (event: unknown): v.GenericSchema<unknown, CourierRequest> => {
   const has = (name: string): boolean =>
     typeof event === 'object' && event !== null && name in event;
+  if (has('check')) return CheckRequest;
   if (has('keep')) return KeepRequest;
   return has('restore') ? RestoreRequest : CarryRequest;
 };

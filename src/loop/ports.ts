@@ -30,6 +30,7 @@ import type {
   Target,
 } from '../core/observation.ts';
 import type { Policy } from '../core/policy.ts';
+import type { ReplicationCheck } from '../core/replication-check.ts';
 import type {
   ClusterDiagnosis,
   Diagnosis,
@@ -67,6 +68,12 @@ export interface MoveReader {
   /** The latest report on session snapshots. Never rejects. */
   vault(signal: AbortSignal): Promise<Reading<SnapshotReport | null>>;
 }
+
+/** Runs the read-only check of session replication against these members. Never rejects; an error means "not checked". */
+export type ReplicationChecker = (
+  side: GroupColor,
+  members: readonly Target[],
+) => Promise<Reading<ReplicationCheck>>;
 
 export interface LookRequest {
   readonly fleet: string;
@@ -354,4 +361,6 @@ export interface Deps {
   readonly reporter: Reporter;
   /** Absent: nothing is recorded. */
   readonly recorder?: Recorder;
+  /** Absent: the fleet replicates no sessions. */
+  readonly checkReplication?: ReplicationChecker;
 }

@@ -2,9 +2,12 @@
 
 import * as v from 'valibot';
 import { chooseRecoveryPath } from '../core/failover/begin.ts';
+import { readableMembersOf } from '../core/failover/sessions.ts';
 import { diagnose } from '../core/judge/diagnose.ts';
-import { type OperatorCommand, oppositeGroup } from '../core/observation.ts';
+import { MapSize } from '../core/map-sizes.ts';
+import { type OperatorCommand, oppositeGroup, type Reading } from '../core/observation.ts';
 import type { Policy } from '../core/policy.ts';
+import type { ReplicationCheck } from '../core/replication-check.ts';
 import { CLUSTER_CONDITIONS } from '../core/side.ts';
 import { activeGroupState, type Failover, type State } from '../core/state.ts';
 import { step } from '../core/step.ts';
@@ -12,6 +15,7 @@ import type { FleetEvaluation } from '../loop/evaluate-once.ts';
 import { caveatsOf } from './caveats.ts';
 import { list } from './list.ts';
 import { Held } from './rails.ts';
+import { forecastSessions, NO_FORECAST } from './session-forecast.ts';
 import { describeVault } from './tick-words.ts';
 import { Verdict } from './verdict.ts';
 
@@ -30,6 +34,8 @@ export const FailoverReport = v.object({
   expected: v.string(),
   /** How the vault stands, which is used when no member is left; `null`: the fleet has none. */
   vault: v.nullable(v.string()),
+  /** The named maps, then the cluster's other maps; `null`: they were not listed. */
+  maps: v.optional(v.nullable(list(MapSize)), null),
   steps: list(v.string()),
   notCarried: list(v.string()),
   /** Why the standby cannot be had; empty when it can, or when there is none. */
@@ -39,11 +45,17 @@ export const FailoverReport = v.object({
 });
 export type FailoverReport = v.InferOutput<typeof FailoverReport>;
 
-/** @param maps what the fleets file says is carried */
+interface SessionFacts {
+  /** The maps that the fleets file names. */
+  readonly maps: readonly string[];
+  /** `null`: the fleet replicates no sessions. */
+  readonly check: Reading<ReplicationCheck> | null;
+}
+
 export const failoverReport = (
   look: FleetEvaluation,
   kind: FailoverReport['kind'],
-  maps: readonly string[],
+  { maps, check }: SessionFacts,
 ): FailoverReport => {
   const { fleet, policy, before, observation, stepped } = look;
   const { cluster } = stepped;
@@ -52,7 +64,11 @@ export const failoverReport = (
   const byItself =
     activeGroupState(diagnosed.state).loss === null ? null : chooseRecoveryPath(diagnosed, 'loss');
   const path = way.path === 'move' ? 'move' : 'rebuild';
-  const answer = answerTo(look, kind);
+  const forecast = check === null ? NO_FORECAST : forecastSessions(check);
+  // A rebuild replicates nothing, and without a readable member the loss is already known.
+  const isCopying = path === 'move' && readableMembersOf(stepped.state, before.active).length > 0;
+  const { expected, obstacle } = isCopying ? forecast : NO_FORECAST;
+  const answer = withObstacle(answerTo(look, kind), kind === 'move' ? obstacle : null);
   return {
     fleet,
     atMs: observation.nowMs,
@@ -66,7 +82,8 @@ export const failoverReport = (
     kind,
     path,
     because: way.because,
-    expected: way.expected,
+    expected: expected ?? way.expected,
+    maps: forecast.maps,
     vault: describeVault(diagnosed.state.vault, observation.nowMs),
     steps:
       path === 'move' ? moveSteps(policy, diagnosed.state, kind, maps.length > 0) : REBUILD_STEPS,
@@ -77,6 +94,7 @@ export const failoverReport = (
       ...(byItself?.path === 'repair'
         ? [`by itself Quorate would repair it in place: ${byItself.because}`]
         : []),
+      ...forecast.caveats,
       ...caveatsOf(look),
     ],
   };
@@ -87,6 +105,14 @@ const VERDICTS: Readonly<Record<FailoverReport['answer']['status'], Verdict>> = 
   refused: 'unhealthy',
   unknown: 'unknown',
 };
+
+const withObstacle = (
+  answer: FailoverReport['answer'],
+  obstacle: string | null,
+): FailoverReport['answer'] =>
+  answer.status === 'accepted' && obstacle !== null
+    ? { status: 'refused', detail: `the switchover would be rolled back: ${obstacle}` }
+    : answer;
 
 /** Asked of the same code that decides it: the order as if it had been placed just now. */
 const answerTo = (

@@ -1,5 +1,6 @@
 /** Read-only requests, answered from the row, from one look, or from both. Nothing is written. */
 import * as v from 'valibot';
+import { readableMembersOf } from '../core/failover/sessions.ts';
 import type { InstanceId } from '../core/observation.ts';
 import { evaluateOnce, loadRow, observeOnce, type Watchable } from '../loop/evaluate-once.ts';
 import { type ExplainReport, explain } from '../report/explain.ts';
@@ -70,7 +71,10 @@ const answer = async (query: Query, fleet: Watchable): Promise<QueryReply> => {
       return { ok: true, kind, report: planOf(await evaluateOnce(fleet)) };
     case 'failover': {
       const look = await evaluateOnce(fleet, { move: true, preview: false });
-      const report = failoverReport(look, query.order, fleet.sessions?.maps ?? []);
+      const { state } = look.stepped;
+      const members = readableMembersOf(state, state.active);
+      const check = (await fleet.deps.checkReplication?.(state.active, members)) ?? null;
+      const report = failoverReport(look, query.order, { maps: fleet.sessions?.maps ?? [], check });
       return { ok: true, kind, report };
     }
     case 'explain': {

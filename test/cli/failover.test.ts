@@ -95,6 +95,18 @@ describe('quorate failover --dry-run', () => {
     ]);
   });
 
+  it('shows the size of each map, and whether it is copied', async () => {
+    const maps = [
+      { name: 'sessions', size: 0, isNamed: true },
+      { name: '_web_My Shop', size: 30, isNamed: false },
+    ];
+    await startFunctions(() => told({ maps }));
+    const { out } = await quorate('failover', '--dry-run');
+    expect(out).toContain(
+      'maps       "sessions" (0 entries): copied\n           "_web_My Shop" (30 entries): not copied',
+    );
+  });
+
   it('is of a cluster that works with --planned, and fails where an order would', async () => {
     const refused = { status: 'refused', detail: 'I5: the fleet is in shadow mode' };
     const asked = await startFunctions(() => told({ verdict: 'unhealthy', answer: refused }));

@@ -98,6 +98,19 @@ describe('the deployed courier', () => {
     });
   });
 
+  it('checks its row and the members without writing anything', async () => {
+    const before = await wordOf('shop');
+    const check = { side: 'blue', nodes: [node('127.0.0.1')] };
+    const failed = { ok: false, error: 'no member of dev answers: tried 127.0.0.1 on port 1' };
+    expect(await handler({ fleet: 'shop', check }, CONTEXT)).toEqual({
+      row: { ok: true },
+      bucket: null,
+      member: failed,
+      maps: failed,
+    });
+    expect(await wordOf('shop')).toEqual(before);
+  });
+
   it('refuses what is no request, and a fleet that it does not know', async () => {
     expect(await handler({}, CONTEXT)).toMatchObject({
       stoodBack: expect.stringContaining('it refused the request'),

@@ -79,7 +79,11 @@ describe('the first three commands', () => {
     expectShown('status of one', statusLines(lost, '--fleet api', TERMINAL).join('\n'));
     expectShown(
       'dry run',
-      failoverLines(failoverReport(look, 'failover', []), TERMINAL, '--fleet api').join('\n'),
+      failoverLines(
+        failoverReport(look, 'failover', { maps: [], check: null }),
+        TERMINAL,
+        '--fleet api',
+      ).join('\n'),
     );
   });
 });

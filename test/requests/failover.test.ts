@@ -1,7 +1,9 @@
 /** Failovers that people ask for: what one would come to, the order itself, and its undoing. */
 import { describe, expect, it } from 'vitest';
-import type { Routing } from '../../src/core/observation.ts';
+import type { Reading, Routing } from '../../src/core/observation.ts';
+import type { ReplicationCheck } from '../../src/core/replication-check.ts';
 import type { Failover } from '../../src/core/state.ts';
+import type { FailoverReport } from '../../src/report/failover.ts';
 import { POLICY, T0 } from '../core/world.ts';
 import { recordOf, setUp } from './set-up.ts';
 
@@ -49,6 +51,61 @@ const failover: Failover = {
   undoes: null,
   isPlanned: false,
 };
+
+const REACHED = { ok: true } as const;
+const checkWith = (named: number, more: Partial<ReplicationCheck> = {}): ReplicationCheck => ({
+  row: REACHED,
+  member: REACHED,
+  bucket: null,
+  maps: {
+    ok: true,
+    value: [
+      { name: 'sessions', size: named, isNamed: true },
+      { name: 'spring:session:sessions', size: 30, isNamed: false },
+    ],
+  },
+  ...more,
+});
+
+const dryRunWith = async (check: Reading<ReplicationCheck>, query: object = {}) => {
+  const set = setUpSides();
+  Object.assign(set.fleets[0]!.deps, { checkReplication: async () => check });
+  const reply = await set.ask({ ...DRY_RUN, ...query });
+  return (reply as unknown as { report: FailoverReport }).report;
+};
+
+describe('the sessions in a dry run', () => {
+  it('lists every map with its size', async () => {
+    expect(await dryRunWith({ ok: true, value: checkWith(12) })).toMatchObject({
+      verdict: 'fine',
+      expected: 'no sessions',
+      maps: [
+        { name: 'sessions', size: 12, isNamed: true },
+        { name: 'spring:session:sessions', size: 30, isNamed: false },
+      ],
+    });
+  });
+
+  it('names the maps in use when the named ones are empty', async () => {
+    const { expected } = await dryRunWith({ ok: true, value: checkWith(0) });
+    expect(expected).toMatch(/^unknown.*"sessions".*"spring:session:sessions" \(30 entries\)/);
+  });
+
+  it('fails when session replication cannot reach DynamoDB', async () => {
+    const value = checkWith(12, { row: { ok: false, error: 'timed out' } });
+    expect(await dryRunWith({ ok: true, value })).toMatchObject({
+      verdict: 'unhealthy',
+      expected: expect.stringMatching(/^every session: .*gateway endpoint/),
+    });
+  });
+
+  it('promises nothing when the check could not run', async () => {
+    expect(await dryRunWith({ ok: false, error: 'throttled' })).toMatchObject({
+      expected: 'unknown: session replication was not checked: throttled',
+      maps: null,
+    });
+  });
+});
 
 describe('a dry run', () => {
   it('says which way, step by step, what would be lost, and what stays behind', async () => {

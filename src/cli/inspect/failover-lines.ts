@@ -1,5 +1,6 @@
 /** A failover that is not done, for people: which way, what would happen, and what would be lost. */
 
+import { describeMapSize, type MapSize } from '../../core/map-sizes.ts';
 import type { FailoverReport } from '../../report/failover.ts';
 import { labelled, listed } from '../shared/layout.ts';
 import { paint, type Terminal } from '../shared/terminal.ts';
@@ -31,6 +32,21 @@ const answerWords = (
   }
 };
 
+/** `--json` lists every map. */
+const OTHER_MAPS_MAX = 10;
+
+const mapLines = (maps: readonly MapSize[]): readonly string[] => {
+  const others = maps
+    .filter(({ isNamed }) => !isNamed)
+    .toSorted((a, b) => (b.size ?? 0) - (a.size ?? 0));
+  const more = others.length - OTHER_MAPS_MAX;
+  return [
+    ...maps.filter(({ isNamed }) => isNamed).map((map) => `${describeMapSize(map)}: copied`),
+    ...others.slice(0, OTHER_MAPS_MAX).map((map) => `${describeMapSize(map)}: not copied`),
+    ...(more > 0 ? [`${more} more, not copied: --json lists them`] : []),
+  ];
+};
+
 /** @param flags what a command needs to mean this fleet */
 export const failoverLines = (
   report: FailoverReport,
@@ -47,6 +63,7 @@ export const failoverLines = (
     ...(against.length === 0 ? [] : heldLines('no standby', against, atMs)),
     ...listed('would do', steps),
     ...labelled('lost', expected),
+    ...listed('maps', mapLines(report.maps ?? [])),
     ...(report.vault === null ? [] : labelled('snapshot', report.vault)),
     ...listed('not copied', report.notCarried),
     ...caveatLines(caveats, terminal),

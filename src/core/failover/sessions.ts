@@ -156,7 +156,7 @@ export const withReplicationOutcome = (
 };
 
 /** The healthy members of a group, and its stalled members, some of whose partitions may still respond. */
-const readableMembersOf = ({ sides }: State, side: GroupColor): readonly Target[] => {
+export const readableMembersOf = ({ sides }: State, side: GroupColor): readonly Target[] => {
   const { core, nodes } = sides[side];
   const stalled = Object.keys(nodes).filter((id) => nodes[id]?.condition === 'Stuck');
   return [...new Set([...core, ...stalled])].flatMap((instanceId) => {

@@ -1,7 +1,9 @@
 /** Connects a courier to the side that it reads and the one that it writes to. */
 import type { Reading } from '../../../core/observation.ts';
+import type { ReplicationCheck } from '../../../core/replication-check.ts';
 import type { Change, KeptSource, SchemaText, Source, Target } from '../../../courier/ports.ts';
-import type { Side } from './members.ts';
+import { readMapSizes } from './map-sizes.ts';
+import { openMembers, type Side } from './members.ts';
 import { createSchemaBook, createSchemas, sendSchemas } from './schemas.ts';
 import { openSource } from './source.ts';
 import { openTarget, targetOf } from './target.ts';
@@ -54,4 +56,24 @@ export const connectRestored = async (
     return { ok: true, value: targetOf(members.value, maps, { bring: async () => sent }) };
   members.value.close();
   return sent;
+};
+
+/** Connects to a side, lists its maps and disconnects. Never rejects. */
+export const checkSide = async (
+  side: Side,
+  maps: readonly string[],
+): Promise<Pick<ReplicationCheck, 'member' | 'maps'>> => {
+  const members = await openMembers(side, async () => true);
+  try {
+    const [member] = members.all();
+    if (member !== undefined) {
+      const sizes = await readMapSizes(member, maps);
+      return { member: { ok: true }, maps: sizes };
+    }
+    const tried = `tried ${side.addresses.join(', ')} on port ${side.port}`;
+    const failed = { ok: false, error: `no member of ${side.cluster} answers: ${tried}` } as const;
+    return { member: failed, maps: failed };
+  } finally {
+    members.close();
+  }
 };

@@ -35,7 +35,7 @@ export const vaultEndpointOf = (
   return { ok: true, value: { side: side.value, sessions, vault: sessions.vault } };
 };
 
-const sideOf = (fleet: Fleet, { side, nodes }: End): Reading<Side> => {
+export const sideOf = (fleet: Fleet, { side, nodes }: End): Reading<Side> => {
   const there = fleetOn(fleet, side);
   if (there === null) return { ok: false, error: noSuchSide(fleet, side) };
   const addresses = nodes.map(({ address }) => address).filter(networksOf(fleet));

@@ -6,6 +6,7 @@
  */
 import type { Client } from 'hazelcast-client';
 import * as fetchSchema from 'hazelcast-client/lib/codec/ClientFetchSchemaCodec.js';
+import * as getObjects from 'hazelcast-client/lib/codec/ClientGetDistributedObjectsCodec.js';
 import * as sendSchema from 'hazelcast-client/lib/codec/ClientSendSchemaCodec.js';
 import * as addEntryListener from 'hazelcast-client/lib/codec/MapAddEntryListenerCodec.js';
 import * as get from 'hazelcast-client/lib/codec/MapGetCodec.js';
@@ -13,6 +14,7 @@ import * as getEntryView from 'hazelcast-client/lib/codec/MapGetEntryViewCodec.j
 import * as putIfAbsent from 'hazelcast-client/lib/codec/MapPutIfAbsentWithMaxIdleCodec.js';
 import * as removeIfSame from 'hazelcast-client/lib/codec/MapRemoveIfSameCodec.js';
 import * as set from 'hazelcast-client/lib/codec/MapSetWithMaxIdleCodec.js';
+import * as size from 'hazelcast-client/lib/codec/MapSizeCodec.js';
 import * as tryLock from 'hazelcast-client/lib/codec/MapTryLockCodec.js';
 import * as unlock from 'hazelcast-client/lib/codec/MapUnlockCodec.js';
 import * as invocations from 'hazelcast-client/lib/invocation/InvocationService.js';
@@ -101,6 +103,14 @@ interface Library {
   readonly MapAddEntryListenerCodec: {
     encodeRequest(map: string, withValue: boolean, flags: number, isLocal: boolean): Message;
   };
+  readonly MapSizeCodec: {
+    encodeRequest(map: string): Message;
+    decodeResponse(message: Message): number;
+  };
+  readonly ClientGetDistributedObjectsCodec: {
+    encodeRequest(): Message;
+    decodeResponse(message: Message): readonly { serviceName: string; name: string }[];
+  };
   readonly ClientFetchSchemaCodec: {
     encodeRequest(id: Long): Message;
     decodeResponse(message: Message): Schema | null;
@@ -126,6 +136,7 @@ interface WriteCodec {
 // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- undeclared, see above
 export const library = {
   ...fetchSchema,
+  ...getObjects,
   ...sendSchema,
   ...addEntryListener,
   ...get,
@@ -133,6 +144,7 @@ export const library = {
   ...putIfAbsent,
   ...removeIfSame,
   ...set,
+  ...size,
   ...tryLock,
   ...unlock,
   ...invocations,
