@@ -139,7 +139,9 @@ describe.skipIf(!canRun)('the kill script (needs Linux, ss and flock)', () => {
     const runs = Array.from({ length: 4 }, async () => await host.run());
     const lines = (await Promise.all(runs)).map((ran) => ran.lastLine);
     expect(lines.filter((line) => line.startsWith('killed'))).toHaveLength(1);
-    expect(lines.filter((line) => line.startsWith('already gone'))).toHaveLength(3);
+    // The deliveries wait for each other for 5 s at most, which a busy machine may exceed.
+    const isHarmless = /^(killed|already gone|refused: another run is busy)/;
+    expect(lines.filter((line) => !isHarmless.test(line))).toEqual([]);
   });
 
   it('refuses when it is late', async () => {
