@@ -48,7 +48,7 @@ import {
   withNode,
 } from '../state.ts';
 import { isPartialMasterFence, type Peers, peerIds, refusalForFence } from './fence.ts';
-import { restartRecordOf } from './restarts.ts';
+import { isUnlisted, restartRecordOf } from './restarts.ts';
 import {
   type EvictionContext,
   type EvictionProgress,
@@ -278,14 +278,8 @@ const resume = (tick: Tick, eviction: Eviction): Planned => {
     const gated = isOrdered
       ? []
       : [...blocksDestruction(tick, instanceId), ...blocksDroppedMember(tick, node)];
-    // The member is outside the cluster and may come back. The record notes that it may have been deregistered.
-    if (gated.length > 0 && (node.condition === 'Dead' || node.condition === 'Island')) {
-      const others = state.aside.filter((each) => !isSame(node)(each));
-      return idlePlan(tick, {
-        ...withoutEviction(state, eviction),
-        aside: [...others, { ...restartRecordOf(tick, node), deregistrations: 1 }],
-      });
-    }
+    if (gated.length > 0 && (node.condition === 'Dead' || node.condition === 'Island'))
+      return awaitRejoin(tick, eviction, node);
     const holds = [...blocksEviction(tick, instanceId, { isOrdered }), ...gated];
     if (holds.length > 0) return blockedPlan(tick, state, holds);
     const again = { ...eviction, ...diagnosisOf(node, eviction.failingSinceMs) };
@@ -297,8 +291,18 @@ const resume = (tick: Tick, eviction: Eviction): Planned => {
   // A member that is being replaced gracefully stays deregistered, and its replacement continues.
   if (state.retirement?.instanceId === instanceId)
     return idlePlan(tick, withoutEviction(state, eviction));
+  if (isUnlisted(tick, node)) return awaitRejoin(tick, eviction, node);
   const acts = [{ kind: 'register', target: targetOf(eviction) } as const];
   return actionPlan(tick, state, acts, 'the eviction is no longer needed: rolling it back');
+};
+
+/** The member is outside the cluster and may come back. Its record notes that it may have been deregistered. */
+const awaitRejoin = (tick: Tick, eviction: Eviction, node: Diagnosis): Planned => {
+  const others = tick.state.aside.filter((each) => !isSame(node)(each));
+  return idlePlan(tick, {
+    ...withoutEviction(tick.state, eviction),
+    aside: [...others, { ...restartRecordOf(tick, node), deregistrations: 1 }],
+  });
 };
 
 /** Blocks the eviction of a `Ghost` (a terminated member that is still listed) if its peers cannot fence it. */

@@ -149,14 +149,19 @@ interface RegistrationUpdate {
   readonly acts: readonly Act[];
 }
 
+/** There is a healthy cluster, and it does not list the member. */
+export const isUnlisted = ({ state, cluster }: Tick, { instanceId }: Diagnosis): boolean =>
+  cluster.core.length > 0 && activeGroupState(state).nodes[instanceId]?.listedSinceMs === null;
+
 const updateRegistration = (tick: Tick, aside: DeregisteredMember): RegistrationUpdate => {
   const { nodes } = tick;
   const { instanceId, isOut } = aside;
   const target = targetOf(aside);
   const node = nodes.find((each) => each.instanceId === instanceId);
   if (node === undefined) return { aside, acts: [] };
-  // A member that responds but has not joined yet has no sessions, so it must not get requests.
-  const isBack = node.suspicion === null && node.condition !== 'Starting';
+  // A member that responds but has not joined has no sessions or stale ones, so it must not get requests.
+  const isBack =
+    node.suspicion === null && node.condition !== 'Starting' && !isUnlisted(tick, node);
   const isOurs = aside.wasOut !== true && (isOut || aside.deregistrations !== undefined);
   if (isBack && !isOurs) return { aside: null, acts: [] };
   if (isBack) return { aside, acts: [{ kind: 'register', target }] };

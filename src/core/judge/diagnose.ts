@@ -104,7 +104,12 @@ const diagnoseGroup = (
   }));
   // A peer check waits for partition threads, so it also fails on an intact link to a slow or stalled member.
   const busy = judged.filter(isSlowOrStalled).map(({ instance }) => instance.instanceId);
-  const cuts = cutsAfter(state.cuts, rounds, nowMs).filter(
+  // A member that has just joined again has new links.
+  const joined = Object.entries(state.nodes)
+    .filter(([, { address, listedSinceMs }]) => listedSinceMs === null && listed.has(address))
+    .map(([id]) => id);
+  const known = state.cuts.filter(({ via, to }) => !joined.includes(via) && !joined.includes(to));
+  const cuts = cutsAfter(known, rounds, nowMs).filter(
     ({ via, to }) => !busy.includes(via) && !busy.includes(to),
   );
   const isEachFilling = areMostRunningOutOfMemory(judged, nowMs);

@@ -3,6 +3,7 @@ import { blockedBy, type SafetyBlock, type Situation } from '../acts.ts';
 import type { InstanceId } from '../observation.ts';
 import { seconds } from '../seconds.ts';
 import { activeGroupState, type ClusterDiagnosis, quorumOf } from '../state.ts';
+import { quorumThatDropped } from './dropped-member.ts';
 import { isOneOfTwo } from './two-members.ts';
 
 export const blocksBlindAction = (situation: Situation): readonly SafetyBlock[] => {
@@ -37,6 +38,7 @@ export const blocksUnjudgedCluster = (
 ): readonly SafetyBlock[] => {
   const { cluster } = situation;
   if (!UNJUDGED.includes(cluster.condition) || isSplitWaitingFor(situation, instanceId)) return [];
+  if (quorumThatDropped(situation, instanceId).length > 0) return [];
   // A booting third instance makes a cluster of two look as if it were forming.
   if (cluster.condition === 'Forming' && isOneOfTwo(situation, instanceId)) return [];
   return [blockedBy('I2', `the cluster is ${cluster.condition}: ${cluster.because}`, instanceId)];

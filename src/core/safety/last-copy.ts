@@ -5,7 +5,7 @@
  */
 import type { Situation } from '../acts.ts';
 import { backupsOf, nodeAt } from '../judge/backups.ts';
-import { type Address, instanceIn, isSame } from '../observation.ts';
+import { type Address, type InstanceId, instanceIn, isSame } from '../observation.ts';
 import type { Backups } from '../side.ts';
 import { activeGroupState, type Diagnosis, evictionsOf } from '../state.ts';
 
@@ -21,7 +21,7 @@ export const lastCopyRisk = (situation: Situation, node: Diagnosis): string | nu
   );
   if (!isMember && !backups.covered.includes(node.instanceId))
     return 'backups were not confirmed in sync while it was a member';
-  return otherLoss(situation, node, backups) ?? unstablePeer(situation, node);
+  return otherLoss(situation, node, healthyMembers(situation)) ?? unstablePeer(situation, node);
 };
 
 /** A member that fails only some probes looks healthy in some ticks, but the backups on it cannot be relied on. */
@@ -37,14 +37,20 @@ const unstablePeer = (
   return peer === undefined ? null : `${peer} has been healthy for only a few seconds`;
 };
 
+export const healthyMembers = ({ cluster, nodes }: Situation): readonly InstanceId[] =>
+  cluster.core.filter((instanceId) => nodes.find(isSame({ instanceId }))?.suspicion === null);
+
 /** Names another member that was lost or has failed since backups were in sync; `null`: there is none. */
 export const otherLoss = (
   situation: Situation,
   node: Diagnosis,
-  { members }: Backups,
+  healthy: readonly InstanceId[],
 ): string | null => {
-  const { nodes } = activeGroupState(situation.state);
-  const lost = members.find((each) => each.address !== node.address && !isIntact(situation, each));
+  const side = activeGroupState(situation.state);
+  const { nodes } = side;
+  const lost = backupsOf(side).members.find(
+    (each) => each.address !== node.address && !isIntact(situation, each, healthy),
+  );
   if (lost === undefined) return null;
   const [name = lost.address] = nodeAt(nodes, lost.address) ?? [];
   return `${name} has failed or left since backups were last in sync`;
@@ -54,15 +60,14 @@ export const otherLoss = (
 const isIntact = (
   situation: Situation,
   { address, sinceMs }: Backups['members'][number],
+  healthy: readonly InstanceId[],
 ): boolean => {
-  const { state, cluster, nodes } = situation;
+  const { state } = situation;
   const known = nodeAt(activeGroupState(state).nodes, address);
   if (known === undefined) return sinceMs === 0 && isListed(situation, address);
   const [instanceId, memory] = known;
-  const isHealthy =
-    cluster.core.includes(instanceId) && nodes.find(isSame({ instanceId }))?.suspicion === null;
   const isEvicted = evictionsOf(state).some(isSame({ instanceId }));
-  return memory.uuidSinceMs === sinceMs && isHealthy && !isEvicted;
+  return memory.uuidSinceMs === sinceMs && healthy.includes(instanceId) && !isEvicted;
 };
 
 const isListed = ({ state, cluster: { core } }: Situation, address: Address): boolean =>

@@ -12,6 +12,7 @@ import { isRepairable, MIN_MEMBERS_FOR_QUORUM, onlyZoneSeen } from '../judge/quo
 import type { InstanceId } from '../observation.ts';
 import { activeGroupState, type Diagnosis, quorumOf } from '../state.ts';
 import { isSplitWaitingFor } from './certainty.ts';
+import { quorumThatDropped } from './dropped-member.ts';
 import { isOneOfTwo, twoMemberBlockReason } from './two-members.ts';
 
 /** The circumstances of a member's removal. */
@@ -45,6 +46,7 @@ export const blocksQuorumLoss = (
   const isGone = GONE.includes(condition) && !isListedByMinority(situation, instanceId);
   if (hasNeverJoined || (isGone && isRepairable(situation))) return [];
   if (isSplitWaitingFor(situation, instanceId)) return [];
+  if (quorumThatDropped(situation, instanceId).length > 0) return [];
   const desired = observation.inventory.ok ? observation.inventory.value.desired : 0;
   if (condition === 'Island' && !hasSlot && cluster.core.length < quorumOf(desired)) {
     const reason = `${cluster.core.length} of ${desired} members are together, which is no quorum: the separated members may be the real cluster`;

@@ -6,23 +6,18 @@
 import { blockedBy, overrideFor, type SafetyBlock, type Situation } from '../acts.ts';
 import { backupsOf } from '../judge/backups.ts';
 import { canServeWithoutMember } from '../judge/quorum-loss.ts';
-import { instanceIn, isSame } from '../observation.ts';
+import { isSame } from '../observation.ts';
 import { activeGroupState, type Diagnosis, hostOf, isSlotFilledFrom } from '../state.ts';
-import { otherLoss } from './last-copy.ts';
+import { hangsOutsideCluster, quorumThatDropped } from './dropped-member.ts';
+import { healthyMembers, otherLoss } from './last-copy.ts';
 import { graceEndOf } from './restart-grace.ts';
 
 export const blocksDroppedMember = (
   situation: Situation,
   node: Diagnosis,
 ): readonly SafetyBlock[] => {
-  const { instanceId, condition, isResponsive } = node;
-  const { outage, isExhausted } = hostOf(situation.state, instanceId) ?? {};
-  const isHanging =
-    condition === 'Dead' &&
-    isResponsive !== true &&
-    outage?.mayRestart === false &&
-    isExhausted !== true &&
-    instanceIn(situation.observation, instanceId)?.ec2State === 'running';
+  const { instanceId } = node;
+  const isHanging = hangsOutsideCluster(situation, node);
   const untilMs = graceEndOf(situation, node);
   const doubt =
     isHanging && situation.observation.nowMs < untilMs ? reasonToWait(situation, node) : null;
@@ -36,13 +31,18 @@ const reasonToWait = (situation: Situation, node: Diagnosis): string | null => {
   const side = activeGroupState(state);
   const backups = backupsOf(side);
   if (hostOf(state, node.instanceId)?.report?.isStopping === true) return 'its service is stopping';
-  if (!canServeWithoutMember(situation)) return 'the other members have no quorum';
+  const quorum = quorumThatDropped(situation, node.instanceId);
+  if (quorum.length === 0 && !canServeWithoutMember(situation))
+    return 'the other members have no quorum';
   if (backups.members.length === 0) {
     const others = side.seats.filter((seat) => !isSame(node)(seat));
-    return others.every(isSlotFilledFrom(cluster.core)) ? null : 'another member is missing';
+    return others.every(isSlotFilledFrom([...cluster.core, ...quorum]))
+      ? null
+      : 'another member is missing';
   }
   const isKnown =
     backups.covered.includes(node.instanceId) ||
     backups.members.some(({ address }) => address === node.address);
-  return isKnown ? otherLoss(situation, node, backups) : 'another member was lost at the same time';
+  const healthy = [...healthyMembers(situation), ...quorum];
+  return isKnown ? otherLoss(situation, node, healthy) : 'another member was lost at the same time';
 };

@@ -41,6 +41,30 @@ describe('a silent member that its peers drop after 10 s', () => {
     expect(reasons).toContain(why);
   });
 
+  const mutedFor = (observers: readonly string[]) => (s: number, observer: string) =>
+    s >= 10 && observers.includes(observer) ? STALLED : 'healthy';
+
+  it("is killed although one prober's connection to a peer goes unanswered", () => {
+    expect(play({ nodes: { ...nodes, 2: mutedFor(['probe-b']) }, untilS: 20 }).kills).toEqual([
+      '11 kill 3',
+    ]);
+  });
+
+  it('is not killed while a peer that quorum needs works for no prober', () => {
+    const story = { nodes: { ...nodes, 2: mutedFor(['probe-a', 'probe-b']) }, untilS: 20 };
+    expect(play(story).kills).toEqual([]);
+  });
+
+  it('is not killed while the others do not list each other', () => {
+    expect(play({ nodes: { ...nodes, 2: { 10: 'island' } }, untilS: 20 }).kills).toEqual([]);
+  });
+
+  it('gets no requests when it wakes, until it has rejoined', () => {
+    const woken = { 3: { 1: 'hung', 10: 'dropped', 21: 'island', 24: 'healthy' } } as const;
+    const { acts } = play({ nodes: woken, host: () => 'running age=9999 stopping', untilS: 30 });
+    expect(acts).toEqual(['11 deregister 3', '25 register 3']);
+  });
+
   it('is not killed when the others have no quorum', () => {
     const { kills, reasons } = play({ nodes: { ...nodes, 2: nodes[3] }, untilS: 20 });
     expect(kills).toEqual([]);
