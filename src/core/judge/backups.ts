@@ -88,7 +88,9 @@ const withChanges = (backups: Backups, listed: readonly Member[], nowMs: number)
     each.sinceMs === 0 && missing.includes(each) ? { ...each, sinceMs: -1 } : each,
   );
   const known = new Set(members.map(({ address }) => address));
-  const joined = members.length === 0 ? [] : listed.filter(({ address }) => !known.has(address));
+  // A partition with none of the known members is another cluster, as when an island is briefly all that answers.
+  const isSameCluster = missing.length < members.length;
+  const joined = isSameCluster ? listed.filter(({ address }) => !known.has(address)) : [];
   if (joined.length > 0)
     return { ...backups, members: [...members, ...joined], askingSinceMs: nowMs, safeRounds: 0 };
   const isChanged = members.length === 0 || missing.length > 0;
