@@ -38,6 +38,7 @@ import {
   type State,
   toleratedSuspicion,
 } from '../state.ts';
+import { unprobedMembers } from './gone.ts';
 
 interface ClusterInputs {
   readonly observation: Observation;
@@ -98,7 +99,13 @@ const diagnoseWithoutQuorum = (
     ({ instanceId }, at) =>
       instanceId !== null && !core.includes(instanceId) && mayRecover(slotMembers[at], nowMs),
   ).length;
-  const unclear = doubtful + undiagnosedNewMembers(observation, nodes, seats).length;
+  const unprobed = observation.inventory.ok
+    ? unprobedMembers(parts.known, observation.inventory.value).filter(
+        (instanceId) => !seats.some(isSame({ instanceId })),
+      )
+    : [];
+  const unclear =
+    doubtful + unprobed.length + undiagnosedNewMembers(observation, nodes, seats).length;
   if (healthyCount + apart >= needed) {
     const because = `${count}; ${apart} more ${apart === 1 ? 'runs' : 'run'} in separate partitions`;
     return { condition: 'Split', because, core };

@@ -62,10 +62,16 @@ export const diagnoseGhost = (
   };
 };
 
+/** Members whose instance EC2 runs, but that the group does not list. They are not probed, and may be healthy. */
+export const unprobedMembers = (
+  nodes: GroupState['nodes'],
+  { outside = [] }: Inventory,
+): readonly InstanceId[] => outside.filter((id) => nodes[id]?.hasWorked === true);
+
 /**
  * The instances that are missing from the inventory but still remembered, with their member slots. A reading may be
  * stale, so an instance is kept until readings `GONE_AFTER_MS` apart agree. An instance is also kept while the
- * inventory reports it as unread, and while it runs outside the group and the cluster still lists it.
+ * inventory reports it as unread, and while it runs outside the group, unless a healthy cluster no longer lists it.
  */
 export const missingNodes = (
   { nodes }: GroupState,
@@ -80,7 +86,8 @@ export const missingNodes = (
       return [id, { ...node, ...STOPPED_TIMERS, missingSinceMs }] as const;
     })
     .filter(
-      ([id, { address, missingSinceMs }]) =>
-        readAtMs - missingSinceMs < GONE_AFTER_MS || (outside.includes(id) && listed.has(address)),
+      ([id, { address, missingSinceMs, hasWorked }]) =>
+        readAtMs - missingSinceMs < GONE_AFTER_MS ||
+        (outside.includes(id) && (listed.has(address) || (hasWorked && listed.size === 0))),
     );
 };

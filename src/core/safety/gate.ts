@@ -18,6 +18,7 @@ import {
   type Situation,
 } from '../acts.ts';
 import { isCopyVerified } from '../failover/sessions.ts';
+import { unprobedMembers } from '../judge/gone.ts';
 import { type InstanceId, inventoryOf, isSame } from '../observation.ts';
 import { evictionsOf, type Failover, type GroupDiagnosis, type State } from '../state.ts';
 import { lastCopyRisk } from './last-copy.ts';
@@ -130,6 +131,7 @@ export const mayRetireGroup = (
     return old?.nodes.every(({ condition }) => condition !== 'Stuck') ?? true;
   if (old === null) return false;
   const group = inventoryOf(situation, failover.from);
+  if (group.ok && unprobedMembers(old.memory.nodes, group.value).length > 0) return false;
   const isEmpty = (instanceId: InstanceId): boolean => {
     const { uuidSinceMs = 0, firstSeenMs = 0 } = old.memory.nodes[instanceId] ?? {};
     const instance = group.ok ? group.value.instances.find(isSame({ instanceId })) : undefined;
