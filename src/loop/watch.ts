@@ -61,6 +61,7 @@ const runTicks = async (deps: Deps, options: WatchOptions): Promise<Watched> => 
     options.signal?.aborted === true || clock.nowMs() >= options.untilMs;
   while (!isOver()) {
     const context: Omit<TickContext, 'pause' | 'orders'> = { ...options, deps, cache, dueAtMs };
+    let isOvertaken = false;
     try {
       registered ||= await register(deps, options);
       if (!registered) return { ticks, ended: 'superseded' };
@@ -79,6 +80,7 @@ const runTicks = async (deps: Deps, options: WatchOptions): Promise<Watched> => 
       const state = taken.state === row.state ? await filling.recall(row.state) : taken.state;
       const ticked = await tick({ ...context, pause, orders }, { ...taken, state });
       held = ticked.held;
+      isOvertaken = held === null;
       known = held?.state ?? known;
       [dueAtMs] = await Promise.all([sendReport(deps, ticked.report), filling.note(known)]);
     } catch (error) {
@@ -90,7 +92,11 @@ const runTicks = async (deps: Deps, options: WatchOptions): Promise<Watched> => 
       dueAtMs = await sendReport(deps, told.report);
     }
     ticks += 1;
-    if (options.policy.tickEveryMs >= SINGLE_TICK_INTERVAL_MS) break;
+    if (options.policy.tickEveryMs >= SINGLE_TICK_INTERVAL_MS) {
+      if (!isOvertaken) break;
+      // A pause or a command changed the row first. Without another tick, this minute's probes and messages would be lost.
+      dueAtMs = clock.nowMs() + LEASE_POLL_MS;
+    }
     await clock.sleep(
       Math.max(0, Math.min(dueAtMs, options.untilMs) - clock.nowMs()),
       options.signal,
