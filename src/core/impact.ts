@@ -122,7 +122,8 @@ const impactsOf = (
 ): readonly Impact[] => {
   const { inventory, nowMs } = situation.observation;
   const dated = ({ kind, notifyMs, pageMs, ...found }: Found): Impact => {
-    const sinceMs = [...known, ...lapsed].find(isSameImpact({ ...found, kind }))?.sinceMs ?? nowMs;
+    const same = [...known, ...lapsed].find(isSameImpact({ ...found, kind }));
+    const sinceMs = (same ?? (kind === 'requests' ? doubtedQuorum(known) : null))?.sinceMs ?? nowMs;
     const toPageMs = pageMs === undefined ? DELAYS[kind].pageMs : pageMs;
     return {
       ...found,
@@ -147,7 +148,7 @@ const impactsOf = (
     ...idsOf(members)
       .slice(0, MEMBERS_MAX)
       .map((id): Found => ({ kind: 'member', instanceIds: [id] })),
-    ...(members.length > 0 ? [] : failingRequests(situation, inventory.value)),
+    ...(members.length > 0 ? [] : failingRequests(situation, inventory.value, known)),
     ...networkCut(situation, known),
     ...missingBackups(situation, known),
     ...failedLaunches(situation, inventory.value),
@@ -155,6 +156,13 @@ const impactsOf = (
   ];
   return found.map(dated);
 };
+
+/**
+ * A lack of quorum that ended before it was reported. Slow members look stalled in some ticks and fail requests in the
+ * others, which is one outage.
+ */
+const doubtedQuorum = (known: readonly Impact[]): Impact | undefined =>
+  known.find(({ kind, seenAtMs = 0, notifyAtMs }) => kind === 'quorum' && seenAtMs < notifyAtMs);
 
 export const impactOf = (summary: Summary | undefined, kind: ImpactKind): Impact | undefined =>
   summary?.impacts?.find((each) => each.kind === kind);
@@ -205,10 +213,14 @@ const lostQuorum = ({ cluster, state, nodes }: Situation): readonly Found[] => {
 };
 
 /** A member that its peers have dropped, such as one that restarts, delays no request. */
-const hurtsCluster = ({ observation, state, cluster }: Situation, node: Diagnosis): boolean => {
+const hurtsCluster = (situation: Situation, node: Diagnosis): boolean => {
+  const { policy, observation, state, cluster } = situation;
   const { instanceId, condition, suspicion } = node;
   const { rounds, nowMs } = observation;
-  if (suspicion === null || nowMs < suspicion.ripeAtMs || condition === 'Starting') return false;
+  if (suspicion === null || condition === 'Starting') return false;
+  // A tolerance starts again when the kind of failure changes. That delays an eviction, but must not delay an alert.
+  const longestMs = Math.max(policy.silenceToleranceMs, policy.partialStallToleranceMs);
+  if (nowMs < Math.min(suspicion.ripeAtMs, suspicion.sinceMs + longestMs)) return false;
   if (condition === 'Island' || condition === 'Ghost' || node.isLeftToPeople === true) return true;
   if (activeGroupState(state).nodes[instanceId]?.listedSinceMs == null) return false;
   if (condition === 'Unreachable') {
@@ -245,21 +257,26 @@ const networkCut = ({ nodes, state }: Situation, known: readonly Impact[]): read
 
 /** Counts only applications that have served before: one that warms up, or a wrong path in the fleets file, is no outage. */
 const failingRequests = (
-  { nodes, state, observation: { rounds, nowMs } }: Situation,
+  { nodes, state, cluster, observation: { rounds, nowMs } }: Situation,
   inventory: Inventory,
+  known: readonly Impact[],
 ): readonly Found[] => {
   const memory = activeGroupState(state).nodes;
-  // One hung member fails requests on all of them. It becomes an impact of its own when its tolerance ends. Several
-  // failing members have a shared cause, which is reported without waiting for their tolerances.
+  // One hung member fails requests on all of them. It becomes an impact of its own when its tolerance ends, unless that
+  // takes too long. Several failing members have a shared cause, which is reported without waiting for their tolerances.
   const tolerated = nodes.filter((node) => {
     const { listedSinceMs = null, late } = memory[node.instanceId] ?? {};
     const suspicion = toleratedSuspicion(node, nowMs);
     // A slow member looks stalled until each late reply arrives, so its tolerance never ends.
     const isOnlySlow = late !== undefined && suspicion?.evidence === 'stuck';
-    return suspicion !== null && listedSinceMs !== null && !isOnlySlow;
+    const isRecent = suspicion !== null && nowMs - suspicion.sinceMs < CONFIRM_MS;
+    return isRecent && listedSinceMs !== null && !isOnlySlow;
   });
+  // Without a healthy member nobody is listed, and that does not end the impact.
+  const continues = cluster.core.length === 0 && known.some(({ kind }) => kind === 'requests');
   const serving = idsOf(inService(inventory)).filter(
-    (id) => memory[id]?.unservedSinceMs !== undefined && memory[id].listedSinceMs !== null,
+    (id) =>
+      memory[id]?.unservedSinceMs !== undefined && (continues || memory[id].listedSinceMs !== null),
   );
   const failing = failingApplications(rounds).filter((id) => serving.includes(id));
   if (tolerated.length === 1 || failing.length < 2) return [];
