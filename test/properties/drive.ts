@@ -68,7 +68,10 @@ class Stage {
     this.#guarantee = new Guarantee(this.truth);
     this.silence = new Silence(this.truth);
     this.mitigation = new Mitigation(this.truth);
-    this.truth.onPass = () => this.mitigation.look();
+    this.truth.onPass = () => {
+      this.mitigation.look();
+      this.silence.look();
+    };
     this.#calmSinceMs = script.quietFromMs;
     this.#deaths = script.troubles.flatMap((each) => (each.what === 'die' ? [each] : []));
     this.store.beforeSave = () => {
@@ -198,8 +201,17 @@ class Stage {
 }
 
 /** All is well, and nothing is under way. */
-const isCalm = ({ cluster, plan, inFlight, finishing, failover, message }: Report): boolean =>
+const isCalm = ({
+  cluster,
+  nodes,
+  plan,
+  inFlight,
+  finishing,
+  failover,
+  message,
+}: Report): boolean =>
   cluster.condition === 'Quorate' &&
+  nodes.every(({ condition }) => condition !== 'Starting') &&
   plan.kind === 'watch' &&
   inFlight === null &&
   failover === null &&

@@ -7,7 +7,7 @@
  */
 import type { Act } from '../../src/core/acts.ts';
 import type { Partition } from './data.ts';
-import { hasAddress, isAnswering, isHarmful, type Node } from './node.ts';
+import { hasAddress, isAnswering, isHarmful, NEVER, type Node, SSM_MS } from './node.ts';
 import type { Truth } from './truth.ts';
 
 /** A change is seen a round later, by probers that themselves take a second. */
@@ -19,7 +19,7 @@ export class Guarantee {
   readonly #truth: Truth;
   /** The responsive member that each cause has cost. */
   readonly #victims = new Map<object, Node>();
-  /** When Quorate first ordered the end of a process that was running, as far as could be seen. */
+  /** When Quorate first ordered the end of a process that was running, as far as could be seen, or had failed for good. */
   readonly #orderedAtMs = new Map<Node, number>();
   /** Instances that Quorate is terminating. */
   readonly #terminated = new Set<Node>();
@@ -33,15 +33,23 @@ export class Guarantee {
     const doomed = this.#destroyedBy(act).filter((node) => !this.#isDoomed(node));
     const responsive = doomed.filter((node) => this.#truth.isResponsive(node));
     const isRetired = (node: Node): boolean => node.side !== this.#truth.active;
+    // A host refuses to kill a process that is newer than the fault. What follows that refusal is judged.
+    const isRefused = ({ spawnedAtMs }: Node): boolean =>
+      act.kind === 'kill' &&
+      act.startedBeforeMs < spawnedAtMs &&
+      spawnedAtMs < this.#truth.nowMs + SSM_MS;
     const broken = [
       ...responsive.map((node) => this.#lastCopy(node, doomed)),
       // A group that users have left is retired as a whole, and answers only for its data.
       ...responsive.map((node) => (isRetired(node) ? null : this.#oneKill(node))),
-      ...doomed.map((node) => (isRetired(node) ? null : this.#restartGrace(node))),
+      ...doomed.map((node) =>
+        isRetired(node) || isRefused(node) ? null : this.#restartGrace(node),
+      ),
     ];
     for (const node of doomed) {
-      const isFirst =
-        (node.process !== 'dead' || this.#wasUnhealthy(node)) && !this.#orderedAtMs.has(node);
+      const hasFailed = node.unit === 'failed' && node.returnsFromMs === NEVER;
+      const isDue = node.process !== 'dead' || hasFailed || this.#wasUnhealthy(node);
+      const isFirst = isDue && !this.#orderedAtMs.has(node);
       if (isFirst) this.#orderedAtMs.set(node, this.#truth.nowMs);
     }
     return broken.filter((each) => each !== null);

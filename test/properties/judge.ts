@@ -5,7 +5,8 @@ import type { Policy } from '../../src/core/policy.ts';
 import { activeGroupState, evictionsOf, quorumOf, type State } from '../../src/core/state.ts';
 import { instanceOf, POLICY } from '../core/world.ts';
 import { UNSEEN_MS } from './guarantee.ts';
-import { isHarmful, isStall, type Node } from './node.ts';
+import { isHarmful, isStall, isWorking, type Node } from './node.ts';
+import { MERGE_MS } from './nodes.ts';
 import type { Strain } from './troubles.ts';
 import type { Truth } from './truth.ts';
 
@@ -27,9 +28,10 @@ export const judge = (truth: Truth, act: Act, record: State | null): string | nu
   const isJustOut = truth.began('detach', truth.nowMs - TICK_MS);
   if (target.lifecycle === 'Detached' && !isJustOut) return 'is no member of the group any more';
   const isAside = record?.aside.some(({ instanceId }) => instanceId === target.instanceId);
-  // It may come back, or its zone may, while the act is on its way, and is put back by the next look.
+  // It may come back, or its zone may, while the act is on its way, and is put back by the next look. Until
+  // the parts of a split have merged, either may be the larger one.
   const isBack =
-    servesFor(truth, target) < UNSEEN_MS || truth.lasted('cut', truth.nowMs - UNSEEN_MS);
+    servesFor(truth, target) < UNSEEN_MS || truth.lasted('cut', truth.nowMs - MERGE_MS - UNSEEN_MS);
   if (isAside === true && act.kind === 'deregister' && isBack) return null;
   if (isAside === true && act.kind === 'register') return null;
   if (isAside === true && act.kind === 'deregister' && target.badSinceMs !== null) return null;
@@ -82,7 +84,10 @@ const impatience = (truth: Truth, node: Node): string | null => {
     // Booting for too long; or a fault and a lossy way that cannot be told apart.
     return null;
   }
-  return isLastingly(node, toleranceOf(node, truth.policy), truth.nowMs)
+  // A hung member that its peers have dropped would wake as an island, so its pause is not waited out.
+  const isDropped = node.process === 'hung' && !truth.isListed(node);
+  const toleranceMs = isDropped ? truth.policy.faultToleranceMs : toleranceOf(node, truth.policy);
+  return isLastingly(node, toleranceMs, truth.nowMs)
     ? null
     : `has been bad for ${truth.nowMs - node.badSinceMs} ms only`;
 };
@@ -124,7 +129,9 @@ const minority = (truth: Truth, victim: Node, record: State | null): string | nu
   const seats = record === null ? 0 : activeGroupState(record).seats.length;
   const left = truth.nodes.filter((node) => {
     const goneMs = truth.nowMs - Math.min(node.badSinceMs ?? Infinity, node.terminatedAtMs);
-    return node !== victim && (truth.isGood(node) || (goneMs >= 0 && goneMs < UNSEEN_MS));
+    // Slow is not dead: a member that only answers late counts towards quorum.
+    const isSlow = node.process === 'up' && isWorking(node);
+    return node !== victim && (truth.isGood(node) || isSlow || (goneMs >= 0 && goneMs < UNSEEN_MS));
   });
   // One of two may go when the other one works. A larger fleet counts as two once its last two members hold all backups.
   const { members, isInSync } = truth.groups[victim.side].data;

@@ -22,7 +22,7 @@ const DRAIN_MS = 8_000;
 /** Peers of a killed process see its connections break; those of a lost host wait for the heart-beat time-out. */
 const BREAK_MS = 400;
 /** From a network that is whole again until the smaller cluster has merged into the larger one. */
-const MERGE_MS = 12_000;
+export const MERGE_MS = 12_000;
 
 /** From asking systemd to start the service until its JVM runs. */
 const SPAWN_MS = 1_000;

@@ -34,6 +34,13 @@ export class Silence {
     this.#lasting.clear();
   }
 
+  /** Between two rare ticks an impact may end, and another one of its kind may begin. */
+  look(): void {
+    if (this.#lasting.size === 0 || this.#truth.policy.tickEveryMs <= NOTIFY_MS) return;
+    const impacts = this.#impacts();
+    this.#lasting = new Map([...this.#lasting].filter(([impact]) => impacts.includes(impact)));
+  }
+
   note({ message, cluster }: Report): void {
     const { nowMs } = this.#truth;
     this.#hasHadQuorum ||= cluster.condition === 'Quorate';
@@ -64,8 +71,7 @@ export class Silence {
       (node) =>
         // Two ticks may see nothing but the good answers of a zombie, or the late ones of a slow member.
         !(ticksRarely && (isIntermittent(node) || node.process === 'up')) &&
-        !truth.isLeftOut(node) &&
-        nowMs - (node.badSinceMs ?? nowMs) >=
+        nowMs - Math.max(node.badSinceMs ?? nowMs, truth.leftOutUntilMs(node)) >=
           toleranceOf(node, truth.policy) + (isIntermittent(node) ? INTERMITTENT_MS : 0) &&
         (node.process === 'island' || truth.isListed(node)),
     );

@@ -238,9 +238,12 @@ export class Truth {
     );
   }
 
-  /** AWS omits the instance from its answers, so Quorate does not probe it. */
-  isLeftOut(node: Node): boolean {
-    return this.lasting('leftOut').some((each) => this.#hit(each, node));
+  /** Until when AWS omits or omitted the instance from its answers, so that Quorate does not probe it. */
+  leftOutUntilMs(node: Node): number {
+    const ends = this.#troubles.map((each) =>
+      each.what === 'leftOut' && this.#hit(each, node) ? each.at + each.lastsMs : -NEVER,
+    );
+    return Math.max(-NEVER, ...ends);
   }
 
   #hit(trouble: Trouble, node: Node): boolean {

@@ -1,0 +1,68 @@
+/** Stories that long runs have found, each with the invariant that it broke. */
+import { expect, it } from 'vitest';
+import { T0 } from '../core/world.ts';
+import { NEVER } from './node.ts';
+import { playTempted } from './stories.ts';
+import { type Fleet, HEALTHY_FLEET, type Trouble } from './troubles.ts';
+
+const at = (seconds: number): number => T0 + seconds * 1_000 + 137;
+const STRAIN = { what: 'strain', node: 1, isPartial: false, staggerMs: 0, lastsMs: NEVER } as const;
+
+it('a member that AWS omits from its answers causes a page, and no failover', async () => {
+  const { played, flaws } = await playTempted([
+    { ...HEALTHY_FLEET, nodes: 1, bootMs: 5_000, failover: 'standby' },
+    [{ at: at(171), what: 'leftOut', node: 0, lastsMs: 60_000 }],
+  ]);
+  expect(flaws).toEqual([]);
+  expect(played.acts).toEqual([]);
+  expect(played.reports.some(({ message }) => message?.moment === 'person')).toBe(true);
+});
+
+it('a rare tick that a resume overtakes is repeated, so that a recovery is not missed', async () => {
+  const { played } = await playTempted([
+    { ...HEALTHY_FLEET, nodes: 2, bootMs: 30_000, heartbeatMs: 10_000, ticksRarely: true },
+    [
+      { at: at(119), what: 'node', node: 1, fault: { kind: 'zombie', goodIn10: 0 } },
+      { at: at(138), what: 'service', nodes: [1], how: 'reboot', downMs: 40_000, bootMs: 3_000 },
+      { at: at(143), what: 'pause', lastsMs: 47_000 },
+      { at: at(299), what: 'service', nodes: [1], how: 'restart', downMs: 0, bootMs: 20_000 },
+    ],
+  ]);
+  expect(played.acts).toEqual([]);
+});
+
+it.each<[string, Partial<Fleet>, readonly Trouble[]]>([
+  [
+    'an island that is briefly all that answers has no backups in the cluster',
+    { nodes: 3, bootMs: 5_000, heartbeatMs: 10_000, resyncMs: 45_000, failover: 'standby' },
+    [
+      { at: at(158), what: 'cut', zone: 'b', lastsMs: 77_000 },
+      { at: at(164), what: 'console', node: 1 },
+      { at: at(234), what: 'node', node: 1, fault: { kind: 'pause', lastsMs: 2_000 } },
+    ],
+  ],
+  [
+    'a stall is reported although its tolerance starts again',
+    { nodes: 2, heartbeatMs: 300_000 },
+    [
+      { at: at(236), what: 'lossy', observer: 'probe-b', node: 1, as: 'hung', lastsMs: 32_000 },
+      { ...STRAIN, at: at(236), on: 'member', delayMs: NEVER, isPartial: true },
+    ],
+  ],
+  [
+    'slow members that look stalled in every other tick are reported',
+    { nodes: 3, ticksRarely: true },
+    [{ ...STRAIN, at: at(216), on: 'all', delayMs: 3_000 }],
+  ],
+  [
+    'a stalled member with a long tolerance does not hide failing requests',
+    { nodes: 5, ticksRarely: true },
+    [
+      { ...STRAIN, at: at(201), on: 'member', delayMs: NEVER },
+      { ...STRAIN, at: at(205), on: 'all', delayMs: 1_200 },
+    ],
+  ],
+])('%s', async (_, fleet, troubles) => {
+  const { flaws } = await playTempted([{ ...HEALTHY_FLEET, ...fleet }, troubles]);
+  expect(flaws).toEqual([]);
+});
