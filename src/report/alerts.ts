@@ -38,16 +38,20 @@ export const alertsOf = (state: State, told: NotificationState, nowMs: number): 
     (failover?.begunBy === 'loss' && impactOf(summary, 'quorum') !== undefined);
   // The page for a lost quorum stands for every symptom of it.
   const rest = isLost ? confirmed.filter(({ kind }) => kind === 'unrouted') : confirmed;
-  const others = rest.flatMap((impact) => concernOf(impact, told, nowMs) ?? []);
-  // That page is seconds away while quorum is in doubt, so notifications about single members wait.
-  const isInDoubt = impactOf(summary, 'quorum') !== undefined;
+  // That page is seconds away while quorum is in doubt, so notifications about members that failed since then wait.
+  const doubtSinceMs = impactOf(summary, 'quorum')?.sinceMs ?? Infinity;
+  const others = rest.flatMap((impact) => {
+    const concern = concernOf(impact, told, nowMs);
+    const waits = impact.kind === 'member' && impact.sinceMs >= doubtSinceMs;
+    return concern === null || (waits && !concern.needsPerson) ? [] : [concern];
+  });
   return {
     urgent: [
       ...(isLost ? [lostQuorum(state)] : []),
       ...rollback(state),
       ...lostSessions(state, told, nowMs),
     ],
-    others: others.filter((each) => !isInDoubt || each.topic !== 'member' || each.needsPerson),
+    others,
   };
 };
 

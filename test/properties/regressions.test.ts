@@ -50,6 +50,22 @@ it.each<[string, Partial<Fleet>, readonly Trouble[]]>([
     ],
   ],
   [
+    'a stall that spreads is reported without waiting for the page about quorum',
+    { nodes: 7, heartbeatMs: 300_000, reportsBackups: false },
+    [
+      { ...STRAIN, at: at(23), on: 'member', delayMs: NEVER },
+      {
+        ...STRAIN,
+        at: at(27),
+        on: 'all',
+        node: 3,
+        delayMs: NEVER,
+        staggerMs: 8_000,
+        lastsMs: 60_000,
+      },
+    ],
+  ],
+  [
     'slow members that look stalled in every other tick are reported',
     { nodes: 3, ticksRarely: true },
     [{ ...STRAIN, at: at(216), on: 'all', delayMs: 3_000 }],
