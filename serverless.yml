@@ -58,7 +58,7 @@ functions:
       handler: dist/schedule/index.handler
       role: ScheduleRole
       # It is billed for every second of the month and waits in most of them. `npm run bench` reports its peak memory.
-      # Even with the CPU share of 160 MB a tick takes 0.14 s (at most 0.7 s), which does not slow remediation (docs/deploy.md).
+      # Even with the CPU share of 160 MB a tick takes 0.14 s (at most 0.7 s), which does not slow remediation.
       memorySize: ${param:watcherMemory}
       # It watches for 120 s; what is left is for the act under way.
       timeout: 150

@@ -1,4 +1,4 @@
-# Who may wake the loop, besides the schedule. All of these only make it look: see "Woken by an alarm" in docs/ARCHITECTURE.md.
+# Who may wake the loop, besides the schedule. All of these only make it look: see docs/notifications.md, "Trigger Quorate from an alarm".
 Resources:
   # An alarm of this account and region may name the function as its action.
   AlarmsMayWake:

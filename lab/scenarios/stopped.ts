@@ -18,7 +18,10 @@ const isKillAsked = (stage: Stage): boolean =>
 
 const stopAndResume = async (stage: Stage): Promise<void> => {
   while (!isKillAsked(stage)) await sleep(LOOK_EVERY_MS);
-  await updateItemByHand(printedCommand('README.md', 'SET pause'), stage.region.clients.dynamodb);
+  await updateItemByHand(
+    printedCommand('docs/runbook.md', 'SET pause'),
+    stage.region.clients.dynamodb,
+  );
   await sleep(STOPPED_MS);
   const resume = { kind: 'resume', fleet: FLEET, by: 'lab', requestId: 'resume' };
   await stage.region.lambda.invoke(functionOf(stage, 'pause'), JSON.stringify(resume));

@@ -7,7 +7,7 @@ import type { Chain, Check } from './chain.ts';
 import type { Names } from './part.ts';
 
 export interface Rule {
-  /** Its heading in docs/runbook.md. */
+  /** Its row in docs/audit.md. */
   readonly name: string;
   /** Whose value was read and is told. */
   readonly of: keyof Chain;
@@ -37,7 +37,7 @@ const DEREGISTRATION_S = 30;
 /** Room for a script that ships logs. */
 const HOOK_S = 60;
 const HEALTHY = 'target_group_health.unhealthy_state_routing.minimum_healthy_targets';
-/** As docs/deploy.md recommends. */
+/** As docs/tuning.md recommends. */
 const CHECK: Check = { intervalS: 10, timeoutS: 5, failures: 3, successes: 2 };
 /** The longest that a profile tolerates. */
 const PATIENT = { ...DEFAULT_POLICY, ...PROFILES.careful };
@@ -77,7 +77,7 @@ export const RULES: readonly Rule[] = [
     name: 'not deployed',
     of: 'isDeployed',
     remedy: 'deploy Quorate: docs/deploy.md',
-    source: 'docs/benchmarks.md, "At a glance"',
+    source: 'docs/tuning.md, "Why not just tune Hazelcast?"',
   },
   {
     name: 'shadow mode',
@@ -120,14 +120,14 @@ export const RULES: readonly Rule[] = [
     }),
     remedy:
       'take tickEvery, suspectTickEvery, blindGap and both tolerances out of the fleets file (profile: careful where pauses are long), and deploy',
-    source: 'docs/deploy.md, "Cost"',
+    source: 'docs/cost.md, "Low-cost mode"',
   },
   {
     name: 'members cannot be read',
     of: 'isReadable',
     remedy:
       "let Quorate in as a client (member.cluster in the fleets file is the members' cluster name), or have rest-api enabled in Hazelcast's configuration on every member, as 3.x needs it (before 3.12: hazelcast.rest.enabled=true)",
-    source: 'docs/deploy.md, "What Quorate needs from your Hazelcast"',
+    source: 'docs/deploy.md, "Hazelcast"',
   },
   {
     name: 'no canary',
@@ -141,7 +141,7 @@ export const RULES: readonly Rule[] = [
     of: 'heartbeatS',
     right: ({ heartbeatS }) => ({ heartbeatS: Math.min(heartbeatS, HEARTBEAT_S) }),
     ...property('hazelcast.max.no.heartbeat.seconds', HEARTBEAT_S),
-    source: 'docs/benchmarks.md, "One sick member"',
+    source: 'docs/tuning.md, "Recommended settings"',
   },
   {
     name: 'no backups',
@@ -175,7 +175,7 @@ export const RULES: readonly Rule[] = [
     right: () => ({ limitsMetaspace: true, endsOutOfMemory: true }),
     remedy: `${ONE_BY_ONE}; the limit should be twice what one uses after a day`,
     flags: ({ metaspace, exit }) => [`-XX:MaxMetaspaceSize=${metaspace}`, exit],
-    source: 'docs/benchmarks.md, "One sick member": metaspace-zombie beside killed-member',
+    source: 'docs/tuning.md, "Recommended settings"',
   },
   {
     name: 'lives on without memory',
@@ -183,7 +183,7 @@ export const RULES: readonly Rule[] = [
     right: () => ({ limitsMetaspace: true, endsOutOfMemory: true }),
     remedy: ONE_BY_ONE,
     flags: ({ exit }) => [exit],
-    source: 'docs/benchmarks.md, "One sick member": metaspace-zombie beside killed-member',
+    source: 'docs/tuning.md, "Recommended settings"',
   },
   {
     name: 'heap dump',
@@ -199,20 +199,20 @@ export const RULES: readonly Rule[] = [
     of: 'hasAgents',
     remedy:
       'have the SSM agent run on every instance, with a role that allows what AmazonSSMManagedInstanceCore allows',
-    source: 'docs/deploy.md, "What it needs"',
+    source: 'docs/deploy.md, "Hosts"',
   },
   {
     name: 'process not found',
     of: 'showsProcess',
     remedy:
       "name the member's systemd unit in member.service; install ss (iproute2); containers: docs/deploy.md",
-    source: 'docs/deploy.md, "What it needs"',
+    source: 'docs/deploy.md, "Hosts"',
   },
   {
     name: 'no way to refuse a peer',
     of: 'canRefuse',
     remedy: 'install iproute2 and nftables or iptables on every instance',
-    source: 'docs/deploy.md, "What it needs"',
+    source: 'docs/deploy.md, "Hosts"',
   },
   {
     name: 'check that asks the cluster',
@@ -227,7 +227,7 @@ export const RULES: readonly Rule[] = [
             (arn) =>
               `aws elbv2 modify-target-group --target-group-arn ${arn} --health-check-path ${ownPage}`,
           ),
-    source: 'docs/benchmarks.md, "Beside what teams have today"',
+    source: 'docs/benchmarks.md, "With and without Quorate"',
   },
   {
     name: 'slow check',

@@ -33,7 +33,7 @@ export interface WorstCase {
   readonly weakest: Stretch | null;
 }
 
-/** SSM takes as long to hand a command to its host (docs/benchmarks.md, "SSM delays"). */
+/** SSM takes as long to hand a command to its host in the lab (docs/benchmarks.md). */
 const DISPATCH_S = 1.5;
 /** From the end of a process, or a refusal by its peers, until no member waits for it any more (measured: 0.35 to 0.42 s). */
 const DROPPED_S = 0.4;

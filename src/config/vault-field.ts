@@ -33,6 +33,6 @@ const fields = {
 export const vaultField = v.pipe(
   v.optional(block(fields)),
   v.description(
-    'Session snapshots in S3, restored after a total loss. Later writes are lost: see docs/deploy.md.',
+    'Session snapshots in S3, restored after a total loss. Later writes are lost: see docs/failover.md.',
   ),
 );

@@ -8,7 +8,7 @@ const BY_CAUSE: Readonly<Record<Cause['kind'], readonly string[]>> = {
     'Start the JVM with -XX:+ExitOnOutOfMemoryError, so that it leaves the cluster instead of staying in it unresponsive.',
   ],
   heap: [
-    'Start the JVM with -XX:+HeapDumpOnOutOfMemoryError to see what fills the heap. If it is cluster data, set an expiry on the maps, or add heap or members.',
+    'To see what fills the heap, first protect a running member with npx quorate keep, then run jcmd PID GC.heap_dump FILE. If it is cluster data, set an expiry on the maps, or add heap or members.',
     'Start the JVM with -XX:+ExitOnOutOfMemoryError, so that it leaves the cluster instead of staying in it unresponsive.',
   ],
   'stuck-threads': [

@@ -15,7 +15,7 @@ export const pausesInForce = (pause: Pause | null, nowMs: number): readonly Paus
         .filter((one) => endOf(one) > nowMs)
         .toSorted(longestFirst);
 
-/** One that was written by hand has those that were there before inside of it, with their own others (README.md, "Stop it"). */
+/** One that was written by hand has those that were there before inside of it, with their own others (docs/runbook.md, "Pause with the AWS CLI"). */
 const each = ({ others = [], ...first }: Pause): readonly Pause[] => [
   first,
   ...others.flatMap(each),

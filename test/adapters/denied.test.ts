@@ -12,7 +12,7 @@ describe('a call that AWS denied', () => {
       /: allow that action to the role or user that asked$/,
     );
     expect(denied(`${user} with an explicit deny in a resource-based policy`)).toMatch(
-      /: only the principals that the resource names may do that: docs\/deploy.md, "Who may do what"$/,
+      /: only the principals that the resource names may do that: docs\/security.md, "Entry points"$/,
     );
   });
 });

@@ -143,7 +143,7 @@ describe('the row of a fleet', () => {
     const all = stateBytes + bytesOf(orders) + bytesOf(pause);
 
     expect(people.every(({ by, reason }) => v.is(By, by) && v.is(Reason, reason))).toBe(true);
-    // 216,864 bytes: docs/ARCHITECTURE.md tells it.
+    // 216,864 bytes.
     expect(all).toBeLessThan(220_000);
     expect(all).toBeGreaterThan(210_000);
   });

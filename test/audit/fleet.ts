@@ -42,7 +42,7 @@ export const GROUP = {
 export const TARGETS = {
   arn: BLUE,
   name: 'api',
-  // As docs/deploy.md recommends.
+  // As docs/tuning.md recommends.
   check: { intervalS: 10, timeoutS: 5, failures: 3, successes: 2 },
   path: '/health',
   deregistrationS: 30,

@@ -50,12 +50,12 @@ describe('quorate check', () => {
     [`{ listener: "${LISTENER}" }`, /led by {7}Application Load Balancer, arn:aws:/],
     [
       `{ listener: "${LISTENER.replace('/app/', '/net/')}" }`,
-      /Network Load Balancer \(unproven: see docs\/deploy\.md\), arn:aws:/,
+      /Network Load Balancer \(unproven: see docs\/failover\.md\), arn:aws:/,
     ],
-    ['{ classic: web }', /Classic Load Balancer \(unproven: see docs\/deploy\.md\), web/],
+    ['{ classic: web }', /Classic Load Balancer \(unproven: see docs\/failover\.md\), web/],
     [
       '{ record: { zone: Z1, name: a.example.com } }\n    policy: { drain: 2m }',
-      /Route 53 \(unproven: see docs\/deploy\.md\), A a\.example\.com in Z1/,
+      /Route 53 \(unproven: see docs\/failover\.md\), A a\.example\.com in Z1/,
     ],
   ])('says what routes users, and whether that was ever proven: %s', async (routing, line) => {
     const file = newFile(`fleets:

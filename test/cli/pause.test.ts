@@ -293,7 +293,7 @@ describe('a pause that failed', () => {
 
     expect(exit).toBe(3);
     expect(error).toMatch(
-      /^NOT PAUSED: there is no file .*\nWithout this command: README, "Stop it"$/,
+      /^NOT PAUSED: there is no file .*\nWithout this command: docs\/runbook.md, "Pause with the AWS CLI"$/,
     );
   });
 

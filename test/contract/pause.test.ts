@@ -15,7 +15,7 @@ import { awsEnvironment, listen } from '../adapters/listen.ts';
 import { startFunctions } from '../cli/functions.ts';
 import { stateWith } from './states.ts';
 
-/** As the command line and the README know it. */
+/** As the command line and the runbook know it. */
 const TABLE = 'quorate-prod-state';
 const NOW_MS = Date.UTC(2026, 10, 23, 12, 0, 0);
 
@@ -118,8 +118,8 @@ describe('pauses', () => {
   });
 });
 
-describe("the README's command for the AWS CLI", () => {
-  const command = printedCommand('README.md', 'SET pause');
+describe("the runbook's command for the AWS CLI", () => {
+  const command = printedCommand('docs/runbook.md', 'SET pause');
 
   it('pauses the fleet that it names, and beats a plan that is already made', async () => {
     const { version } = await store.load('api');

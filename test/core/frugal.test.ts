@@ -1,4 +1,4 @@
-/** A fleet that is looked at once a minute, with the policy of docs/deploy.md. */
+/** A fleet that is looked at once a minute, with the policy of docs/cost.md. */
 import { describe, expect, it } from 'vitest';
 import * as w from './world.ts';
 

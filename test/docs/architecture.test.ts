@@ -1,6 +1,6 @@
-/** The map shows the tree as it is: no name that the code has lost, and every file of the core in its room. */
+/** The map shows the tree as it is: no name that the code has lost, and no folder left out. */
 import { readdirSync, readFileSync } from 'node:fs';
-import { basename, join } from 'node:path';
+import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 
 const text = readFileSync('docs/ARCHITECTURE.md', 'utf8');
@@ -12,21 +12,20 @@ const TREE = ['src', 'handlers', 'infra', 'lab', 'test', 'docs'].flatMap((folder
   readdirSync(folder, { recursive: true, encoding: 'utf8' }).map((name) => join(folder, name)),
 );
 
-const ROOMS = [...text.matchAll(/^\| `(src\/[\w/]+)\/` \| (.+) \|$/gm)].map(
-  ([, folder = '', told = '']) => [folder, quotedIn(told)] as const,
-);
-
 describe('docs/ARCHITECTURE.md', () => {
-  it.each(ROOMS.filter(([folder]) => folder.startsWith('src/core')))(
-    'shows every file of %s, and no other',
-    (folder, told) => {
-      const files = readdirSync(folder).filter((name) => name.endsWith('.ts'));
-      expect(told.toSorted()).toEqual(files.map((name) => basename(name, '.ts')).toSorted());
-    },
-  );
+  it('shows every folder of src and of its core', () => {
+    const folders = ['src', 'src/core'].flatMap((parent) =>
+      readdirSync(parent, { withFileTypes: true })
+        .filter((entry) => entry.isDirectory())
+        .map(({ name }) => `\`${parent}/${name}/`),
+    );
+    expect(folders.filter((folder) => !text.includes(folder))).toEqual([]);
+  });
 
   it('names no path that is not there', () => {
-    const paths = quotedIn(text).filter((quoted) => /^[\w.-]+\/[\w./-]*$/.test(quoted));
+    const paths = quotedIn(text).filter((quoted) =>
+      /^[\w.-]+\/[\w./-]*$|^[\w-]+\.ts$/.test(quoted),
+    );
     const isThere = (path: string): boolean =>
       TREE.some(
         (name) =>

@@ -42,14 +42,14 @@ it('names a test in each row, and it is there', () => {
 });
 
 it.each([
-  ['a rotated secret reaches its webhook', 'deploy', /aws events update-connection /],
+  ['a rotated secret reaches its webhook', 'notifications', /aws events update-connection /],
   ['a row comes back from another table', 'runbook', /DynamoDB restores to a new table/],
   [
     'the courier gets to its table',
-    'deploy',
+    'failover',
     /port 443 of the prefix list `com\.amazonaws\.REGION\.dynamodb`/,
   ],
-  ['the courier gets to its vault', 'deploy', /`com\.amazonaws\.REGION\.s3`/],
+  ['the courier gets to its vault', 'failover', /`com\.amazonaws\.REGION\.s3`/],
 ])('the documentation says how %s', (_, page, words) => {
   expect(readFileSync(`docs/${page}.md`, 'utf8')).toMatch(words);
 });

@@ -1,4 +1,4 @@
-/** What the runbook shows of messages and commands is what is sent and printed. `WRITE=1` writes it anew. */
+/** What the manual shows of messages and commands is what is sent and printed. `WRITE=1` writes it anew. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { failoverLines } from '../../src/cli/inspect/failover-lines.ts';
@@ -9,7 +9,7 @@ import { HEALTHY_THREE, POLICY, play, quorate, type Scene, T0 } from '../core/wo
 import { HUNG, heals, LOST, obeys, toldOf } from '../loop/told.ts';
 import { lookAt } from '../report/look.ts';
 
-const PAGE = 'docs/runbook.md';
+const RUNBOOK = 'docs/runbook.md';
 const TERMINAL = { out: () => {}, error: () => {}, colours: false, nowMs: () => 0, ask: null };
 const TELL = { ...POLICY, failover: 'tell' } as const;
 const MINUTE_MS = 60_000;
@@ -22,17 +22,17 @@ const asOnAws = <T>(data: T): T =>
       .replaceAll(/\b10\.0\.0\.([1-4])\b/g, '10.77.$1.4'),
   );
 
-const expectShown = (name: string, text: string): void => {
-  const page = readFileSync(PAGE, 'utf8');
+const expectShown = (file: string, name: string, text: string): void => {
+  const page = readFileSync(file, 'utf8');
   const between = new RegExp(`(<!-- shown: ${name} -->\\n)[^]*?(<!-- /shown -->)`);
   const block = `\`\`\`\n${text}\n\`\`\`\n`;
   if (process.env['WRITE'] === '1') {
     writeFileSync(
-      PAGE,
+      file,
       page.replace(between, (_, head, foot) => `${head}${block}${foot}`),
     );
   }
-  expect(between.exec(readFileSync(PAGE, 'utf8'))?.[0]).toContain(block);
+  expect(between.exec(readFileSync(file, 'utf8'))?.[0]).toContain(block);
 };
 
 describe('the messages', () => {
@@ -51,6 +51,7 @@ describe('the messages', () => {
     const told = await toldOf(script);
 
     expectShown(
+      'docs/notifications.md',
       name,
       asOnAws(told)
         .map(({ subject, text }) => `${subject}\n\n${text}`)
@@ -75,9 +76,14 @@ describe('the first three commands', () => {
     const { state } = rowOf(LOST);
     const look = lookAt(LOST, { state, policy: TELL, nowMs: T0 + MINUTE_MS + 1_000 });
 
-    expectShown('status', overviewLines([lost, told('shop', HEALTHY_THREE)], TERMINAL).join('\n'));
-    expectShown('status of one', statusLines(lost, '--fleet api', TERMINAL).join('\n'));
     expectShown(
+      RUNBOOK,
+      'status',
+      overviewLines([lost, told('shop', HEALTHY_THREE)], TERMINAL).join('\n'),
+    );
+    expectShown(RUNBOOK, 'status of one', statusLines(lost, '--fleet api', TERMINAL).join('\n'));
+    expectShown(
+      RUNBOOK,
       'dry run',
       failoverLines(
         failoverReport(look, 'failover', { maps: [], check: null }),

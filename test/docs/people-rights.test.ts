@@ -1,4 +1,4 @@
-/** The policies for people that docs/deploy.md prints, judged as AWS would judge them: who may pause can order nothing. */
+/** The policies for people that docs/security.md prints, judged as AWS would judge them: who may pause can order nothing. */
 import { readFileSync } from 'node:fs';
 import type { UpdateItemCommandInput } from '@aws-sdk/client-dynamodb';
 import { describe, expect, it } from 'vitest';
@@ -10,7 +10,7 @@ import { requestsOf } from '../../lab/cloud/iam/requests.ts';
 import { createDynamoStore } from '../../src/adapters/aws/store/dynamo-store.ts';
 import type { StateStore } from '../../src/loop/ports.ts';
 
-const PAGE = readFileSync('docs/deploy.md', 'utf8');
+const PAGE = readFileSync('docs/security.md', 'utf8');
 
 const policyFor = (who: string): readonly Statement[] => {
   const text = new RegExp(`<!-- policy: ${who} -->\n\`\`\`json\n([\\s\\S]*?)\`\`\``).exec(

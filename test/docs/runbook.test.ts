@@ -1,68 +1,54 @@
-/** A paged person looks a word up: each one that Quorate can say has its place in the runbook, and no other has. */
-import { readFileSync } from 'node:fs';
+/** An operator can look up every name that Quorate prints: alert subjects, rules, conditions, steps and findings. */
 import { describe, expect, it } from 'vitest';
 import { RULES } from '../../src/audit/findings.ts';
+import { ruleName } from '../../src/core/safety/names.ts';
 import { CLUSTER_CONDITIONS, NODE_CONDITIONS, namesOf } from '../../src/core/side.ts';
 import { FAILOVER_PHASES } from '../../src/core/state.ts';
+import { headingsOf, read, rowNamesIn, sectionOf } from './manual.ts';
 
-const text = readFileSync('docs/runbook.md', 'utf8');
+const RUNBOOK = 'docs/runbook.md';
 
-/** Entries below a heading of the second level: their heading, and what stands there. */
-const entriesOf = (section: string): Readonly<Record<string, string>> => {
-  const [, found = ''] = text.split(`\n## ${section}\n`);
-  const [body = ''] = found.split('\n## ');
-  const [, ...entries] = body.split('\n### ');
-  return Object.fromEntries(
-    entries.map((entry) => {
-      const [heading = '', ...lines] = entry.split('\n');
-      return [heading, lines.join('\n')];
-    }),
-  );
-};
-
-describe('the runbook', () => {
+describe('the manual', () => {
   it.each([
-    ['Conditions of a node', namesOf(NODE_CONDITIONS)],
-    ['Conditions of the cluster', namesOf(CLUSTER_CONDITIONS)],
-    ['Steps of a failover', FAILOVER_PHASES],
-    ['What an audit finds', RULES.map(({ name }) => name)],
-  ])('has every word of "%s" and no other', (section, names) => {
-    expect(Object.keys(entriesOf(section)).toSorted()).toEqual([...names].toSorted());
+    ['member condition', sectionOf(RUNBOOK, 'Member conditions'), namesOf(NODE_CONDITIONS)],
+    ['cluster condition', sectionOf(RUNBOOK, 'Cluster conditions'), namesOf(CLUSTER_CONDITIONS)],
+    ['failover step', sectionOf('docs/failover.md', 'Failover steps'), FAILOVER_PHASES],
+  ])('has a row for every %s, and no other', (_, section, names) => {
+    expect(rowNamesIn(section).toSorted()).toEqual([...names].toSorted());
   });
 
-  it('says of every condition what it means and what a person does', () => {
-    const entries = [
-      ...Object.entries(entriesOf('Conditions of a node')),
-      ...Object.entries(entriesOf('Conditions of the cluster')),
-    ];
-    const silent = entries.filter(([, body]) => !/\*\*Means\*\*.*\*\*You\*\*/s.test(body));
-    expect(silent.map(([heading]) => heading)).toEqual([]);
+  it('has a row for every audit finding', () => {
+    const rows = rowNamesIn(read('docs/audit.md'));
+    expect(RULES.map(({ name }) => name).filter((name) => !rows.includes(name))).toEqual([]);
   });
 
-  it('has every safety rule that can block an action', () => {
-    const union = /type RailId =([^;]+);/.exec(readFileSync('src/core/acts.ts', 'utf8'));
-    const rails = [...(union?.[1] ?? '').matchAll(/'(I\d+)'/g)].map(([, rail]) => rail);
-    expect(rails.length).toBeGreaterThan(7);
-    expect(Object.keys(entriesOf('Safety rules'))).toEqual(expect.arrayContaining(rails));
+  it('explains every safety rule under its name, and says what to do about it', () => {
+    const union = /type RailId =([^;]+);/.exec(read('src/core/acts.ts'))?.[1] ?? '';
+    const rules = union.match(/I\d+/g) ?? [];
+    const safety = read('docs/safety.md').toLowerCase();
+
+    expect(rules.length).toBeGreaterThan(7);
+    expect(rules.filter((rule) => !safety.includes(ruleName(rule).toLowerCase()))).toEqual([]);
+    expect(headingsOf(RUNBOOK)).toEqual(expect.arrayContaining(rules));
   });
 
-  it('has what every alarm refers to', () => {
-    const sources = ['infra/alarms.cjs', 'infra/alarms.yml'].map((file) =>
-      readFileSync(file, 'utf8'),
+  it('indexes every alert whose subject is a fixed text', () => {
+    const subjects = [...read('src/report/message.ts').matchAll(/title: '([^']+)'/g)];
+    const indexed = [...sectionOf(RUNBOOK, 'Find your alert').matchAll(/`([^`]+)`/g)];
+    const missing = subjects
+      .map(([, subject = '']) => subject)
+      .filter((subject) => !indexed.some(([, words = '']) => subject.includes(words)));
+
+    expect(subjects.length).toBeGreaterThan(5);
+    expect(missing).toEqual([]);
+  });
+
+  it('says of every alert and alarm what it means and what to do', () => {
+    const entries = ['Alerts', 'Alarms'].flatMap((section) =>
+      sectionOf(RUNBOOK, section).split('\n### ').slice(1),
     );
-    const quoted = [...sources.join('\n').matchAll(/docs\/runbook\.md, (".+")/g)].flatMap(
-      ([, all = '']) => [...all.matchAll(/"([^"]+)"/g)].map(([, heading]) => heading),
-    );
-    const headings = new Set([...text.matchAll(/^### (.+)$/gm)].map(([, heading]) => heading));
-    expect(quoted.length).toBeGreaterThan(5);
-    expect(quoted.filter((heading) => !headings.has(heading))).toEqual([]);
-    expect(Object.keys(entriesOf('Alarms')).toSorted()).toEqual([
-      'blind',
-      'prober',
-      'quorum at risk',
-      'silent',
-      'undelivered',
-      'users fail',
-    ]);
+    const incomplete = entries.filter((entry) => !/\*\*Meaning\.\*\*.*\*\*Do\.\*\*/s.test(entry));
+
+    expect(incomplete.map((entry) => entry.split('\n')[0])).toEqual(['Reminders']);
   });
 });

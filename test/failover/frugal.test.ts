@@ -5,7 +5,7 @@ import type { Script } from './drive.ts';
 import { asks, MINUTE_MS, ordered, play, undoneFor } from './play.ts';
 import { ended } from './told.ts';
 
-/** The policy of docs/deploy.md. */
+/** The policy of docs/cost.md. */
 const policy = {
   tickEveryMs: MINUTE_MS,
   suspectTickEveryMs: MINUTE_MS,

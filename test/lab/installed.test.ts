@@ -116,7 +116,7 @@ describe.skipIf(missingTools().length > 0)('Quorate in a repository of its own',
     credentials: { accessKeyId: 'person', secretAccessKey: 'lab' },
   });
 
-  /** As docs/deploy.md advises: with AWS's 300 s a replacement lasts as long. */
+  /** As docs/tuning.md advises: with AWS's 300 s a replacement lasts as long. */
   const shortenDrain = async (): Promise<void> => {
     const client = new ElasticLoadBalancingV2Client(person());
     const { TargetGroups = [] } = await client.send(new DescribeTargetGroupsCommand({}));

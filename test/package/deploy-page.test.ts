@@ -1,4 +1,4 @@
-/** What docs/deploy.md says of rights and cost is what is deployed. `WRITE=1` writes the cost anew. */
+/** What the manual says of permissions, concurrency and cost is what is deployed. `WRITE=1` writes the cost anew. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
@@ -7,7 +7,7 @@ import { quorate } from '../cli/cli.ts';
 import { packaged } from './packaged.ts';
 import { Template } from './template.ts';
 
-const PAGE = 'docs/deploy.md';
+const PAGE = 'docs/cost.md';
 
 interface Reckoned {
   readonly fleets: readonly { readonly kind: string; readonly usd: number }[];
@@ -15,9 +15,9 @@ interface Reckoned {
   readonly usd: number;
 }
 
-const page = (): string => readFileSync(PAGE, 'utf8');
+const page = (file: string = PAGE): string => readFileSync(file, 'utf8');
 
-describe('the page on deploying', () => {
+describe('the manual', () => {
   it.each([
     ['watchful', 'example', 13, 13.5],
     ['frugal', 'frugal', 1.2, 1.3],
@@ -54,13 +54,8 @@ describe('the page on deploying', () => {
       ...readFileSync('infra/sides.cjs', 'utf8').matchAll(/allow\(\s*'(\w+)'/g),
     ].map(([, sid]) => sid);
     expect(sids.length).toBeGreaterThan(10);
-    // The scheduler's own role, and the reading half of another statement.
-    const elsewhere = ['Tick', 'Undelivered', 'Recall'];
-    expect(
-      sids.filter(
-        (sid) => !elsewhere.includes(sid ?? '') && !new RegExp(`\\b${sid}\\b`).test(page()),
-      ),
-    ).toEqual([]);
+    const security = page('docs/security.md');
+    expect(sids.filter((sid) => !new RegExp(`\\b${sid}\\b`).test(security))).toEqual([]);
   });
 
   it('says how many executions one fleet reserves', () => {
@@ -68,7 +63,7 @@ describe('the page on deploying', () => {
       .ofType('AWS::Lambda::Function')
       .map(({ Properties }) => Number(Properties['ReservedConcurrentExecutions'] ?? 0));
     const sum = reserved.reduce((all, each) => all + each, 0);
-    expect(page()).toContain(`reserve ${sum} for one fleet,`);
+    expect(page('docs/deploy.md')).toContain(`reserve ${sum} for one fleet,`);
   });
 
   it('has the prices that are reckoned with', () => {

@@ -35,8 +35,8 @@ fleets:
 `;
 
 /** As users are told to write it. */
-const [, FRUGAL_POLICY = 'docs/deploy.md has no frugal policy'] =
-  /<!-- frugal -->\n```yaml\n( {4}policy: .*\n)/.exec(readFileSync('docs/deploy.md', 'utf8')) ?? [];
+const [, FRUGAL_POLICY = 'docs/cost.md has no frugal policy'] =
+  /<!-- frugal -->\n```yaml\n( {4}policy: .*\n)/.exec(readFileSync('docs/cost.md', 'utf8')) ?? [];
 
 /** One that is watched, one that is looked at once a minute. */
 const TWO = `

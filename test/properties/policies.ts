@@ -10,7 +10,7 @@ const POLICIES: Readonly<Record<Fleet['failover'], Policy>> = {
   standby: { ...POLICY, failover: 'act', standby: true, sessions: true },
 };
 
-/** The settings for one tick a minute in docs/deploy.md. */
+/** The settings for one tick a minute in docs/cost.md. */
 const RARE_TICKS: Partial<Policy> = {
   tickEveryMs: 60_000,
   suspectTickEveryMs: 60_000,

@@ -27,10 +27,11 @@ describe('one sick member', () => {
       tolerance: '10 s',
       goal: '16 s',
       mitigated: '14.0 s (13.0-15.5)',
-      'failed calls': '400 (400-400)',
+      'failed requests': '400 (400-400)',
       evicted: '13.0 s (13.0-13.0)',
       'wrongly removed': '0',
-      'sessions lost': '0',
+      avoidably: '0',
+      commit: 'abc1234',
       'goal met': 'yes',
     });
     expect(unmet(runs)).toEqual([]);
@@ -121,8 +122,8 @@ describe('beside what teams have today', () => {
   );
 
   it('names each controller, and how long it was watched without relief', () => {
-    const beside = rows(page, 'hung-member').filter((each) => 'who watches' in each);
-    expect(beside.map((each) => [each['who watches'], each['mitigated']])).toEqual([
+    const beside = rows(page, 'hung-member').filter((each) => 'controller' in each);
+    expect(beside.map((each) => [each['controller'], each['mitigated']])).toEqual([
       ['no controller', 'not within 60 s'],
       ['Auto Scaling, check on `/health`', '111.0 s'],
       ['Auto Scaling, check on `/hazelcast/health`', 'not within 360 s'],
@@ -141,7 +142,7 @@ describe('beside what teams have today', () => {
   });
 
   it('is not shown where no baseline was played', () => {
-    expect(pageOf(report([untouched(), cured(13_000)]))).not.toContain('who watches');
+    expect(pageOf(report([cured(13_000)]))).not.toContain('## With and without Quorate');
   });
 });
 
@@ -153,6 +154,15 @@ describe('a lost quorum', () => {
     const page = pageOf(report([cured(30_000, { scenario: 'quorum-loss', recoveredAtMs })]));
     expect(row(page, 'quorum-loss')).toMatchObject({ goal: 'boot + 50 s', 'goal met': met });
   });
+});
+
+it('counts every forced logout, also where no copy of the session was left', () => {
+  const sessions = { ...cured(0).sessions, before: 54, kept: 0, lost: 0 };
+  const page = pageOf(
+    report([cured(43_000, { scenario: 'rebuild', sessions, forcedLogouts: 54 })]),
+  );
+
+  expect(row(page, 'rebuild')).toMatchObject({ 'logged out': '54', avoidably: '0' });
 });
 
 describe('scenarios without a goal', () => {
@@ -174,7 +184,7 @@ describe('scenarios without a goal', () => {
     const act = { tMs: 30_000, kind: 'kill', target: 'i-1', outcome: 'done' };
     const meddled = report([cured(0, { scenario: 'severed-link', acts: [act] })]);
     expect(row(pageOf(meddled), 'severed-link')).toMatchObject({
-      acts: '1',
+      actions: '1',
       'as expected': '**no**',
     });
   });

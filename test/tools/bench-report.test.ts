@@ -1,9 +1,8 @@
-import { cpSync, mkdirSync, mkdtempSync, readFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { SCENARIOS } from '../../lab/scenarios/all.ts';
-import { glanceSection, withHeadline } from '../../tools/bench/headline.ts';
 import { readOptions } from '../../tools/bench/options.ts';
 import { missingOf, planRuns } from '../../tools/bench/plan.ts';
 import { publish, readPublished } from '../../tools/bench/published.ts';
@@ -28,21 +27,17 @@ describe('the report', () => {
 });
 
 describe('a part of a benchmark that is published', () => {
-  it('is kept for the next part, and the page names what it lacks', async () => {
+  it('is kept for the next part', async () => {
     const checkout = mkdtempSync(join(tmpdir(), 'bench-'));
     for (const folder of ['docs', 'tools/bench']) {
       mkdirSync(join(checkout, folder), { recursive: true });
     }
-    cpSync('README.md', join(checkout, 'README.md'));
     for (const scenario of ['island', 'ghost']) {
       const part = report([cured(9_000, { scenario })]);
       await publish(checkout, merge(await readPublished(checkout), part));
     }
     const page = readFileSync(join(checkout, 'docs/benchmarks.md'), 'utf8');
-    const [measured, lacking] = page.split('## Not measured');
-    expect(measured).toMatch(/\| island \|.*\n\| ghost \|/);
-    expect(lacking).toMatch(/long-gc, .*hung-member \(eager\), .*hung-member \(off\)/);
-    expect(lacking).not.toMatch(/island|ghost/);
+    expect(page).toMatch(/\| island \|.*\n\| ghost \|/);
   });
 });
 
@@ -85,49 +80,6 @@ describe('merging', () => {
     expect(merge([first], first).sessions).toHaveLength(1);
     const untimed = report([]);
     expect(merge([first], untimed).sessions).toEqual(first.sessions);
-  });
-});
-
-describe('the figures at a glance', () => {
-  const played = report([
-    untouched(),
-    untouched({ controller: 'aws-only', mitigatedAtMs: 131_000 }),
-    cured(13_000),
-    cured(15_000),
-    cured(14_000),
-    cured(14_000, { scenario: 'metaspace-zombie' }),
-    untouched({ scenario: 'the-incident', mitigatedAtMs: 300_000 }),
-    cured(14_000, { scenario: 'the-incident' }),
-  ]);
-
-  it('show faults that were played with and without Quorate, and leave out what was not', () => {
-    expect(glanceSection(played).slice(5)).toEqual([
-      '| fault | no controller | Auto Scaling checks `/health` | Auto Scaling checks `/hazelcast/health` | a function detaches the unhealthy | **Quorate** |',
-      '| --- | --- | --- | --- | --- | --- |',
-      expect.stringContaining('| Hazelcast 2.6, the incident: a member hangs |'),
-      '| Hazelcast 5.7: a member hangs | over 60 s, 1,861 calls | 111.0 s, 1,861 calls |  |  | 14.0 s, 400 calls |',
-    ]);
-  });
-
-  it('give the README its figures between its marks, as often as you like', () => {
-    const readme = [
-      'before',
-      '<!-- written by npm run bench: begin -->',
-      'old',
-      '<!-- written by npm run bench: end -->',
-      'after',
-    ].join('\n');
-    const once = withHeadline(readme, played);
-    expect(once).toMatch(
-      /^before\n<!-- [^>]*begin -->\n\nIn the lab, users' calls succeed again 14\.0 s [\s\S]*\n\n<!-- [^>]*end -->\nafter$/,
-    );
-    expect(once).toContain('| a member hangs | 14.0 s | 400 | 3 |');
-    expect(once).not.toContain('old');
-    expect(withHeadline(once, played)).toBe(once);
-  });
-
-  it('are not written anywhere else', () => {
-    expect(() => withHeadline('no marks', played)).toThrow(/lacks the line/);
   });
 });
 

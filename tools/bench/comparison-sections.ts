@@ -1,10 +1,18 @@
-/** What the page says of Quorate beside what teams have today. Pure. */
+/** The section that compares Quorate with the baselines. Pure. */
 import { CONTROLLERS, type Controller } from '../../lab/controllers.ts';
 import { failedCalls, timeOf, withoutQuorate } from './cure-sections.ts';
 import { table } from './figures.ts';
 import { BASELINE_SCENARIOS } from './plan.ts';
 import type { Report } from './report.ts';
-import { balanced, resultsOf, seriesOf, sessionsLost, wronglyRemoved } from './verdict.ts';
+import {
+  balanced,
+  commitsOf,
+  loggedOut,
+  resultsOf,
+  seriesOf,
+  sessionsLost,
+  wronglyRemoved,
+} from './verdict.ts';
 
 /** For a cell of a table. */
 const WHO: Readonly<Record<Controller, string>> = {
@@ -15,16 +23,21 @@ const WHO: Readonly<Record<Controller, string>> = {
   on: '**Quorate**',
 };
 
+const DETACH =
+  "The function that detaches follows AWS's sample remediation: once a minute it detaches a tenth of the instances, at least one, if they are unhealthy.";
+
 const HEAD = [
   'scenario',
-  'who watches',
+  'controller',
   'runs',
   'evicted',
   'mitigated',
-  'failed calls',
+  'failed requests',
   'recovered',
   'wrongly removed',
-  'sessions lost',
+  'logged out',
+  'avoidably',
+  'commit',
 ];
 
 const rowsOf = (report: Report, scenario: string): readonly (readonly string[])[] =>
@@ -54,29 +67,27 @@ const rowOf = (
       failedCalls(results),
       time('recoveredAtMs'),
       String(wronglyRemoved(results)),
+      String(loggedOut(results)),
       String(sessionsLost(results)),
+      commitsOf(report, series),
     ],
   ];
 };
 
 export const baselineSection = (report: Report): readonly string[] => {
-  const isPlayed = (scenario: string): boolean =>
-    CONTROLLERS.some(
-      (controller) =>
-        controller !== 'on' &&
-        controller !== 'off' &&
-        seriesOf(report, { ...balanced(scenario), controller }).length > 0,
+  const isPlayed = (scenario: string): boolean => {
+    const played = CONTROLLERS.filter(
+      (controller) => seriesOf(report, { ...balanced(scenario), controller }).length > 0,
     );
+    return played.includes('on') && played.length > 1;
+  };
   const rows = BASELINE_SCENARIOS.filter(isPlayed).flatMap((scenario) => rowsOf(report, scenario));
   if (rows.length === 0) return [];
   return [
-    '## Beside what teams have today',
+    '## With and without Quorate',
     '',
-    'Each baseline once, watched for 6 min after the fault, beside the median of Quorate. *Auto Scaling*: health check type ELB, a check',
-    "every 5 s with a time-out of 2 s, unhealthy after two failures; grace period 60 s (the console's 300 s, in a lab whose hosts boot in",
-    "seconds), which the struck instances are past; deregistration delay 300 s, AWS's default. Quorate's groups have the same. *A function that detaches*: the idea",
-    "of AWS's sample remediation for an alarm on UnHealthyHostCount, woken once a minute (an alarm needs two periods of 60 s by default);",
-    'it detaches what the load balancer finds unhealthy, one instance in ten, at least one. *Wrongly removed* counts the instances that it detached, too.',
+    'Each baseline ran once, and was watched for 6 min. Auto Scaling has ELB health checks every 5 s, a timeout of 2 s, an unhealthy threshold of 2 and a grace period of 60 s.',
+    ...(rows.some(([, who]) => who === WHO.detach) ? [DETACH] : []),
     '',
     ...table(HEAD, rows),
   ];

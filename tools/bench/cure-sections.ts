@@ -6,7 +6,9 @@ import { EAGER_SCENARIOS, GOAL_SCENARIOS } from './plan.ts';
 import { type PlayedRun, type Report, runsOf } from './report.ts';
 import {
   balanced,
+  commitsOf,
   goalMs,
+  loggedOut,
   meetsGoal,
   resultsOf,
   type Series,
@@ -19,25 +21,20 @@ export const goalSection = (report: Report): readonly string[] => {
   const rows = GOAL_SCENARIOS.flatMap((scenario) => goalRow(report, scenario));
   if (rows.length === 0) return [];
   return [
-    '## One sick member',
+    '## Member failures',
     '',
-    `Balanced profile${conditionsOf(report)}. Times are from the fault: the median of the runs (of two, the longer), with the shortest and the longest.`,
-    '*Mitigated* is the start of the first 3 s without a failed call;',
-    'the goal for its median is the tolerance + 6 s, or + 8 s where the victim has to be fenced by its peers, and 1 s more for a second victim. *Wrongly removed* are',
-    'members evicted or killed that served, or whose fault was younger than the tolerance; *lost* are sessions with a live copy whose',
-    'users were logged out: both in all runs together. *Goal met* also asks that the fleet is whole 30 s after mitigation at the median,',
-    'above the boot of its newcomer, or of the member that starts again.',
+    `Quorate with the balanced profile${conditionsOf(report)}.`,
+    'The goal is mitigation within the tolerance plus 6 s (8 s if the member must be fenced, and 1 s more for a second member), and recovery within another 30 s plus the boot time.',
     '',
     ...table(GOAL_HEAD, rows),
   ];
 };
 
-/** Heart-beats differ where a scenario is about waiting for them. */
 const conditionsOf = (report: Report): string => {
   const [first] = runsOf(report).flatMap(({ result }) => result ?? []);
   if (first === undefined) return '';
   const delayS = first.ssmDelayMs / 1_000;
-  return `, health check type ELB, deregistration delay 300 s (the exceptions are in lab/README.md), heart-beat time-out 300 s where a scenario has no other, SSM delays ${delayS} s + ${delayS} s`;
+  return `, ELB health checks, and SSM delays of ${delayS} s each way`;
 };
 
 const GOAL_HEAD = [
@@ -46,13 +43,15 @@ const GOAL_HEAD = [
   'tolerance',
   'goal',
   'mitigated',
-  'failed calls',
+  'failed requests',
   'evicted',
   'replaced',
   'recovered',
   'wrongly removed',
-  'sessions lost',
+  'logged out',
+  'avoidably',
   'goal met',
+  'commit',
 ];
 
 /** None when the scenario was not played at all. */
@@ -73,8 +72,10 @@ const goalRow = (report: Report, scenario: string): readonly (readonly string[])
       timeOf(on, 'replacedAtMs'),
       timeOf(on, 'recoveredAtMs'),
       String(wronglyRemoved(on)),
+      String(loggedOut(on)),
       String(sessionsLost(on)),
       meetsGoal(report, series) ? 'yes' : '**no**',
+      commitsOf(report, series),
     ],
   ];
 };
@@ -113,7 +114,7 @@ export const eagerSection = (report: Report): readonly string[] => {
   return [
     '## The eager profile',
     '',
-    'The same faults with the shortest tolerances. The goal for the median is 10 s; what it costs is that a pause of 4 s is fatal.',
+    'The same faults with the shortest tolerances. The goal for the median is 10 s; the price is that a pause of 4 s gets a member killed.',
     '',
     ...table(
       [
@@ -122,10 +123,12 @@ export const eagerSection = (report: Report): readonly string[] => {
         'tolerance',
         'goal',
         'mitigated',
-        'failed calls',
+        'failed requests',
         'wrongly removed',
-        'sessions lost',
+        'logged out',
+        'avoidably',
         'goal met',
+        'commit',
       ],
       rows,
     ),
@@ -143,8 +146,10 @@ const eagerRow = (report: Report, series: Series): readonly string[] => {
     timeOf(results, 'mitigatedAtMs'),
     failedCalls(results),
     String(wronglyRemoved(results)),
+    String(loggedOut(results)),
     String(sessionsLost(results)),
     meetsGoal(report, series) ? 'yes' : '**no**',
+    commitsOf(report, series),
   ];
 };
 

@@ -5,7 +5,7 @@ import { findScenario, SCENARIOS } from '../../lab/scenarios/all.ts';
 import { SECTIONS, type Section } from './plan.ts';
 
 export const USAGE = `npm run bench -- [OPTION]...
-A whole benchmark writes docs/benchmarks.md and the README's figures; a part of it is printed. Exit 1 when a goal was not met.
+A whole benchmark writes docs/benchmarks.md; a part of it is printed. Exit 1 when a goal was not met.
 
   --plan            say what would be played, and for how long
   --runs N          of each scenario with a goal (default 5)

@@ -6,7 +6,9 @@ import { DISTURBED_SCENARIOS, DOOR_SCENARIOS, QUORUM_SCENARIOS, SPARED_SCENARIOS
 import type { Report } from './report.ts';
 import {
   balanced,
+  commitsOf,
   isAsExpected,
+  loggedOut,
   meetsGoal,
   resultsOf,
   seriesOf,
@@ -16,17 +18,16 @@ import {
 
 export const disturbedSection = (report: Report): readonly string[] =>
   curesOf(report, DISTURBED_SCENARIOS, [
-    '## When more goes wrong than the member',
+    '## Compound failures',
     '',
-    'A fault while AWS, the agent on the host or the controller itself fails too. One run each with the controller on, and no goal for',
-    'the time: the question is whether the cure comes, once, and no other member is harmed.',
+    'A second fault, or a failure of AWS, the SSM agent or the controller. One run each, without a time goal: no healthy member may be harmed.',
   ]);
 
 export const doorsSection = (report: Report): readonly string[] =>
   curesOf(report, DOOR_SCENARIOS, [
-    '## When there is no watcher until an alarm or a person calls',
+    '## Without the schedule',
     '',
-    'The watcher is gone, and an alarm comes or a person gives an order. One run each with the controller on.',
+    'The controller is not running until an alarm or an operator command starts it. One run each.',
   ]);
 
 const curesOf = (
@@ -45,7 +46,7 @@ const curesOf = (
     ];
   });
   if (rows.length === 0) return [];
-  const head = ['scenario', 'mitigated', 'replaced', 'failed calls', ...HARM_HEAD];
+  const head = ['scenario', 'mitigated', 'replaced', 'failed requests', ...HARM_HEAD];
   return [...heading, '', ...table(head, rows)];
 };
 
@@ -64,18 +65,18 @@ export const quorumSection = (report: Report): readonly string[] => {
       sessions('before'),
       sessions('kept'),
       sessions('moved'),
+      String(loggedOut(results)),
       sessions('lost'),
       sessions('resurrected'),
       meetsGoal(report, balanced(scenario)) ? 'yes' : '**no**',
+      commitsOf(report, balanced(scenario)),
     ];
   });
   if (rows.length === 0) return [];
   return [
-    '## When the quorum is lost, and when a fleet moves',
+    '## Quorum loss and failover',
     '',
-    'One run each with the controller on. *Recovered* is a whole fleet that serves all users; where a time is promised, it is measured from',
-    'the fault. *Kept* sessions went on where they were, *moved* ones on the other side; *lost* had a live copy that could be read, and their users were logged out all the same;',
-    '*came back* are sessions that lived on after their user had logged out.',
+    'One run each. Of the *sessions* that were open at the fault, *kept* ones continued in the same cluster and *moved* ones in the standby. *Came back* counts sessions that were valid again after a logout.',
     '',
     ...table(
       [
@@ -83,13 +84,15 @@ export const quorumSection = (report: Report): readonly string[] => {
         'mitigated',
         'recovered',
         'goal',
-        'failed calls',
+        'failed requests',
         'sessions',
         'kept',
         'moved',
-        'lost',
+        'logged out',
+        'avoidably',
         'came back',
         'goal met',
+        'commit',
       ],
       rows,
     ),
@@ -104,23 +107,24 @@ export const sparedSection = (report: Report): readonly string[] => {
   });
   if (rows.length === 0) return [];
   return [
-    '## When no member may be harmed',
+    '## No eviction allowed',
     '',
-    'What passes by itself, sits elsewhere or is no fault at all must be left alone; what still works must be replaced without a failed',
-    'call. One run each with the controller on.',
+    'Faults that Quorate must leave alone, and graceful replacements that must not fail a request. One run each.',
     '',
-    ...table(['scenario', 'acts', 'failed calls', ...HARM_HEAD], rows),
+    ...table(['scenario', 'actions', 'failed requests', ...HARM_HEAD], rows),
   ];
 };
 
-const HARM_HEAD = ['wrongly removed', 'sessions lost', 'as expected'];
+const HARM_HEAD = ['wrongly removed', 'logged out', 'avoidably', 'as expected', 'commit'];
 
 const harm = (report: Report, scenario: string): readonly string[] => {
   const results = resultsOf(report, balanced(scenario));
   return [
     String(wronglyRemoved(results)),
+    String(loggedOut(results)),
     String(sessionsLost(results)),
     isAsExpected(report, balanced(scenario)) ? 'yes' : '**no**',
+    commitsOf(report, balanced(scenario)),
   ];
 };
 

@@ -1,8 +1,7 @@
 /** The runs behind docs/benchmarks.md are kept with it: a whole benchmark takes hours, and this way a part of it can be measured anew. */
 import { existsSync } from 'node:fs';
-import { readFile, writeFile } from 'node:fs/promises';
+import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { withHeadline } from './headline.ts';
 import { pageOf } from './page.ts';
 import { type Report, readReport } from './report.ts';
 
@@ -14,12 +13,10 @@ export const readPublished = async (checkout: string): Promise<readonly Report[]
   return existsSync(file) ? [await readReport(file)] : [];
 };
 
-/** Writes the runs, the page, and the README's figures. */
+/** Writes the runs and the page. */
 export const publish = async (checkout: string, report: Report): Promise<void> => {
-  const readme = join(checkout, 'README.md');
   await writeFile(join(checkout, RUNS), linesOf(report));
   await writeFile(join(checkout, 'docs/benchmarks.md'), pageOf(report));
-  await writeFile(readme, withHeadline(await readFile(readme, 'utf8'), report));
 };
 
 /** One run a line, for diffs. Without the roles' rights: they are most of a result, and no figure is made of them. */

@@ -15,34 +15,30 @@ export const startupSection = (report: Report): readonly string[] => {
   const { proberImportMs } = startup;
   const memory = peakMemory(report);
   const yes = (isMet: boolean): string => (isMet ? 'yes' : '**no**');
-  return [
-    '## Start-up and commands',
-    '',
-    ...table(
-      ['what', 'measured', 'goal', 'met'],
-      [
-        ...memory.map((each) => [
-          `peak memory of \`${each.name}\``,
-          `${each.peakMb} MB`,
-          `at most ${MEMORY_MAX_SHARE * 100} % of ${each.limitMb} MB`,
-          yes(hasHeadroom(each)),
+  const rows = [
+    ...memory.map((each) => [
+      `peak memory of \`${each.name}\``,
+      `${each.peakMb} MB`,
+      `at most ${MEMORY_MAX_SHARE * 100} % of ${each.limitMb} MB`,
+      yes(hasHeadroom(each)),
+    ]),
+    ...(proberImportMs.length === 0
+      ? []
+      : [
+          [
+            `prober's import, ${proberImportMs.length} fresh processes`,
+            spread(proberImportMs, MILLISECONDS),
+            `under ${IMPORT_MAX_MS} ms`,
+            yes(isQuick(startup)),
+          ],
         ]),
-        ...(memory.length === 0 ? [['peak memory', 'not measured', '', '']] : []),
-        proberImportMs.length === 0
-          ? ["prober's import", 'not measured', '', '']
-          : [
-              `prober's import, ${proberImportMs.length} fresh processes`,
-              spread(proberImportMs, MILLISECONDS),
-              `under ${IMPORT_MAX_MS} ms`,
-              yes(isQuick(startup)),
-            ],
-        ...commands.map((timed) => [
-          `\`${timed.command}\`, from start to end${timed.exitCode === 0 ? '' : ` (exit code ${timed.exitCode})`}`,
-          `${Math.round(timed.wallMs / 1_000)} s`,
-          `under ${timed.goalMs / 1_000} s`,
-          yes(isInTime(timed)),
-        ]),
-      ],
-    ),
+    ...commands.map((timed) => [
+      `\`${timed.command}\`, from start to end${timed.exitCode === 0 ? '' : ` (exit code ${timed.exitCode})`}`,
+      `${Math.round(timed.wallMs / 1_000)} s`,
+      `under ${timed.goalMs / 1_000} s`,
+      yes(isInTime(timed)),
+    ]),
   ];
+  if (rows.length === 0) return [];
+  return ['## Startup and commands', '', ...table(['what', 'measured', 'goal', 'met'], rows)];
 };

@@ -31,6 +31,15 @@ export const wronglyRemoved = (results: readonly ScenarioResult[]): number =>
 export const sessionsLost = (results: readonly ScenarioResult[]): number =>
   total(results, ({ sessions }) => sessions.lost);
 
+export const loggedOut = (results: readonly ScenarioResult[]): number =>
+  total(results, ({ forcedLogouts }) => forcedLogouts);
+
+/** The commits on which the runs of a series were measured. */
+export const commitsOf = ({ sessions }: Report, series: Series): string => {
+  const measured = sessions.filter(({ runs }) => runs.some(isOf(series)));
+  return [...new Set(measured.map(({ machine }) => machine.commit ?? 'unknown'))].join(', ');
+};
+
 /** Which runs of a scenario belong together. */
 export interface Series {
   readonly scenario: string;

@@ -5,7 +5,7 @@ import { code, escaped, page, table } from './markdown.ts';
 
 const INTRODUCTION = `Run every command as \`npx quorate COMMAND\` in the folder that holds your \`fleets.yml\`.
 Credentials and profiles work as for the AWS CLI; region and stage come from the fleets file.
-[IAM and security](deploy.md#who-may-do-what) has the permissions that each command needs.
+[IAM and security](security.md#policies-for-operators) has the permissions that each command needs.
 With \`--json\`, all output is JSON on stdout, errors included.`;
 
 const EXIT_CODES = [

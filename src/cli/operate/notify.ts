@@ -13,7 +13,7 @@ import { LOCAL, type Run } from './order-commands.ts';
 /** As long as a function has for its answer. */
 const ANSWER_MS = 25_000;
 
-const MISSING = 'Nothing came? docs/deploy.md, "Who is told", lists what to check.';
+const MISSING = 'Nothing came? docs/troubleshooting.md, "Notifications", lists what to check.';
 
 export const addNotify = (program: Command, { terminal, setExit, optionsOf }: Run): void => {
   program

@@ -102,7 +102,7 @@ const notRead = (error: ConfigInvalid, terminal: Terminal): Exit => {
 };
 
 /** When nothing answers here. */
-const BY_HAND = 'Without this command: README, "Stop it"';
+const BY_HAND = 'Without this command: docs/runbook.md, "Pause with the AWS CLI"';
 
 /** In capitals and first: people rely on it. */
 const notPaused = (reply: Refusal, terminal: Terminal): Exit => {

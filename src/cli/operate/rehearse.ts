@@ -34,7 +34,7 @@ export interface RehearseOptions extends GlobalOptions {
   readonly yes?: boolean;
 }
 
-/** A staging fleet has it, on its group and on each instance: a person who rehearses needs rights on those alone (docs/deploy.md). */
+/** A staging fleet has it, on its group and on each instance: a person who rehearses needs rights on those alone (docs/security.md). */
 const TAG = 'quorate:rehearsal';
 /** As the host has it, too (infra/documents/hang-member.sh). */
 const LONGEST_MS = 600_000;

@@ -105,7 +105,7 @@ const canaryWords = ({ canary, version, cluster }: Fleet['member']): string => {
 };
 
 /** Marks features that were never tested with real members and a real load balancer. */
-const UNPROVEN = 'unproven: see docs/deploy.md';
+const UNPROVEN = 'unproven: see docs/failover.md';
 
 const ledBy = (routing: FleetRouting): string => {
   switch (routing.kind) {

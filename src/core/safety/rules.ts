@@ -9,7 +9,7 @@
  * - I9, rate-limit.ts: there were too many recent kills.
  * - I11 and I12, ownership.ts: the instance is not the fleet's, or its address is not unique.
  *
- * Kills, fences and terminations must also pass gate.ts (I13 to I15). docs/ARCHITECTURE.md lists all rules.
+ * Kills, fences and terminations must also pass gate.ts (I13 to I15). docs/safety.md lists all rules.
  */
 import type { SafetyBlock, Situation } from '../acts.ts';
 import { type InstanceId, instanceIn, isLeaving } from '../observation.ts';

@@ -25,7 +25,7 @@ export const recorderRows = ({ recorder }: Pick<Report, 'recorder'>): readonly R
   const factor = long.minutes / short.minutes;
   return [
     {
-      what: 'CPU that recording adds to a calm tick, 3 members',
+      what: 'CPU that recording adds to a healthy tick, 3 members',
       measured: `${percent.toFixed(1)} % (${recorderCpuMs.toFixed(2)} of ${tickCpuMs.toFixed(1)} ms)`,
       goal: 'under 5 %',
       isMet: percent < 5,
@@ -53,11 +53,11 @@ export const recorderRows = ({ recorder }: Pick<Report, 'recorder'>): readonly R
 
 export const recorderSection = (report: Pick<Report, 'recorder'>): readonly string[] => {
   if (report.recorder === undefined) return [];
-  const { date, cores, cpu } = report.recorder.machine;
+  const { date, commit, cores, cpu } = report.recorder.machine;
   return [
     '## Recorder and reports',
     '',
-    `\`npm run bench -- --recorder\`, ${date.slice(0, 10)}, ${cores} cores (${cpu}). The tick is the real loop with the real AWS clients against stubs on loopback,`,
+    `\`npm run bench -- --recorder\`, ${date.slice(0, 10)} (commit ${commit ?? 'unknown'}), ${cores} cores (${cpu}). The tick is the real loop with the real AWS clients against stubs on loopback,`,
     'without TLS, logging or the waits between ticks. The reports are of a simulated incident with a tick every second, written by the built command line. Medians.',
     '',
     ...table(

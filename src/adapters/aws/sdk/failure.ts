@@ -163,7 +163,7 @@ export const sentenceOf = (action: string, failure: Failure): string => {
   }
   if (failure.kind === 'refused' && DENIED.has(failure.code)) {
     const remedy = BY_RESOURCE.test(failure.message)
-      ? 'only the principals that the resource names may do that: docs/deploy.md, "Who may do what"'
+      ? 'only the principals that the resource names may do that: docs/security.md, "Entry points"'
       : 'allow that action to the role or user that asked';
     return `AWS denied ${action} (${failure.code}): ${remedy}`;
   }

@@ -117,7 +117,7 @@ const REGISTER = {
   update: 'SET #watcherId = :id, #watcherSinceMs = :sinceMs ADD #version :one',
 };
 
-/** No other attributes than these: the right to pause ends at them (docs/deploy.md). */
+/** No other attributes than these: the right to pause ends at them (docs/security.md). */
 const pauseOf = (pause: Pause | null, expectedVersion: number | undefined): Change => ({
   ...(expectedVersion !== undefined && { onlyIf: '#version = :expected' }),
   update: `${pause === null ? 'REMOVE #pause' : 'SET #pause = :pause'} ADD #version :one`,

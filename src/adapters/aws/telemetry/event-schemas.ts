@@ -107,7 +107,7 @@ export const EVENT_SCHEMAS = {
   }),
   ActHeld: v.object({
     ...every,
-    rail: described(v.string(), 'which rule holds the act back, see docs/ARCHITECTURE.md'),
+    rail: described(v.string(), 'the safety rule that blocks the action, see docs/safety.md'),
     instanceId: v.nullable(v.string()),
     reason: v.string(),
     untilMs: described(v.nullable(v.number()), 'null: until something changes'),

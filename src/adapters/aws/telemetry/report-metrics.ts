@@ -3,7 +3,7 @@
  *
  * CloudWatch bills a metric for each hour in which it was sent. So what is nothing most of the time is sent only when it
  * is something, and its absence means zero; and a fleet that is looked at once a minute sends nothing but its heart-beat
- * while all is well (docs/deploy.md, cost).
+ * while all is well (docs/cost.md).
  */
 import type { MetricDatum } from '@aws-sdk/client-cloudwatch';
 import { blocksOf } from '../../../core/acts.ts';

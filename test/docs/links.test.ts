@@ -1,0 +1,77 @@
+/** Links resolve: those between pages, those that the code prints, and those that released versions still print. */
+import { existsSync, globSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { describe, expect, it } from 'vitest';
+import { anchorOf, headingsOf, PAGES, proseOf, read } from './manual.ts';
+
+/** A page's relative links, as `path` or `path#anchor` from the root of the checkout. */
+const linksOf = (page: string): readonly string[] =>
+  [...proseOf(page).matchAll(/\]\(([^)\s]+)\)|(?:href|src)="([^"]+)"/g)]
+    .map(([, markdown, html]) => markdown ?? html ?? '')
+    .filter((target) => !/^https?:/.test(target))
+    .map((target) => (target.startsWith('#') ? `${page}${target}` : join(dirname(page), target)));
+
+const fileOf = (link: string): string => link.split('#')[0] ?? '';
+
+const resolves = (link: string): boolean => {
+  const [file = '', anchor] = link.split('#');
+  return (
+    existsSync(file) && (anchor === undefined || headingsOf(file).map(anchorOf).includes(anchor))
+  );
+};
+
+/** A reader finds a name that is a heading or begins a table row, as under *Moved sections*. */
+const isFound = (page: string, name: string | undefined): boolean =>
+  existsSync(page) &&
+  (name === undefined ||
+    headingsOf(page).includes(name) ||
+    [`\n| ${name} |`, `\n| \`${name}\` |`].some((row) => read(page).includes(row)));
+
+describe('links between pages', () => {
+  it.each(PAGES)('resolve in %s', (page) => {
+    expect(linksOf(page).filter((link) => !resolves(link))).toEqual([]);
+  });
+
+  it('reach every page of the manual from the README', () => {
+    const linked = linksOf('README.md').map(fileOf);
+    expect(globSync('docs/*.md').filter((page) => !linked.includes(page))).toEqual([]);
+  });
+
+  it.each([
+    ['What can it destroy?', 'docs/safety.md#what-quorate-can-destroy'],
+    ['How do I stop it?', 'docs/runbook.md#pause-with-the-aws-cli'],
+    ['Which permissions does it need?', 'docs/security.md#permissions-of-the-stack'],
+    ['I was paged for a split-brain, now what?', 'docs/runbook.md#split-brain'],
+    ['Why not just tune Hazelcast?', 'docs/tuning.md'],
+  ])('lead from the README to the answer: %s', (_, answer) => {
+    expect(linksOf('README.md')).toContain(answer);
+  });
+});
+
+describe('links in messages, alarms and comments', () => {
+  it('resolve', () => {
+    const files = globSync(['{src,handlers,infra}/**/*.{ts,cjs,yml,sh}', '*.yml']);
+    const references = files.flatMap((file) =>
+      [...read(file).matchAll(/(docs\/[\w/-]+\.md)(?:, "([^"]+)"|, (\w+)'|#([\w-]+))?/g)].map(
+        ([, page = '', quoted, word, anchor]) => ({ file, page, name: quoted ?? word, anchor }),
+      ),
+    );
+    const broken = references.filter(({ page, name, anchor }) =>
+      anchor === undefined ? !isFound(page, name) : !resolves(`${page}#${anchor}`),
+    );
+
+    expect(references.length).toBeGreaterThan(20);
+    expect(broken).toEqual([]);
+  });
+
+  it.each([
+    ['README.md', ['Stop it']],
+    ['docs/runbook.md', ['silent', 'blind', 'quorum at risk', 'users fail', 'undelivered']],
+    ['docs/runbook.md', ['prober', 'Alarms', 'Stuck', 'I5', 'I11']],
+    ['docs/deploy.md', ['What it needs', 'What Quorate needs from your Hazelcast']],
+    ['docs/deploy.md', ['Who is told', 'Who may do what', 'Cost']],
+    ['docs/benchmarks.md', ['At a glance', 'One sick member', 'Beside what teams have today']],
+  ])('of released versions still resolve in %s: %j', (page, names) => {
+    expect(names.filter((name) => !isFound(page, name))).toEqual([]);
+  });
+});

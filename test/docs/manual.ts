@@ -1,0 +1,39 @@
+/** Reads the manual's pages as a Markdown renderer does, as far as the tests need it. */
+import { globSync, readFileSync } from 'node:fs';
+
+export const PAGES: readonly string[] = [
+  'README.md',
+  'CONTRIBUTING.md',
+  'CHANGELOG.md',
+  'lab/README.md',
+  ...globSync('docs/**/*.md'),
+];
+
+const CODE_BLOCK = /^ *```(\w*)\n([\s\S]*?)^ *```$/gm;
+
+export const read = (page: string): string => readFileSync(page, 'utf8');
+
+export const proseOf = (page: string): string => read(page).replaceAll(CODE_BLOCK, '');
+
+export const codeBlocksOf = (page: string, language: string): readonly string[] =>
+  [...read(page).matchAll(CODE_BLOCK)].flatMap(([, found, code = '']) =>
+    found === language ? [code] : [],
+  );
+
+export const headingsOf = (page: string): readonly string[] =>
+  [...proseOf(page).matchAll(/^#+ (.+)$/gm)].map(([, heading = '']) => heading);
+
+/** GitHub's anchor for a heading. */
+export const anchorOf = (heading: string): string =>
+  heading
+    .toLowerCase()
+    .replaceAll(/[^\w -]/g, '')
+    .replaceAll(' ', '-');
+
+/** The text below a second-level heading. */
+export const sectionOf = (page: string, heading: string): string =>
+  read(page).split(`\n## ${heading}\n`)[1]?.split('\n## ')[0] ?? '';
+
+/** The names in code type with which table rows begin. */
+export const rowNamesIn = (text: string): readonly string[] =>
+  [...text.matchAll(/^\| `([^`]+)`/gm)].map(([, name = '']) => name);
