@@ -127,6 +127,26 @@ functions:
       maximumEventAge: 60
       environment: { TABLE: !Ref StateTable }
       package: { patterns: ['dist/pause/*'] }
+    # quorate doctor, after each deploy and once a day. Its role only reads: the command function makes the calls that need an acting role.
+    doctor:
+      description: Checks that every emergency path would work
+      handler: dist/doctor/index.handler
+      role: DoctorRole
+      # A fleet takes at most 30 s, and the daily run checks one fleet after the other.
+      timeout: 900
+      # Two runs at once would delete each other's listener rule.
+      reservedConcurrency: 1
+      maximumRetryAttempts: 0
+      maximumEventAge: 60
+      environment:
+        <<: *controller
+        ACTING_ROLES: !Join [',', [!GetAtt ScheduleRole.Arn, !GetAtt AlarmRole.Arn, !GetAtt CommandRole.Arn]]
+        TOPIC: !Ref PeopleTopic
+        MAIL: !GetAtt Mail.Arn
+        MAIL_RULE: !GetAtt PeopleRule.Arn
+        DEAD_LETTERS: !Ref DeadLetters
+        CHANNELS: ${file(infra/fleets.cjs):channels}
+      package: { patterns: ['dist/doctor/*'] }
     # Inside the VPC, one a zone: they reach the nodes, and have no rights.
     probe-a: &probe
       description: Tells how the nodes look from its zone

@@ -1,17 +1,24 @@
 /** Orders of people: checked, handed to the loop, and answered when it has decided. Outside the VPC, with the right to act. */
+import * as v from 'valibot';
 import { systemClock } from '../src/adapters/system/clock.ts';
 import { createFunctionLog } from '../src/adapters/system/log.ts';
 import { composeFleets } from '../src/compose/controller.ts';
 import { asItIs, handled } from '../src/compose/handled.ts';
+import { answerExercise } from '../src/doctor/exercises.ts';
 import { carryOut } from '../src/requests/command.ts';
 
 /** The caller waits for the answer: ten ticks of the loop. After that it should ask again. */
 const DECIDE_MS = 25_000;
+
+/** The doctor function's request for harmless calls with this function's role. */
+const Exercise = v.object({ exercise: v.string() });
 
 const fleets = composeFleets();
 
 export const handler = handled(
   { read: asItIs, log: createFunctionLog(), told: 'a command is answered' },
   async (event, { awsRequestId: id }) =>
-    await carryOut(event, fleets, { id, untilMs: systemClock.nowMs() + DECIDE_MS }),
+    v.is(Exercise, event)
+      ? await answerExercise(event, fleets)
+      : await carryOut(event, fleets, { id, untilMs: systemClock.nowMs() + DECIDE_MS }),
 );

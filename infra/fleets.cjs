@@ -50,7 +50,7 @@ const awakeOf = (id) => ({
     Target: {
       Arn: arnOf(id),
       RoleArn: arnOf('SchedulerRole'),
-      // No request that any of them knows: it is refused, and this is in the log beside it. The one for alarms audits its fleets then.
+      // No request that any of them knows: it is refused, and this is in the log beside it. The alarm function runs the audit then, and doctor its checks.
       Input: JSON.stringify({ awake: 'once a day, so that Lambda keeps this function ready' }),
     },
   },
@@ -58,11 +58,16 @@ const awakeOf = (id) => ({
 
 /** Logical ids of the functions that are seldom called. */
 const seldom = (fleets) =>
-  ['Alarm', 'Query', 'Command', 'Pause', ...(courierName(fleets) === '' ? [] : ['Courier'])].map(
-    (name) => `${name}LambdaFunction`,
-  );
+  [
+    'Alarm',
+    'Query',
+    'Command',
+    'Pause',
+    'Doctor',
+    ...(courierName(fleets) === '' ? [] : ['Courier']),
+  ].map((name) => `${name}LambdaFunction`);
 
-const ROLES = ['ScheduleRole', 'AlarmRole', 'CommandRole'];
+const ROLES = ['ScheduleRole', 'AlarmRole', 'CommandRole', 'DoctorRole'];
 
 /** Who may tell on the bus: the functions that watch, and roles that run `quorate watch`, by the fleets file or with commas between them. */
 const watchersOf = (known, others) => [
@@ -127,6 +132,8 @@ module.exports = async ({ resolveVariable }) => {
       subnets: [await resolveVariable('param:subnetA'), await resolveVariable('param:subnetB')],
     }),
     courierName: courierName(fleets),
+    /** The channels beside mail, for doctor. */
+    channels: [deploy.slack && 'Slack', deploy.pagerduty && 'PagerDuty'].filter(Boolean).join(','),
     watchers: watchersOf(deploy.watchers ?? [], await resolveVariable('param:watchers')),
     /** Whose hosts may be read. */
     known: fleets.length > 0 ? fleets.map(({ name }) => name) : [NO_FLEET],

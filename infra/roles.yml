@@ -199,6 +199,92 @@ Resources:
               - *see
               - *ask
               - *killOutcome
+  # IAM authorises a command's document and its instances separately. The role that may reach hosts in shadow mode must therefore
+  # have no document that kills.
+  DoctorRole:
+    Type: AWS::IAM::Role
+    Properties:
+      AssumeRolePolicyDocument: *lambda
+      Policies:
+        - PolicyName: doctor
+          PolicyDocument:
+            Version: '2012-10-17'
+            Statement:
+              # Lambda itself: what log.ts prints.
+              - Sid: Log
+                Effect: Allow
+                Action: [logs:CreateLogStream, logs:PutLogEvents]
+                Resource: !GetAtt DoctorLogGroup.Arn
+              # dynamo-store.ts: the row, the history and the last result ...
+              - Sid: Recall
+                Effect: Allow
+                Action: dynamodb:GetItem
+                Resource: !GetAtt StateTable.Arn
+                Condition: { 'ForAllValues:StringLike': { dynamodb:LeadingKeys: ['fleet#*', 'history#*', 'courier#*'] } }
+              # ... and notes-items.ts: the new result.
+              - Sid: NoteResult
+                Effect: Allow
+                Action: dynamodb:UpdateItem
+                Resource: !GetAtt StateTable.Arn
+                Condition: { 'ForAllValues:StringLike': { dynamodb:LeadingKeys: ['history#*#doctor'] } }
+              - *see
+              - *ask
+              - *killOutcome
+              # group-setup.ts, launch-template.ts, security-groups.ts. `*`: these reads have no resource level.
+              - Sid: SeeSetup
+                Effect: Allow
+                Action:
+                  - autoscaling:DescribeLaunchConfigurations
+                  - ec2:DescribeImages
+                  - ec2:DescribeLaunchTemplateVersions
+                  - ec2:DescribeManagedPrefixLists
+                  - ec2:DescribeSecurityGroups
+                  - elasticloadbalancing:DescribeLoadBalancers
+                  - elasticloadbalancing:DescribeTags
+                Resource: '*'
+              # termination.ts findProtected. The same action returns user data, so it is limited to the fleets' instances.
+              - Sid: SeeProtection
+                Effect: Allow
+                Action: ec2:DescribeInstanceAttribute
+                Resource: !Sub 'arn:${AWS::Partition}:ec2:${AWS::Region}:${AWS::AccountId}:instance/*'
+                Condition: { StringEquals: { aws:ResourceTag/quorate:fleet: '${file(infra/fleets.cjs):known}' } }
+              # controller.ts readSwitchedOff, security-groups.ts readProberGroups.
+              - Sid: SeeFunctions
+                Effect: Allow
+                Action: [lambda:GetFunctionConcurrency, lambda:GetFunctionConfiguration]
+                Resource: !Sub 'arn:${AWS::Partition}:lambda:${AWS::Region}:${AWS::AccountId}:function:${self:service}-${sls:stage}-*'
+              # host-check.ts: the document that only reads ...
+              - Sid: CheckDocument
+                Effect: Allow
+                Action: ssm:SendCommand
+                Resource: !Sub 'arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:document/${CheckDocument}'
+              # ... on instances with the tag of a fleet, in shadow mode too.
+              - Sid: CheckHost
+                Effect: Allow
+                Action: ssm:SendCommand
+                Resource: !Sub 'arn:${AWS::Partition}:ec2:${AWS::Region}:${AWS::AccountId}:instance/*'
+                Condition: { StringEquals: { ssm:resourceTag/quorate:fleet: '${file(infra/fleets.cjs):known}' } }
+              # exercise-call.ts.
+              - Sid: Exercise
+                Effect: Allow
+                Action: lambda:InvokeFunction
+                Resource: !GetAtt CommandLambdaFunction.Arn
+              # simulation.ts.
+              - Sid: Simulate
+                Effect: Allow
+                Action: iam:SimulatePrincipalPolicy
+                Resource: [!GetAtt ScheduleRole.Arn, !GetAtt AlarmRole.Arn, !GetAtt CommandRole.Arn, !GetAtt ResumerRole.Arn]
+              # channels.ts.
+              - Sid: SeeChannels
+                Effect: Allow
+                Action: [events:DescribeRule, sns:ListSubscriptionsByTopic, sqs:GetQueueAttributes, states:ListExecutions]
+                Resource: [!GetAtt PeopleRule.Arn, !Ref PeopleTopic, !GetAtt DeadLetters.Arn, !GetAtt Mail.Arn]
+              # reporter.ts: the notification about a newly failing check.
+              - Sid: Advise
+                Effect: Allow
+                Action: events:PutEvents
+                Resource: !GetAtt Bus.Arn
+                Condition: { StringEquals: { events:source: quorate, events:detail-type: Message } }
   # The right to invoke the function lets people pause and resume Quorate; neither they nor its code can order anything.
   PauseRole:
     Type: AWS::IAM::Role

@@ -131,6 +131,7 @@ const sideResources = ({ fleets, stack }) => {
           // It has a second one, for the daily audit.
           AlarmRole: beside(lead, {}),
           QueryRole: beside(policy('routing', [...see, ...check])),
+          DoctorRole: beside(policy('routing', [...see, ...check])),
         }
       : {}),
     ...(carrying.length > 0 ? { CourierRole: courierRole(carrying, stack) } : {}),

@@ -91,6 +91,16 @@ Resources:
       TargetType: /AWS::EC2::Instance
       UpdateMethod: NewVersion
       Content: ${file(infra/documents/hang-member.yml)}
+  # `quorate doctor`. It changes nothing.
+  CheckDocument:
+    Type: AWS::SSM::Document
+    Properties:
+      Name: ${self:service}-${sls:stage}-check-host
+      DocumentType: Command
+      DocumentFormat: JSON
+      TargetType: /AWS::EC2::Instance
+      UpdateMethod: NewVersion
+      Content: ${file(infra/documents/check-host.yml)}
   # `quorate audit`, and once a day the function for alarms.
   ReadDocument:
     Type: AWS::SSM::Document

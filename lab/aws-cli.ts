@@ -6,7 +6,11 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as autoScaling from '@aws-sdk/client-auto-scaling';
 import { type DynamoDBClient, GetItemCommand, UpdateItemCommand } from '@aws-sdk/client-dynamodb';
+import * as ec2 from '@aws-sdk/client-ec2';
 import * as balancing from '@aws-sdk/client-elastic-load-balancing-v2';
+import * as events from '@aws-sdk/client-eventbridge';
+import * as sns from '@aws-sdk/client-sns';
+import * as sqs from '@aws-sdk/client-sqs';
 import type { Clients } from './cloud/gateway/clients.ts';
 import { mustRun } from './command.ts';
 
@@ -64,31 +68,60 @@ const updateIn = async (command: string, pause: string | null) => {
   return input;
 };
 
-/** `aws elbv2 ...` or `aws autoscaling ...`, whose options are named as in the API. @throws Error for another service, region or action. */
+/** The SDK's commands and the client of each service, by its name in the AWS CLI. */
+const SERVICES: Readonly<Record<string, readonly [commands: object, client: string]>> = {
+  autoscaling: [autoScaling, 'autoScaling'],
+  ec2: [ec2, 'ec2'],
+  elbv2: [balancing, 'elb'],
+  events: [events, 'events'],
+  sns: [sns, 'sns'],
+  sqs: [sqs, 'sqs'],
+};
+
+interface Sender {
+  readonly send: (command: never) => Promise<unknown>;
+}
+
+/** An `aws` command that the audit or doctor prints. @throws Error for another service, region or action. */
 export const carryOut = async (
   command: string,
-  { elb, autoScaling: scaling }: Pick<Clients, 'elb' | 'autoScaling'>,
+  clients: Pick<Clients, 'elb'> & Readonly<Record<string, Sender>>,
 ): Promise<void> => {
   const script = `aws() { printf '%s\\0' "$@"; }\n${command}`;
   const environment = { PATH: process.env['PATH'] ?? '' };
   const told = await mustRun('bash', ['-c', script], { environment });
   const [service = '', action = '', ...words] = told.split('\0').slice(0, -1);
   const { Region, ...input } = inputOf(words);
-  if (Region !== (await elb.config.region())) throw new Error(`another region: ${command}`);
-  if (service === 'elbv2') await elb.send(new (commandOf(balancing, action))(input));
-  else if (service === 'autoscaling')
-    await scaling.send(new (commandOf(autoScaling, action))(input));
-  else throw new Error(`unknown here: ${command}`);
+  if (Region !== (await clients.elb.config.region())) throw new Error(`another region: ${command}`);
+  const [commands, name = ''] = SERVICES[service] ?? [];
+  const client = clients[name];
+  if (commands === undefined || client === undefined) throw new Error(`unknown here: ${command}`);
+  await client.send(new (commandOf(commands, action))(asInApi(input)));
 };
+
+/** Options that take a list of plain words. */
+const LISTS = ['Resources', 'ResourceArns', 'ScalingProcesses', 'MessageAttributeNames'];
 
 const inputOf = (words: readonly string[]): Readonly<Record<string, unknown>> => {
   const input: Record<string, unknown> = {};
   let option = '';
   for (const word of words) {
-    if (word.startsWith('--')) option = pascal(word.slice(2));
+    if (word.startsWith('--no-')) input[pascal(word.slice('--no-'.length))] = { Value: false };
+    else if (word.startsWith('--')) option = pascal(word.slice(2));
+    else if (LISTS.includes(option)) input[option] = [input[option] ?? [], word].flat();
     else input[option] = argumentOf(word, input[option]);
   }
   return input;
+};
+
+/** Translates the options that the AWS CLI names differently from the API. */
+const asInApi = (input: Readonly<Record<string, unknown>>): object => {
+  const { SourceGroup, Port, Protocol, NotificationEndpoint, ...others } = input;
+  if (NotificationEndpoint !== undefined)
+    return { ...others, Protocol, Endpoint: NotificationEndpoint };
+  if (SourceGroup === undefined) return input;
+  const ports = { IpProtocol: Protocol, FromPort: Port, ToPort: Port };
+  return { ...others, IpPermissions: [{ ...ports, UserIdGroupPairs: [{ GroupId: SourceGroup }] }] };
 };
 
 const pascal = (words: string): string =>
@@ -97,8 +130,9 @@ const pascal = (words: string): string =>
 const commandOf = (sdk: object, action: string): (new (input: object) => never) =>
   Object.entries(sdk).find(([name]) => name === `${pascal(action)}Command`)?.[1];
 
-/** A number, a word, or one more pair of a list. */
+/** A number, a word, a list in JSON, or one more pair of a list. */
 const argumentOf = (word: string, before: unknown): unknown => {
+  if (word.startsWith('[')) return JSON.parse(word);
   if (!/^\w+=/.test(word)) return /^\d+$/.test(word) ? Number(word) : word;
   const pairs = word.split(',').map((pair) => pair.split('='));
   return [...(Array.isArray(before) ? before : []), Object.fromEntries(pairs)];

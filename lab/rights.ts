@@ -5,6 +5,7 @@ import type { ScenarioResult } from './measure/result.ts';
 const UNPLAYED: Readonly<Record<string, string>> = {
   query:
     'people ask by hand; test/contract/refusals.test.ts asks everything, and judges its rights as here',
+  doctor: 'once a day, or asked by people; test/contract/doctor.test.ts plays it',
   routing: 'the same, for fleets with a standby',
   'watch/Deregister elasticloadbalancing:RegisterTargets':
     'the undo of an eviction that is not wanted any more; test/contract/cloud-rights.test.ts calls it',

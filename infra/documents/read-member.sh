@@ -14,14 +14,6 @@ properties='hazelcast\.(max\.no\.heartbeat\.seconds|shutdownhook\.(policy|enable
 
 # --------------------------------------------------------------------------------------------------- the host
 
-# Whether fence-peer.sh has one of its ways here; nothing when that cannot be told.
-can_refuse() {
-  if ! command -v ip >/dev/null; then echo no; return; fi
-  if command -v nft >/dev/null || command -v iptables >/dev/null; then echo yes; return; fi
-  kernel=$({ zcat /proc/config.gz || cat "/boot/config-$(uname -r)"; } 2>/dev/null)
-  case $kernel in '') ;; *CONFIG_INET_DIAG_DESTROY=y*) echo yes ;; *) echo no ;; esac
-}
-
 tell_host() {
   echo "refuses=$(can_refuse)"
   timeout 3 systemctl show -p TimeoutStopUSec "$SSM_Service" 2>/dev/null | grep -E '^TimeoutStopUSec=[a-z0-9 ]+$'

@@ -31,4 +31,5 @@ mainSteps:
         - ${file(infra/documents/processes.sh)}
         - ${file(infra/documents/containers.sh)}
         - ${file(infra/documents/counters.sh)}
+        - ${file(infra/documents/can-fence.sh)}
         - ${file(infra/documents/read-member.sh)}

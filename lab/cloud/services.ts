@@ -27,6 +27,7 @@ import { createFaults, type Faults } from './gateway/faults.ts';
 import { createJournal, type Journal } from './gateway/journal.ts';
 import { createRawCalls } from './gateway/raw-calls.ts';
 import { type Authority, createAuthority } from './iam/authority.ts';
+import { iamHandlers } from './iam/iam-api.ts';
 import { createLookup } from './iam/lookup.ts';
 import { createInvocations } from './lambda/invocations.ts';
 import { createLambda, type Endpoints, type Lambda, lambdaArn } from './lambda/lambda.ts';
@@ -74,6 +75,7 @@ export const createServices = (
   const lookup = createLookup(dispatch.moto, () => [...scaling.groups.values()]);
   const authority = createAuthority(lookup);
   front.enforce(authority);
+  dispatch.serve({ ...iamHandlers(authority), ...machines.handlers });
   const functions = createFunctionParts(options, { ...front, authority, deliver, emit });
   const { schedules, alarms } = functions;
   const ssm = createSsm({ ...options, sleep, settings: ssmSettings(options) });

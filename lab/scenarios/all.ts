@@ -5,6 +5,7 @@ import type { Wanted } from '../packages.ts';
 import { BOUNDED_HARM } from './bounded-harm.ts';
 import { CUT_OFF } from './cut-off.ts';
 import { DISTURBED } from './disturbed.ts';
+import { doctorFindsMistakes } from './doctor.ts';
 import { DOORS } from './doors.ts';
 import { HOST } from './host.ts';
 import { INCIDENT } from './incident.ts';
@@ -37,6 +38,7 @@ export const THEMES: readonly Theme[] = [
   { title: 'No member may be evicted', scenarios: SPARE },
   { title: 'Replacing members would lose data', scenarios: BOUNDED_HARM },
   { title: 'Notifications', scenarios: [...PAGED, databaseDown] },
+  { title: 'Checking the setup', scenarios: [doctorFindsMistakes] },
 ];
 
 export const SCENARIOS: readonly Scenario[] = THEMES.flatMap(({ scenarios }) => scenarios);

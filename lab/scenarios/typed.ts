@@ -9,7 +9,7 @@ const COLUMNS = 80;
 /** A rehearsal goes on until a newcomer has its place. */
 const PATIENCE_MS = 200_000;
 
-const ENVIRONMENT = {
+export const ENVIRONMENT = {
   PATH: process.env['PATH'] ?? '',
   HOME: '/run/lab',
   NO_COLOR: '1',

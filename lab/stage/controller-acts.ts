@@ -36,6 +36,8 @@ const ORDERS: readonly (readonly [document: RegExp, kind: string])[] = [
 export const actsOf = (entries: readonly JournalEntry[]): readonly JournalAct[] =>
   entries
     .filter(({ who, action }) => ![LAB_KEY, PERSON_KEY].includes(who) && action in KINDS)
+    // Doctor only reads, and a dry run changes nothing.
+    .filter(({ who, parameters }) => !who.endsWith('-doctor') && !parameters.includes('"DryRun"'))
     // Probers are invoked all the time, and change nothing.
     .filter(({ action, parameters }) => action !== 'Invoke' || COURIER.test(parameters))
     // A question to a host changes nothing either.

@@ -43,8 +43,11 @@ export const readController = async (
 /** Without any of these it does not see, or does not act. */
 const FUNCTIONS = ['schedule', 'alarm', 'probe-a', 'probe-b'];
 
-const readSwitchedOff = async (
-  { clients, stage }: Sources,
+export const readSwitchedOff = async (
+  {
+    clients,
+    stage,
+  }: { readonly clients: Pick<Sources['clients'], 'once'>; readonly stage: string },
   abortSignal: AbortSignal,
 ): Promise<readonly string[]> => {
   const asked = FUNCTIONS.map(async (part) => {

@@ -82,6 +82,13 @@ export const createProgram = (about: Omit<Run, 'optionsOf'>): Command => {
   program.commandsGroup('Set up:');
   addBeginning(program, running);
   addDeploying(program, running);
+  program
+    .command('doctor')
+    .description('check that each emergency path would work now')
+    .action(async () => {
+      const { doctor } = await import('./inspect/doctor.ts');
+      setExit(await doctor(optionsOf(), terminal));
+    });
   addNotify(program, running);
   program.commandsGroup('Inspect (read-only):');
   addLooks(program, running);

@@ -6,7 +6,7 @@ import { createReplicationChecker } from '../adapters/aws/lambda/check-replicati
 import { lambdaObserver } from '../adapters/aws/lambda/lambda-observer.ts';
 import { createOutputReader } from '../adapters/aws/recording/command-output.ts';
 import { createSegmentWriter } from '../adapters/aws/recording/segment-writer.ts';
-import { type AwsClients, createClients } from '../adapters/aws/sdk/clients.ts';
+import { type AwsClients, createClients, type FleetParts } from '../adapters/aws/sdk/clients.ts';
 import { createDynamoStore } from '../adapters/aws/store/dynamo-store.ts';
 import { createReporter } from '../adapters/aws/telemetry/reporter.ts';
 import { systemClock } from '../adapters/system/clock.ts';
@@ -18,7 +18,7 @@ import { isFrugal } from '../cost/cost.ts';
 import type { Clock, Deps, Recorder, StateStore } from '../loop/ports.ts';
 import { createRecorder, type RecorderParts } from '../recording/recorder.ts';
 
-export interface ComposedFleet extends Fleet {
+export interface ComposedFleet extends Fleet, FleetParts {
   readonly deps: Deps;
 }
 
@@ -26,7 +26,13 @@ export interface ComposedFleet extends Fleet {
 export const composeFleets = (): readonly ComposedFleet[] => {
   const clients = createClients();
   const settings = readSettings();
-  return bundledFleets.map((fleet) => ({ ...fleet, deps: composeDeps(fleet, settings, clients) }));
+  return bundledFleets.map((fleet) => ({
+    ...fleet,
+    fleet,
+    settings,
+    clients,
+    deps: composeDeps(fleet, settings, clients),
+  }));
 };
 
 export const composeDeps = (

@@ -4,6 +4,7 @@ import { homedir } from 'node:os';
 import { join } from 'node:path';
 import * as v from 'valibot';
 import { ConfigInvalid, type ConfigProblem } from '../loop/errors.ts';
+import { DoctorEnvironment, type DoctorSettings } from './doctor-settings.ts';
 import type { Settings } from './fleet.ts';
 
 type Environment = Readonly<Record<string, string | undefined>>;
@@ -52,6 +53,10 @@ export const readSettings = (environment: Environment = process.env): Settings =
     ...(RECORDINGS !== undefined && { recordings: RECORDINGS }),
   };
 };
+
+/** @throws ValiError, because only a broken template can leave a variable out */
+export const readDoctorSettings = (environment: Environment = process.env): DoctorSettings =>
+  v.parse(DoctorEnvironment, environment);
 
 /** CI services set `CI`, mostly to `true` or `1`. */
 export const isCi = ({ CI = '' }: Environment = process.env): boolean =>

@@ -175,8 +175,11 @@ export interface Notes {
   /** Replaces the previous note. @throws StoreUnavailable */
   write(fleet: string, topic: Topic, text: string, signal?: AbortSignal): Promise<void>;
 }
-/** `memory`: members' memory trends (loop/memory-trends.ts). `audit`: the findings already notified (audit/daily.ts). */
-export type Topic = 'memory' | 'audit';
+/**
+ * `memory`: members' memory trends (loop/memory-trends.ts). `audit`: the findings already notified (audit/daily.ts).
+ * `doctor`: the last result (doctor/record.ts).
+ */
+export type Topic = 'memory' | 'audit' | 'doctor';
 
 export interface StateStore {
   /** Absent: the store keeps no notes. */

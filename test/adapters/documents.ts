@@ -13,6 +13,7 @@ export const DOCUMENTS = [
   'ask-host',
   'read-member',
   'hang-member',
+  'check-host',
 ] as const;
 export type DocumentName = (typeof DOCUMENTS)[number];
 

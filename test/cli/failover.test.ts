@@ -71,14 +71,29 @@ describe('quorate failover --dry-run', () => {
     returns: { ok: true, kind: 'failover', report: { ...REPORT, ...report } },
   });
 
+  const startChecked = async (status: 'ok' | 'failed') => {
+    const checks = [{ id: 'launch', status, detail: 'launch template' }];
+    const report = {
+      ...REPORT,
+      tookMs: 1,
+      incident: null,
+      verdict: status === 'ok' ? 'fine' : 'unhealthy',
+      capabilities: [{ name: 'failover', status, checks }],
+    };
+    return await startFunctions(({ functionName }) =>
+      functionName.endsWith('-doctor') ? { returns: { ok: true, report } } : told({}),
+    );
+  };
+
   it('asks, orders nothing, and tells the way, its steps and what would be lost', async () => {
-    const asked = await startFunctions(() => told({}));
+    const asked = await startChecked('ok');
     const { exit, out } = await quorate('failover', '--dry-run');
     expect(asked).toEqual([
       {
         functionName: 'quorate-prod-query',
         event: { kind: 'failover', fleet: 'api', order: 'failover' },
       },
+      { functionName: 'quorate-prod-doctor', event: { fleet: 'api', trigger: 'dry-run' } },
     ]);
     expect(exit).toBe(0);
     expect(out.split('\n')).toEqual([
@@ -92,7 +107,23 @@ describe('quorate failover --dry-run', () => {
       '           switch: all traffic is routed to the green group',
       'lost       no sessions',
       'not copied every map but sessions',
+      '',
+      'fail over      OK           launch template',
     ]);
+  });
+
+  it('fails when a check of doctor fails, although the command would be accepted', async () => {
+    await startChecked('failed');
+    const { exit, out } = await quorate('failover', '--dry-run');
+    expect(exit).toBe(1);
+    expect(out).toMatch(/fail over +FAILED +launch template\n.*the failover may not work/);
+  });
+
+  it('does not wait for doctor in an emergency', async () => {
+    const cluster = { ...REPORT.cluster, condition: 'QuorumLost' };
+    const asked = await startFunctions(() => told({ cluster }));
+    await quorate('failover', '--dry-run');
+    expect(asked).toHaveLength(1);
   });
 
   it('shows the size of each map, and whether it is copied', async () => {

@@ -36,7 +36,10 @@ PATH=${REAL_PATH} ss "$@" | grep -F '${address}:'
 
 /** Stands in for systemd, which a test must not touch. */
 const SYSTEMCTL = (pid: number): string => `#!/bin/bash
-case "$1" in show) echo MainPID=${pid} ;; esac
+case "$*" in
+  show*wrong.service) printf 'LoadState=not-found\\nMainPID=0\\n' ;;
+  show*) echo MainPID=${pid} ;;
+esac
 `;
 
 const REAL_PATH = `${process.env['PATH'] ?? ''}:/usr/sbin:/sbin`;
@@ -101,7 +104,7 @@ export const createHosts = async (): Promise<Hosts> => {
     },
     powerOn: async (spec) => {
       const folder = join(root, spec.instanceId);
-      mkdirSync(join(folder, 'bin'), { recursive: true });
+      for (const name of ['bin', 'run']) mkdirSync(join(folder, name), { recursive: true });
       const member = await startMember(spec);
       const tool = (name: string, text: string): void =>
         writeFileSync(join(folder, 'bin', name), text, { mode: 0o755 });

@@ -61,11 +61,14 @@ fleets:
 
 const OTHERS = 'others';
 
-export const startPackagedFleet = async (): Promise<PackagedFleet> => {
+/** @param change alters the fleets file; it is also given the members' port */
+export const startPackagedFleet = async (
+  change: (fleets: string, port: number) => string = (fleets) => fleets,
+): Promise<PackagedFleet> => {
   const hosts = await createHosts();
   const hypervisor = withOtherGroups(hosts);
   const packaged = await startPackaged({
-    fleets: fleetsOf(hosts.port),
+    fleets: change(fleetsOf(hosts.port), hosts.port),
     world: { deregistrationDelayS: 1, standby: {} },
     region: { hypervisor },
     adapt: overLoopback,

@@ -119,6 +119,7 @@ describe('the zips', () => {
     ['query', 'query'],
     ['command', 'command'],
     ['pause', 'pause'],
+    ['doctor', 'doctor'],
     ['probe-a', 'probe'],
     ['probe-b', 'probe'],
   ])('%s holds its bundle, its fleets, its licences and nothing else', (zip, name) => {

@@ -22,6 +22,7 @@ const FUNCTIONS = [
   'QueryLambdaFunction',
   'CommandLambdaFunction',
   'PauseLambdaFunction',
+  'DoctorLambdaFunction',
   'ProbeDashaLambdaFunction',
   'ProbeDashbLambdaFunction',
   'CourierLambdaFunction',
@@ -41,12 +42,12 @@ describe('the template', () => {
       'AWS::Events::EventBusPolicy': 1,
       'AWS::Events::Rule': 6,
       // One a function, and one each for schedules, for what is resumed, for what people hear, and for mails.
-      'AWS::IAM::Role': 12,
-      'AWS::Lambda::EventInvokeConfig': 8,
-      'AWS::Lambda::Function': 8,
+      'AWS::IAM::Role': 13,
+      'AWS::Lambda::EventInvokeConfig': 9,
+      'AWS::Lambda::Function': 9,
       // Alarms, topics, and a rule each.
       'AWS::Lambda::Permission': 5,
-      'AWS::Logs::LogGroup': 8,
+      'AWS::Logs::LogGroup': 9,
       // The bucket that deployments go through, and the one for recordings.
       'AWS::S3::Bucket': 2,
       'AWS::S3::BucketPolicy': 2,
@@ -54,9 +55,9 @@ describe('the template', () => {
       'AWS::SNS::TopicPolicy': 2,
       'AWS::SQS::Queue': 1,
       'AWS::SQS::QueuePolicy': 1,
-      'AWS::SSM::Document': 6,
+      'AWS::SSM::Document': 7,
       // One a fleet, and one for each function that is seldom called.
-      'AWS::Scheduler::Schedule': 8,
+      'AWS::Scheduler::Schedule': 9,
       // Mails.
       'AWS::StepFunctions::StateMachine': 1,
     });
@@ -85,7 +86,7 @@ describe('the template', () => {
     for (const properties of functions) {
       expect(properties).toMatchObject({ Runtime: 'nodejs24.x', Architectures: ['arm64'] });
     }
-    expect(new Set(functions.map((properties) => JSON.stringify(properties['Role']))).size).toBe(8);
+    expect(new Set(functions.map((properties) => JSON.stringify(properties['Role']))).size).toBe(9);
     const names = functions.map(
       (properties) => `/aws/lambda/${String(properties['FunctionName'])}`,
     );
@@ -127,7 +128,7 @@ describe('the template', () => {
       (id) => template.propertiesOf(id)['ReservedConcurrentExecutions'],
     );
 
-    expect(reserved).toEqual([9, 6, 2, 2, 2, 23, 23, 2]);
+    expect(reserved).toEqual([9, 6, 2, 2, 2, 1, 23, 23, 2]);
   });
 
   it('gives the watcher the environment that it reads', () => {
@@ -174,6 +175,7 @@ describe('the template', () => {
     ['AskDocument', 'ask-host'],
     ['ReadDocument', 'read-member'],
     ['HangDocument', 'hang-member'],
+    ['CheckDocument', 'check-host'],
   ] as const)('carries the scripts of %s as they are in the source', (id, name) => {
     expect(template.propertiesOf(id)['Content']).toEqual(readDocument(name));
     expect(JSON.stringify(template.propertiesOf(id)['Name'])).toContain(`-${name}"`);
@@ -208,7 +210,7 @@ describe('the template', () => {
     const called = daily.map(({ Properties }) => (Properties['Target'] as { Arn: object }).Arn);
     expect(called).toEqual(seldom);
     expect(called).toEqual(
-      ['Alarm', 'Query', 'Command', 'Pause', 'Courier'].map((name) => ({
+      ['Alarm', 'Query', 'Command', 'Pause', 'Doctor', 'Courier'].map((name) => ({
         'Fn::GetAtt': [`${name}LambdaFunction`, 'Arn'],
       })),
     );

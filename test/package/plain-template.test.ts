@@ -53,7 +53,7 @@ describe('the plain template', () => {
       return (S3Key as { 'Fn::Sub': string })['Fn::Sub'];
     });
 
-    expect(keys).toHaveLength(8);
+    expect(keys).toHaveLength(9);
     for (const key of keys) {
       expect(key).toMatch(/^\$\{CodePrefix\}[\w-]+-[0-9a-f]{12}\.zip$/);
       expect(existsSync(join(folder, key.slice(key.indexOf('}') + 1)))).toBe(true);

@@ -49,6 +49,7 @@ describe('rights', () => {
       '**/{state-table,keep-tags,identity}.ts',
       '**/courier-{row,journal}.ts',
       '**/vault-store.ts',
+      '**/doctor/*.ts',
       '**/recording/bucket.ts',
       '**/{network,classic,record}-routing.ts',
     ];
@@ -105,6 +106,24 @@ describe('rights', () => {
     );
   });
 
+  it('of doctor change nothing in a fleet, and include no document that kills', () => {
+    const statements = template.statementsOf('DoctorRole');
+    const others = actionsOf(statements).filter(
+      (name) => !/:(Describe|List|Get|Simulate)/.test(name),
+    );
+
+    expect(new Set(others)).toEqual(
+      new Set([
+        ...LOG,
+        'dynamodb:UpdateItem',
+        'events:PutEvents',
+        'lambda:InvokeFunction',
+        'ssm:SendCommand',
+      ]),
+    );
+    expect(JSON.stringify(statements).match(/(?<=document\/\$\{)\w+/g)).toEqual(['CheckDocument']);
+  });
+
   it('of the other functions are few', () => {
     const allowed = [...OTHERS].map(([role]) => [
       role,
@@ -120,7 +139,7 @@ describe('rights', () => {
     );
 
     expect(roles.map(([id]) => id).toSorted()).toEqual(
-      [...WATCHERS, 'QueryRole', ...OTHERS.keys()].toSorted(),
+      [...WATCHERS, 'QueryRole', 'DoctorRole', ...OTHERS.keys()].toSorted(),
     );
   });
 

@@ -81,7 +81,10 @@ describe('mails and announcements', () => {
       Resource: { 'Fn::GetAtt': ['Bus', 'Arn'] },
       Condition: {
         ArnNotEquals: {
-          'aws:PrincipalArn': [...rolesOf(['ScheduleRole', 'AlarmRole', 'CommandRole']), WATCHER],
+          'aws:PrincipalArn': [
+            ...rolesOf(['ScheduleRole', 'AlarmRole', 'CommandRole', 'DoctorRole']),
+            WATCHER,
+          ],
         },
       },
     });

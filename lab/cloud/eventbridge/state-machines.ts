@@ -1,7 +1,9 @@
 /** Step Functions, as far as the project needs it: machines of one state, which publishes to a topic. */
 
+import type { Handlers } from '../gateway/dispatch.ts';
 import { asRecord, type Parameters, record, text } from '../gateway/parameters.ts';
 import type { RawCalls } from '../gateway/raw-calls.ts';
+import { reply } from '../gateway/wire.ts';
 import type { ServiceAct } from '../iam/authority.ts';
 import type { EventTarget } from './event-targets.ts';
 
@@ -12,6 +14,7 @@ export interface Mail {
 }
 
 export interface StateMachines {
+  readonly handlers: Handlers;
   /** Oldest first. */
   readonly mails: readonly Mail[];
   /** @throws Error for another definition than that. */
@@ -30,8 +33,25 @@ export const createStateMachines = (
 ): StateMachines => {
   const machines = new Map<string, { roleArn: string; parameters: Parameters }>();
   const mails: Mail[] = [];
+  /** Newest first, as ListExecutions returns them. */
+  const executions: { readonly stateMachineArn: string }[] = [];
+  const noteExecution = (stateMachineArn: string, status: 'SUCCEEDED' | 'FAILED'): void => {
+    const executionArn = `${stateMachineArn.replace(':stateMachine:', ':execution:')}:${executions.length}`;
+    const execution = { stateMachineArn, executionArn, status, startDate: Date.now() / 1_000 };
+    executions.unshift(execution);
+  };
   return {
     mails,
+    handlers: {
+      states: {
+        ListExecutions: async (call) => {
+          const arn = text(call.parameters, 'stateMachineArn');
+          return reply(call, {
+            executions: executions.filter((each) => each.stateMachineArn === arn),
+          });
+        },
+      },
+    },
     add: (arn, properties) => {
       const definition = record(properties, 'Definition');
       const [task, ...others] = Object.values(record(definition, 'States')).map(asRecord);
@@ -48,7 +68,8 @@ export const createStateMachines = (
       const started = { roleArn, action: 'states:StartExecution', resource: targetArn };
       const published = { roleArn: machine.roleArn, action: 'sns:Publish', resource: TopicArn };
       if (refusalOf({ service: 'events.amazonaws.com', ...started }) !== null) return;
-      if (refusalOf({ service: 'states.amazonaws.com', ...published }) !== null) return;
+      if (refusalOf({ service: 'states.amazonaws.com', ...published }) !== null)
+        return noteExecution(targetArn, 'FAILED');
       const partOf = (name: string): string => {
         const [, ...path] = text(machine.parameters, `${name}.$`).split('.');
         const last = path.pop() ?? '';
@@ -58,6 +79,7 @@ export const createStateMachines = (
       if (!SUBJECT.test(Subject)) throw new Error(`SNS takes no subject ${Subject}`);
       await raw.query('sns', 'Publish', { TopicArn, Subject, Message });
       mails.push({ subject: Subject, text: Message });
+      noteExecution(targetArn, 'SUCCEEDED');
     },
   };
 };

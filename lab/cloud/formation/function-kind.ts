@@ -64,6 +64,7 @@ export const createFunctions = (
       lambda.create({
         ...spec,
         namespace: await namespaceOf(resource, properties),
+        securityGroups: texts(record(properties, 'VpcConfig'), 'SecurityGroupIds'),
         codeDirectory,
       });
     },

@@ -8,7 +8,7 @@ import { optionalText, type Parameters } from '../gateway/parameters.ts';
 import type { Call } from '../gateway/wire.ts';
 import type { FunctionSpec } from '../lambda/lambda.ts';
 import { CANNOT_JUDGE, denialOf, OF_RESOURCE, type Refusal, sentenceOf } from './denial.ts';
-import { evaluate, type Request } from './evaluate.ts';
+import { evaluate, type Request, type Verdict } from './evaluate.ts';
 import { actionMatches } from './match.ts';
 import { parsePolicy, type Statement } from './policy.ts';
 import { actionOf, requestsOf } from './requests.ts';
@@ -30,6 +30,10 @@ export interface Authority {
   refusalOf: (call: Call, caller: FunctionSpec, callerArn: string) => Promise<AwsError | null>;
   /** What a service does in a role's name. @returns AWS's sentence, `null` when it may. */
   serviceRefusal: (act: ServiceAct) => string | null;
+  /** What IAM's policy simulator says; it uses no right. @throws AwsError for an unknown role */
+  simulate: (roleArn: string, request: Request) => Verdict;
+  /** Replaces one inline policy of a role. @throws AwsError for an unknown role */
+  setPolicy: (roleName: string, policy: string, document: unknown) => void;
   /** A service that invokes a function by the function's own policy. @returns AWS's sentence, `null` when it may. */
   invokeRefusal: (invocation: Invocation) => string | null;
 }
@@ -118,6 +122,11 @@ export const createAuthority = (lookup: Lookup): Authority => {
       const user = sessionArn(roleArn, service.split('.')[0] ?? service);
       return sentenceOf(user, refused.request, refused.verdict);
     },
+    simulate: (roleArn, request) => evaluate(roleNamed(roles, roleArn).statements, request),
+    setPolicy: (roleName, policy, document) => {
+      const role = withPolicy(roleNamed(roles, roleName), policy, document);
+      roles.set(role.arn, role);
+    },
     invokeRefusal: ({ service, sourceArn, functionArn }) => {
       const speaking = [...permissions.values()]
         .flat()
@@ -132,6 +141,17 @@ export const createAuthority = (lookup: Lookup): Authority => {
         : `User: ${service} is not authorized to perform: lambda:InvokeFunction on resource: ${functionArn} because no resource-based policy allows the lambda:InvokeFunction action`;
     },
   };
+};
+
+const withPolicy = (role: Role, policy: string, document: unknown): Role => {
+  const others = role.statements.filter((each) => each.policy !== policy);
+  return { ...role, statements: [...others, ...parsePolicy(role.id, policy, document)] };
+};
+
+const roleNamed = (roles: ReadonlyMap<string, Role>, nameOrArn: string): Role => {
+  const role = [...roles.values()].find(({ arn }) => `/${arn}`.endsWith(`/${nameOrArn}`));
+  if (role !== undefined) return role;
+  throw new AwsError('NoSuchEntity', `The role with name ${nameOrArn} cannot be found.`, 404);
 };
 
 const names = (role: Role | undefined, action: string): boolean =>

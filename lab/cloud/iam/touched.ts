@@ -48,6 +48,11 @@ const table: Reader = async (parameters) => {
   return [bare(name.startsWith('arn:') ? name : arn('dynamodb', `table/${name}`))];
 };
 
+/** A resource whose ARN is a parameter of the call. */
+const named =
+  (name: string): Reader =>
+  async (parameters) => [bare(text(parameters, name))];
+
 const BALANCING = ['TargetGroupArn', 'ListenerArn', 'RuleArn', 'LoadBalancerArn'];
 
 /** By service, then action; `*` for every action that is not listed. */
@@ -60,6 +65,8 @@ const READERS: Readonly<Record<string, Readonly<Record<string, Reader>>>> = {
       await instances(texts(parameters, 'ResourceId'), lookup),
     DeleteTags: async (parameters, lookup) =>
       await instances(texts(parameters, 'ResourceId'), lookup),
+    DescribeInstanceAttribute: async (parameters, lookup) =>
+      await instances([text(parameters, 'InstanceId')], lookup),
     TerminateInstances: async (parameters, lookup) =>
       await instances(texts(parameters, 'InstanceId'), lookup),
   },
@@ -72,6 +79,8 @@ const READERS: Readonly<Record<string, Readonly<Record<string, Reader>>>> = {
     },
   },
   events: {
+    // The lab's rule ARNs name no bus.
+    DescribeRule: async (parameters) => [bare(arn('events', `rule/${text(parameters, 'Name')}`))],
     PutEvents: async (parameters) => {
       const buses = records(parameters, 'Entries').map(
         (entry) => optionalText(entry, 'EventBusName') ?? 'default',
@@ -81,6 +90,7 @@ const READERS: Readonly<Record<string, Readonly<Record<string, Reader>>>> = {
       );
     },
   },
+  iam: { SimulatePrincipalPolicy: named('PolicySourceArn') },
   lambda: {
     '*': async (parameters) => {
       const name = text(parameters, 'FunctionName');
@@ -98,6 +108,11 @@ const READERS: Readonly<Record<string, Readonly<Record<string, Reader>>>> = {
       bare(arn('scheduler', `schedule/default/${text(parameters, 'Name')}`)),
     ],
   },
+  sns: { '*': named('TopicArn') },
+  sqs: {
+    '*': async (parameters) => [bare(arn('sqs', text(parameters, 'QueueUrl').replace(/.*\//, '')))],
+  },
+  states: { ListExecutions: named('stateMachineArn') },
   ssm: {
     // The document, and every instance.
     SendCommand: async (parameters, lookup) => [

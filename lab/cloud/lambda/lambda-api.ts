@@ -43,6 +43,7 @@ export const lambdaHandlers = ({ lambda, events, concurrencyMax }: LambdaApiPart
       PackageType: 'Zip',
       Architectures: ['arm64'],
       LastModified: new Date(modifiedAtMs).toISOString().replace('Z', '+0000'),
+      VpcConfig: spec.isInVpc ? { SecurityGroupIds: spec.securityGroups } : undefined,
       Environment: { Variables: spec.variables },
     };
   };

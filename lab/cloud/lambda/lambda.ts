@@ -16,6 +16,8 @@ export interface FunctionSpec {
   /** Network namespace; `null` runs in the lab's own. */
   readonly namespace: string | null;
   readonly isInVpc: boolean;
+  /** Of a function in a VPC. */
+  readonly securityGroups?: readonly string[];
   readonly variables: Readonly<Record<string, string>>;
   /** ARN; the rights of its calls are found there. */
   readonly role: string | null;

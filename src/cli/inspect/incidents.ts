@@ -1,5 +1,6 @@
 /** Incidents of a fleet: those that were written down, and the one that is under way as the last tick knew it. */
 import type { Incident } from '../../core/history.ts';
+import type { DoctorReport } from '../../doctor/report.ts';
 import type { Row, StateStore } from '../../loop/ports.ts';
 import type { Status } from '../../report/status.ts';
 
@@ -33,6 +34,8 @@ export interface Score {
 export interface Told extends Status {
   /** Of 30 days, or why there is none. Absent: the fleet is not in shadow mode. */
   readonly shadow?: Score | string;
+  /** The last result of doctor. Absent: there is none, or it cannot be read. */
+  readonly doctor?: DoctorReport;
 }
 
 /** Who comes back later than this was sick for its users all the while. */

@@ -13,7 +13,6 @@ import { tellRefusal } from '../shared/refusal.ts';
 import { type Exit, exitOf, type Terminal } from '../shared/terminal.ts';
 import { EvictionReport, evictionLines } from './eviction-lines.ts';
 import { explainLines } from './explain-lines.ts';
-import { failoverLines } from './failover-lines.ts';
 import { planLines } from './plan-lines.ts';
 import { probeLines } from './probe-lines.ts';
 
@@ -36,13 +35,19 @@ export const probe = async (
 ): Promise<Exit> =>
   await show(options, terminal, { kind: 'probe', instanceId }, [ProbeReport, probeLines]);
 
-/** Shows what a failover would do; nothing is ordered. */
+/** Shows what a failover would do, and doctor's checks of it; nothing is ordered. */
 export const failover = async (
   options: BackendOptions,
   terminal: Terminal,
   order: FailoverReport['kind'],
-): Promise<Exit> =>
-  await show(options, terminal, { kind: 'failover', order }, [FailoverReport, failoverLines]);
+): Promise<Exit> => {
+  const { withChecks, checkedFailoverLines } = await import('./failover-checks.ts');
+  return await show(options, terminal, { kind: 'failover', order }, [
+    FailoverReport,
+    checkedFailoverLines,
+    async (report) => await withChecks(report, options, terminal),
+  ]);
+};
 
 /** Shows what would be said to an order to evict this node; nothing is ordered. */
 export const eviction = async (
@@ -58,23 +63,23 @@ type Asked = Query extends infer Each ? (Each extends Query ? Omit<Each, 'fleet'
 type Shown<T> = readonly [
   schema: v.GenericSchema<unknown, T>,
   linesOf: (report: T, terminal: Terminal, flags: string) => readonly string[],
+  complete?: (report: T) => Promise<T>,
 ];
 
 const show = async <T extends { readonly verdict: Verdict }>(
   options: BackendOptions,
   terminal: Terminal,
   asked: Asked,
-  [schema, linesOf]: Shown<T>,
+  [schema, linesOf, complete]: Shown<T>,
 ): Promise<Exit> => {
   const fleet = chooseFleetName(options);
   const backend = await openBackend(options, terminal);
   try {
     const reply = reportIn(await backend.ask({ ...asked, fleet }), schema);
     if (!reply.ok) return tellRefusal(reply, terminal);
-    tellAnswer(reply.report, terminal, (report) =>
-      linesOf(report, terminal, flagsOf(fleet, options)),
-    );
-    return exitOf(reply.report.verdict);
+    const report = (await complete?.(reply.report)) ?? reply.report;
+    tellAnswer(report, terminal, (shown) => linesOf(shown, terminal, flagsOf(fleet, options)));
+    return exitOf(report.verdict);
   } finally {
     backend.close();
   }

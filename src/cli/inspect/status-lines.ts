@@ -28,6 +28,7 @@ import { quoted } from '../../text/printable.ts';
 import { labelled, span } from '../shared/layout.ts';
 import { paint, type Terminal } from '../shared/terminal.ts';
 import { paintCondition } from './colours.ts';
+import { lastDoctorLines } from './doctor-lines.ts';
 import type { Told } from './incidents.ts';
 import { caveatLines, heldLines } from './report-lines.ts';
 
@@ -70,6 +71,7 @@ export const statusLines = (told: Told, flags: string, terminal: Terminal): read
     ...suspendedLines(state),
     ...vaultLines(state, nowMs),
     ...shadowLines(told.shadow),
+    ...(told.doctor === undefined ? [] : lastDoctorLines(told.doctor, nowMs, flags)),
     ...state.fences.flatMap(fenceLines),
     ...orderLines(told.orders, nowMs),
     ...pauseLines(told.pause, nowMs),

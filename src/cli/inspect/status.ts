@@ -1,6 +1,7 @@
 /** `quorate status`: what the last tick knew. Reads the table alone, so it works while everything else is down. */
 import { byHand } from '../../adapters/aws/sdk/failure.ts';
 import { describeTarget, type Target } from '../../config/target.ts';
+import { readRecord } from '../../doctor/record.ts';
 import { StateUnreadable, StoreUnavailable } from '../../loop/errors.ts';
 import { situationOf } from '../../report/situation.ts';
 import { type Status, statusOf, withUnwatched } from '../../report/status.ts';
@@ -81,6 +82,7 @@ const reportOf = (told: Told) => ({
   ...statusReport(told),
   situation: situationOf(told),
   ...(typeof told.shadow === 'object' && { shadow: told.shadow }),
+  ...(told.doctor !== undefined && { doctor: told.doctor }),
 });
 
 /** One line for each, the worst first. */
@@ -104,6 +106,17 @@ const all = async (names: readonly string[], options: Asked, terminal: Terminal)
   return exitOf(verdict);
 };
 
+/** A result that cannot be read is left out, because the status itself matters more. */
+const withDoctor = async (told: Told, store: OpenStore['store']): Promise<Told> => {
+  try {
+    const record = await readRecord(store, told.fleet);
+    return record === null ? told : { ...told, doctor: record.report };
+  } catch (error) {
+    if (error instanceof StoreUnavailable) return told;
+    throw error;
+  }
+};
+
 const verdictOf = (told: Status | Unreadable): Verdict =>
   'error' in told ? 'unknown' : statusVerdict(told);
 
@@ -123,7 +136,7 @@ const load = async (
       names.map(async (fleet) => {
         try {
           const told = statusOf(fleet, await store.load(fleet, signal), terminal.nowMs());
-          return await complete(await withUnwatched(told, store), store);
+          return await withDoctor(await complete(await withUnwatched(told, store), store), store);
         } catch (error) {
           if (!(error instanceof StateUnreadable)) throw error;
           return { fleet, error: error.message };

@@ -13,6 +13,8 @@ import { PLAIN_FOLDER } from '../../deploy/plain-template.ts';
 import { type WatchedFleets, watchedFleets } from '../../deploy/watched-fleets.ts';
 import { QuorateError } from '../../loop/errors.ts';
 import { refusal } from '../../requests/reply.ts';
+import { examineFleets } from '../inspect/doctor.ts';
+import { doctorLines } from '../inspect/doctor-lines.ts';
 import { confirm } from '../operate/order.ts';
 import { tellAnswer } from '../shared/answer.ts';
 import { commandLine, type GlobalOptions, openStore, WrongUsage } from '../shared/options.ts';
@@ -97,7 +99,9 @@ export const deploy = async (options: PackageOptions, terminal: Session): Promis
   const told = async (): Promise<string> =>
     await framework(['info', '--verbose', ...argumentsOf(options)], running(options, terminal));
   const topic = (TOPIC.exec(output) ?? TOPIC.exec(await told()))?.[1] ?? null;
-  tellAnswer({ ok: true, stage, fleets, topic }, terminal, () => [
+  // The deploy has succeeded whatever the checks find, so they do not change the exit code.
+  const doctor = await examineFleets(stage, fleets, 'deploy', terminal);
+  tellAnswer({ ok: true, stage, fleets, topic, doctor }, terminal, (shown) => [
     `${paint(terminal, 'green', 'deployed')}  stage ${stage}, ${fleets.join(', ')}`,
     ...(topic === null
       ? []
@@ -105,6 +109,8 @@ export const deploy = async (options: PackageOptions, terminal: Session): Promis
           `people    aws sns subscribe --topic-arn ${topic} --protocol email --notification-endpoint YOU`,
         ]),
     `next      ${commandLine('status', options)}, after a minute`,
+    '',
+    ...doctorLines(shown.doctor, terminal),
   ]);
   return EXIT.fine;
 };

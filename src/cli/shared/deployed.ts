@@ -15,7 +15,7 @@ export interface Backend {
 }
 
 /** From a person's computer, over a VPN. */
-const CONNECT_MS = 5_000;
+export const CONNECT_MS = 5_000;
 /** A slow look takes 13 s, an order 25 s and the act under way then (serverless.yml); and both may start cold. */
 const ANSWER_MS = { look: 20_000, order: 45_000 } as const;
 
@@ -54,7 +54,7 @@ export const deployed = async (stage: string): Promise<Backend> => {
 };
 
 /** @throws whatever is a fault of the program */
-const unreached = (name: string, error: unknown): Refusal => {
+export const unreached = (name: string, error: unknown): Refusal => {
   if (!(error instanceof QuorateError)) throw error;
   const { message } = error;
   if (isAbsent(error)) return refusal('unknown', notDeployed(`function ${name}`));

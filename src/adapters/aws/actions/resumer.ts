@@ -49,10 +49,27 @@ export const changeProcesses = async (
   return ended.outcome === 'done' ? changed : done(`${changed.detail}; ${ended.detail}`);
 };
 
+/** A trial schedule that is left behind fires after this long, and then deletes itself. */
+const TRIAL_MS = 300_000;
+
+/** Creates a schedule and deletes it again, for doctor. It names no existing group, so it could resume nothing. */
+export const trySchedule = async (
+  parts: FleetParts,
+  nowMs: number,
+  deadlineMs: number,
+): Promise<Result> => {
+  const name = scheduleName(parts.settings.documents, parts.fleet.name, 'trial');
+  const trial = { name, group: name, processes: ['HealthCheck'], untilMs: nowMs + TRIAL_MS };
+  const created = await schedule(parts, trial, within(deadlineMs));
+  // A creation whose reply was lost may have happened.
+  const deleted = await endSchedule(parts, name, within(deadlineMs));
+  return created.outcome === 'done' ? deleted : created;
+};
+
 const NAME_MAX = 64;
 
 /** AWS refuses a longer one: then the fleet is told by the beginning of its name and a digest. */
-const scheduleName = (deployment: string, fleet: string, side: GroupColor): string => {
+const scheduleName = (deployment: string, fleet: string, side: GroupColor | 'trial'): string => {
   const nameOf = (short: string): string => `${deployment}-resume-${short}-${side}`;
   const excess = nameOf(fleet).length - NAME_MAX;
   if (excess <= 0) return nameOf(fleet);

@@ -51,7 +51,14 @@ export const readGroup = async (
   client: AutoScalingClient,
   fleet: Fleet,
   abortSignal: AbortSignal,
-): Promise<Group> => {
+): Promise<Group> => groupOf(await describeGroup(client, fleet, abortSignal), fleet);
+
+/** @throws CallFailed, GroupGone */
+export const describeGroup = async (
+  client: AutoScalingClient,
+  fleet: Fleet,
+  abortSignal: AbortSignal,
+): Promise<AutoScalingGroup> => {
   const input = { AutoScalingGroupNames: [fleet.group] };
   const pages = await pagesOf(
     'autoscaling:DescribeAutoScalingGroups',
@@ -65,7 +72,7 @@ export const readGroup = async (
       `there is no Auto Scaling group "${fleet.group}" in this account and region: correct \`group\` of fleet "${fleet.name}" or create the group`,
     );
   }
-  return groupOf(found, fleet);
+  return found;
 };
 
 const groupOf = (found: AutoScalingGroup, fleet: Fleet): Group => {

@@ -18,7 +18,7 @@ export class FunctionFailed extends QuorateError {
 
 export interface FunctionCaller {
   /** @throws CallFailed, FunctionFailed */
-  readonly invoke: (functionName: string, event: unknown) => Promise<unknown>;
+  readonly invoke: (functionName: string, event: unknown, signal?: AbortSignal) => Promise<unknown>;
   readonly close: () => void;
 }
 
@@ -34,12 +34,13 @@ export const createFunctionCaller = ({ connectMs, answerMs }: Patience): Functio
     },
   });
   return {
-    invoke: async (functionName, event) => {
+    invoke: async (functionName, event, abortSignal) => {
       const command = new InvokeCommand({
         FunctionName: functionName,
         Payload: new TextEncoder().encode(JSON.stringify(event)),
       });
-      const { Payload, FunctionError } = await call('lambda:InvokeFunction', client.send(command));
+      const answer = client.send(command, abortSignal === undefined ? {} : { abortSignal });
+      const { Payload, FunctionError } = await call('lambda:InvokeFunction', answer);
       const text = new TextDecoder().decode(Payload ?? new Uint8Array());
       if (FunctionError !== undefined) {
         throw new FunctionFailed(`${functionName} failed (${FunctionError}): ${quoted(text)}`);

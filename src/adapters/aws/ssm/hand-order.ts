@@ -17,6 +17,8 @@ export interface HandOrder {
   /** What people read in SSM's list. */
   readonly comment: string;
   readonly parameters: Readonly<Record<string, string | number>>;
+  /** Ends the waiting early. */
+  readonly signal?: AbortSignal;
 }
 
 /** SSM's smallest delivery deadline. */
@@ -28,7 +30,7 @@ const PATIENCE_MS = 45_000;
 /** @returns how far each host has come when all have ended, or no more is waited for. @throws CallFailed, AnswerUnusable */
 export const orderByHand = async (
   client: SSMClient,
-  { document, hosts, comment, parameters }: HandOrder,
+  { document, hosts, comment, parameters, signal }: HandOrder,
 ): Promise<readonly CommandInvocation[]> => {
   const command = new SendCommandCommand({
     DocumentName: document,
@@ -52,7 +54,7 @@ export const orderByHand = async (
       ({ CommandInvocations = [] }) => CommandInvocations,
     );
     const isOver = told.length === hosts.length && told.every(hasEnded);
-    if (isOver || performance.now() > untilMs) return told;
+    if (isOver || signal?.aborted === true || performance.now() > untilMs) return told;
   }
 };
 

@@ -1,0 +1,17 @@
+/** Checks whether every emergency path would work: on request for one fleet, and once a day for all. Outside the VPC. */
+import * as v from 'valibot';
+import { createFunctionLog } from '../src/adapters/system/log.ts';
+import { composeDoctors } from '../src/compose/doctor.ts';
+import { asItIs, handled } from '../src/compose/handled.ts';
+import { answerDoctor, runDaily } from '../src/doctor/runs.ts';
+
+/** The event of `awakeOf` in infra/fleets.cjs. */
+const Daily = v.object({ awake: v.string() });
+
+const doctors = composeDoctors();
+
+export const handler = handled(
+  { read: asItIs, log: createFunctionLog(), told: 'doctor has run' },
+  async (event) =>
+    v.is(Daily, event) ? await runDaily(doctors) : await answerDoctor(event, doctors),
+);

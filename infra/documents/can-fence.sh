@@ -1,0 +1,7 @@
+# Whether fence-peer.sh has one of its ways on this host: yes, no, or nothing when that cannot be told.
+can_refuse() {
+  if ! command -v ip >/dev/null; then echo no; return; fi
+  if command -v nft >/dev/null || command -v iptables >/dev/null; then echo yes; return; fi
+  kernel=$({ zcat /proc/config.gz || cat "/boot/config-$(uname -r)"; } 2>/dev/null)
+  case $kernel in '') ;; *CONFIG_INET_DIAG_DESTROY=y*) echo yes ;; *) echo no ;; esac
+}

@@ -1,0 +1,34 @@
+# SSM command document. Parameters are data and never text of the script: environment variables, patterns besides.
+schemaVersion: '2.2'
+description: >-
+  Quorate: reports whether this instance could kill its cluster member and fence a peer. Changes nothing.
+parameters:
+  Hosts:
+    type: String
+    description: The instances that are meant.
+    # SendCommand takes 50 at most.
+    allowedPattern: '^i-[0-9a-f]{8,17}(,i-[0-9a-f]{8,17}){0,49}$'
+    interpolationType: ENV_VAR
+  Service:
+    type: String
+    description: The systemd unit that runs the member.
+    allowedPattern: '^[A-Za-z0-9][A-Za-z0-9:_.@-]{0,127}$'
+    interpolationType: ENV_VAR
+  Port:
+    type: String
+    description: The port the member listens on.
+    allowedPattern: '^[0-9]{1,5}$'
+    interpolationType: ENV_VAR
+mainSteps:
+  - action: aws:runShellScript
+    name: checkHost
+    precondition:
+      StringEquals: [platformType, Linux]
+    inputs:
+      timeoutSeconds: '30'
+      runCommand:
+        - ${file(infra/documents/order.sh)}
+        - ${file(infra/documents/processes.sh)}
+        - ${file(infra/documents/containers.sh)}
+        - ${file(infra/documents/can-fence.sh)}
+        - ${file(infra/documents/check-host.sh)}

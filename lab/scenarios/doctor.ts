@@ -1,0 +1,96 @@
+/** `quorate doctor` on a fleet under load: it names planted mistakes, its fixes work, and it harms nothing. */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtempSync } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { PATHS } from '../paths.ts';
+import type { Stage } from '../stage/stage.ts';
+import { type Examined, IN_AWS, IN_NETWORK, playRound } from './mistakes.ts';
+import type { Played, Scenario } from './scenario.ts';
+import { leftovers } from './sides.ts';
+import { ENVIRONMENT, type } from './typed.ts';
+
+const PREFIX = 'quorate-prod';
+const GOAL_MS = 30_000;
+
+const problems: string[] = [];
+
+const examine = async (): Promise<Examined> => {
+  const { stdout, tookMs } = await type('doctor', '--json');
+  if (tookMs > GOAL_MS) problems.push(`doctor took ${tookMs} ms`);
+  return JSON.parse(stdout);
+};
+
+const plantAndFix = async (stage: Stage): Promise<void> => {
+  const { region, world } = stage;
+  const site = { region, world, prefix: PREFIX, folder: mkdtempSync('/run/lab/doctor-') };
+  for (const [index, inAws] of IN_AWS.entries()) {
+    const mistakes = [...inAws, ...(IN_NETWORK[index] ?? [])];
+    problems.push(...(await playRound(site, mistakes, examine)));
+  }
+  const { exitCode } = await type('doctor');
+  if (exitCode !== 0) problems.push(`doctor ends with ${exitCode} on the corrected fleet`);
+  await type('status');
+  await type('failover', '--planned', '--dry-run');
+  await interrupt(stage);
+};
+
+/** Kills the command while the listener has doctor's rule. */
+const interrupt = async ({ region }: Stage): Promise<void> => {
+  const created = (): number => region.journal.find({ action: 'CreateRule' }).length;
+  const before = created();
+  const args = [PATHS.cli, 'doctor', '--fleet', 'api'];
+  const child = spawn(process.execPath, args, { env: ENVIRONMENT, stdio: 'ignore' });
+  const ended = once(child, 'exit');
+  while (created() === before && child.exitCode === null) await sleep(5);
+  if (!child.kill('SIGKILL')) problems.push('doctor ended before it could be interrupted');
+  await ended;
+  while (region.lambda.find(`${PREFIX}-doctor`).busy() > 0) await sleep(100);
+};
+
+const leftOnHosts = async ({ stage, victim, peers }: Played): Promise<readonly string[]> => {
+  // The lab's hosts have an empty /var/lib/quorate from the start.
+  const script = 'ls -d /run/quorate* /var/lib/quorate?* 2>/dev/null; ls -A /var/lib/quorate; true';
+  const listed = [victim, ...peers].map(async ({ instanceId }) => {
+    const { stdout } = await stage.hypervisor.run(
+      instanceId,
+      script,
+      {},
+      AbortSignal.timeout(GOAL_MS),
+    );
+    return stdout === '' ? [] : [`${instanceId} has ${stdout.trim()}`];
+  });
+  return (await Promise.all(listed)).flat();
+};
+
+export const doctorFindsMistakes: Scenario = {
+  name: 'doctor-finds-mistakes',
+  title: 'Doctor names mistakes in the setup while users keep working',
+  story:
+    'Mistakes are planted in tags, security groups, IAM policies, the standby and the fleets file. Doctor must name each, and its fixes ' +
+    'must work. It is then killed halfway through a run. No request may fail, and nothing may be left behind.',
+  evidence: 'silence',
+  removesItself: false,
+  strikes: 'none',
+  standby: {},
+  // The verification rule counts as an action, so `mustSpare` does not fit.
+  mayStay: true,
+  mustNotFail: true,
+  serves: true,
+  mayBeDenied: ['scheduler:CreateSchedule', 'ec2:TerminateInstances'],
+  prelude: plantAndFix,
+  strike: async () => Date.now(),
+  expect: async (played) => {
+    const { stage, userCalls } = played;
+    const failed = userCalls.filter((call) => call.failed).length;
+    console.log(`${failed} of ${userCalls.length} requests failed`);
+    return [
+      ...problems,
+      ...(failed === 0 ? [] : [`${failed} requests failed`]),
+      ...played.launched.map((id) => `${id} was launched`),
+      ...leftovers(stage),
+      ...[...stage.region.oneOffs.keys()].map((name) => `the schedule ${name} is left`),
+      ...(await leftOnHosts(played)),
+    ];
+  },
+};

@@ -1,0 +1,335 @@
+/** Mistakes in a setup that `quorate doctor` must name. Each is undone by the commands that doctor prints, or as its text says. */
+import { cpSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import {
+  CreateOrUpdateTagsCommand,
+  DeleteTagsCommand as DeleteGroupTagsCommand,
+  SuspendProcessesCommand,
+  UpdateAutoScalingGroupCommand,
+} from '@aws-sdk/client-auto-scaling';
+import {
+  DeleteTagsCommand,
+  type IpPermission,
+  ModifyInstanceAttributeCommand,
+  RevokeSecurityGroupEgressCommand,
+  RevokeSecurityGroupIngressCommand,
+} from '@aws-sdk/client-ec2';
+import { RemoveTagsCommand } from '@aws-sdk/client-elastic-load-balancing-v2';
+import { DisableRuleCommand } from '@aws-sdk/client-eventbridge';
+import { DeleteRolePolicyCommand, IAMClient, PutRolePolicyCommand } from '@aws-sdk/client-iam';
+import { SNSClient } from '@aws-sdk/client-sns';
+import { SendMessageCommand, SQSClient } from '@aws-sdk/client-sqs';
+import { carryOut } from '../aws-cli.ts';
+import { PERSON_KEY } from '../cloud/gateway/clients.ts';
+import type { Region } from '../cloud/region.ts';
+import { GROUP, STANDBY, type World } from '../cloud/world/world.ts';
+import { toService } from '../cloud/world/world-security.ts';
+import { PLAN } from '../parts.ts';
+
+/** A deployment in the lab's region. */
+export interface Site {
+  readonly region: Region;
+  readonly world: World;
+  /** What the deployment's names begin with. */
+  readonly prefix: string;
+  /** A folder for changed copies of the functions. */
+  readonly folder: string;
+}
+
+type Undo = () => Promise<unknown>;
+
+export interface Mistake {
+  readonly name: string;
+  /** The checks that must fail, as `capability/id`. */
+  readonly fails: readonly string[];
+  /** @returns what a person does by the fix's text; nothing if the printed commands are the fix */
+  readonly plant: (site: Site) => Promise<Undo | object | undefined>;
+}
+
+const TAG = 'quorate:fleet';
+
+const clientsOf = ({ region }: Site) => {
+  const credentials = { accessKeyId: PERSON_KEY, secretAccessKey: 'lab' };
+  const options = { region: PLAN.region, endpoint: region.endpoint, credentials };
+  return {
+    ...region.clients,
+    iam: new IAMClient(options),
+    sns: new SNSClient(options),
+    sqs: new SQSClient({ ...options, useQueueUrlAsEndpoint: false }),
+  };
+};
+
+const instanceOf = ({ region }: Site, index: number): string =>
+  region.instances.all().filter(({ group, state }) => group === GROUP && state === 'running')[index]
+    ?.id ?? '';
+
+const tcp = (GroupId: string, port: number): IpPermission[] => [
+  { IpProtocol: 'tcp', FromPort: port, ToPort: port, UserIdGroupPairs: [{ GroupId }] },
+];
+
+const closeIngress =
+  (group: 'nodes' | 'balancer', port: number): Mistake['plant'] =>
+  async ({ region, world: { securityGroups } }) => {
+    const IpPermissions = tcp(securityGroups.observers, port);
+    const input = { GroupId: securityGroups[group], IpPermissions };
+    return await region.clients.ec2.send(new RevokeSecurityGroupIngressCommand(input));
+  };
+
+const closeEgress = async ({ region, world }: Site, IpPermissions: IpPermission[]) => {
+  const input = { GroupId: world.securityGroups.observers, IpPermissions };
+  return await region.clients.ec2.send(new RevokeSecurityGroupEgressCommand(input));
+};
+
+const deny =
+  (role: string, Action: string): Mistake['plant'] =>
+  async (site) => {
+    const { iam } = clientsOf(site);
+    const { spec } = site.region.lambda.find(`${site.prefix}-schedule`);
+    const RoleName = (spec.role ?? '').replace(/.*\//, '').replace('ScheduleRole', role);
+    const policy = { RoleName, PolicyName: `no-${Action.replace(':', '-')}` };
+    const PolicyDocument = JSON.stringify({ Statement: { Effect: 'Deny', Action, Resource: '*' } });
+    await iam.send(new PutRolePolicyCommand({ ...policy, PolicyDocument }));
+    return async () => await iam.send(new DeleteRolePolicyCommand(policy));
+  };
+
+/** Gives functions another fleets file, as a deploy does. */
+const misconfigure =
+  (functions: readonly string[], right: RegExp, wrong: string): Mistake['plant'] =>
+  async ({ region: { lambda }, prefix, folder }) => {
+    const specs = functions.map((name) => lambda.find(`${prefix}-${name}`).spec);
+    for (const spec of specs) {
+      const [codeDirectory, code] = [mkdtempSync(join(folder, 'code-')), dirname(spec.handler)];
+      cpSync(join(spec.codeDirectory, code), join(codeDirectory, code), { recursive: true });
+      const file = join(codeDirectory, code, 'fleets.js');
+      writeFileSync(file, readFileSync(file, 'utf8').replace(right, wrong));
+      lambda.create({ ...spec, codeDirectory });
+    }
+    return async () => specs.map((spec) => lambda.create(spec));
+  };
+
+const PROBING = ['doctor', 'probe-a', 'probe-b'];
+
+const groupTag = (ResourceId: string) => ({
+  ResourceId,
+  ResourceType: 'auto-scaling-group',
+  Key: TAG,
+  Value: 'api',
+});
+
+/** The deployment starts with this one. */
+export const NO_SUBSCRIBER: Mistake = {
+  name: 'nobody is subscribed',
+  fails: ['notify/subscribers'],
+  plant: async () => undefined,
+};
+
+/** Mistakes in AWS, which need no real members. Those of one round are planted together. */
+export const IN_AWS: readonly (readonly Mistake[])[] = [
+  [
+    NO_SUBSCRIBER,
+    {
+      name: 'an instance has no tag',
+      fails: ['evict/instance-tags', 'replace/instance-tags'],
+      plant: async (site) =>
+        await site.region.clients.ec2.send(
+          new DeleteTagsCommand({ Resources: [instanceOf(site, 0)], Tags: [{ Key: TAG }] }),
+        ),
+    },
+    {
+      name: 'the target group has no tag',
+      fails: ['evict/target-group-tags'],
+      plant: async ({ region, world }) =>
+        await region.clients.elb.send(
+          new RemoveTagsCommand({ ResourceArns: [world.targetGroupArn], TagKeys: [TAG] }),
+        ),
+    },
+    {
+      name: 'the group does not pass its tag on',
+      fails: ['replace/group-tag'],
+      plant: async ({ region }) =>
+        await region.clients.autoScaling.send(
+          new CreateOrUpdateTagsCommand({
+            Tags: [{ ...groupTag(GROUP), PropagateAtLaunch: false }],
+          }),
+        ),
+    },
+    {
+      name: 'the standby is too small',
+      fails: ['failover/standby-size'],
+      plant: async ({ region }) =>
+        await region.clients.autoScaling.send(
+          new UpdateAutoScalingGroupCommand({ AutoScalingGroupName: STANDBY, MaxSize: 1 }),
+        ),
+    },
+    {
+      name: 'the rule for mail is disabled',
+      fails: ['notify/rule'],
+      plant: async ({ region, prefix }) => {
+        const arn = region.lambda.find(`${prefix}-doctor`).spec.variables['MAIL_RULE'] ?? '';
+        const rule = { Name: arn.replace(/.*\//, ''), EventBusName: prefix };
+        return await region.clients.events.send(new DisableRuleCommand(rule));
+      },
+    },
+    {
+      name: 'a policy denies commands to hosts',
+      fails: ['evict/permissions'],
+      plant: deny('AlarmRole', 'ssm:SendCommand'),
+    },
+    {
+      name: 'a policy denies schedules',
+      fails: ['replace/schedule'],
+      plant: deny('CommandRole', 'scheduler:CreateSchedule'),
+    },
+  ],
+  [
+    {
+      name: 'the fleets file names the wrong unit',
+      fails: ['evict/unit'],
+      plant: misconfigure(['doctor'], /"service":"[^"]+"/, '"service":"wrong.service"'),
+    },
+    {
+      name: 'Launch is suspended',
+      fails: ['replace/suspended'],
+      plant: async ({ region }) =>
+        await region.clients.autoScaling.send(
+          new SuspendProcessesCommand({
+            AutoScalingGroupName: GROUP,
+            ScalingProcesses: ['Launch'],
+          }),
+        ),
+    },
+    {
+      name: 'an instance has termination protection',
+      fails: ['replace/protection'],
+      plant: async (site) =>
+        await site.region.clients.ec2.send(
+          new ModifyInstanceAttributeCommand({
+            InstanceId: instanceOf(site, 1),
+            DisableApiTermination: { Value: true },
+          }),
+        ),
+    },
+    {
+      name: 'a policy denies termination',
+      fails: ['replace/terminate', 'replace/permissions'],
+      plant: deny('CommandRole', 'ec2:TerminateInstances'),
+    },
+    {
+      name: 'the standby has no tag',
+      fails: ['failover/group-tag'],
+      plant: async ({ region }) =>
+        await region.clients.autoScaling.send(
+          new DeleteGroupTagsCommand({ Tags: [groupTag(STANDBY)] }),
+        ),
+    },
+    {
+      name: "the standby's launch template version is gone",
+      fails: ['failover/launch'],
+      plant: async ({ region, world }) => {
+        const use = async (Version: string) => {
+          const LaunchTemplate = { LaunchTemplateId: world.standby?.launchTemplateId, Version };
+          const input = { AutoScalingGroupName: STANDBY, LaunchTemplate };
+          return await region.clients.autoScaling.send(new UpdateAutoScalingGroupCommand(input));
+        };
+        await use('7');
+        return async () => await use('$Latest');
+      },
+    },
+    {
+      name: 'a notification was not delivered',
+      fails: ['notify/undelivered'],
+      plant: async (site) => {
+        const { variables } = site.region.lambda.find(`${site.prefix}-doctor`).spec;
+        const letter = { QueueUrl: variables['DEAD_LETTERS'], MessageBody: '{}' };
+        return await clientsOf(site).sqs.send(new SendMessageCommand(letter));
+      },
+    },
+  ],
+];
+
+/** Mistakes that only show with real members behind a packet filter. */
+export const IN_NETWORK: readonly (readonly Mistake[])[] = [
+  [
+    {
+      name: 'the application port admits only the load balancer',
+      fails: ['detect/application-port'],
+      plant: closeIngress('nodes', PLAN.applicationPort),
+    },
+    {
+      name: 'the load balancer does not admit the probers',
+      fails: ['failover/balancer-port'],
+      plant: closeIngress('balancer', 80),
+    },
+    {
+      name: 'there is no egress to DynamoDB',
+      fails: ['sessions/table'],
+      plant: async (site) =>
+        await closeEgress(site, [await toService(site.region.clients, 'dynamodb')]),
+    },
+    {
+      name: 'the fleets file names the wrong map',
+      fails: ['sessions/maps'],
+      plant: misconfigure(['courier'], /"maps":\["sessions"\]/, '"maps":["sesions"]'),
+    },
+  ],
+  [
+    {
+      name: 'the fleets file names the wrong cluster',
+      fails: ['detect/canary', 'sessions/member'],
+      plant: misconfigure([...PROBING, 'courier'], /"cluster":"lab"/, '"cluster":"dev"'),
+    },
+    {
+      name: "the probers' egress rules lack the application port",
+      fails: ['detect/application-port'],
+      plant: async (site) =>
+        await closeEgress(site, tcp(site.world.securityGroups.nodes, PLAN.applicationPort)),
+    },
+  ],
+];
+
+/** The part of doctor's JSON that the lab reads. */
+export interface Examined {
+  readonly verdict: string;
+  readonly capabilities: readonly {
+    readonly name: string;
+    readonly status: string;
+    readonly checks: readonly {
+      readonly id: string;
+      readonly status: string;
+      readonly commands?: readonly string[];
+    }[];
+  }[];
+}
+
+export const failuresIn = ({ capabilities }: Examined) =>
+  capabilities.flatMap(({ name, checks }) =>
+    checks
+      .filter(({ status }) => status === 'failed')
+      .map(({ id, commands = [] }) => ({ key: `${name}/${id}`, commands })),
+  );
+
+/**
+ * Plants mistakes, runs doctor, and applies its fixes. The next run shows whether they worked.
+ * @returns what doctor overlooked or named wrongly, in words
+ */
+export const playRound = async (
+  site: Site,
+  mistakes: readonly Mistake[],
+  examine: () => Promise<Examined>,
+): Promise<readonly string[]> => {
+  const planted = [];
+  for (const mistake of mistakes) planted.push(await mistake.plant(site));
+  const failures = failuresIn(await examine());
+  const clients = clientsOf(site);
+  for (const command of new Set(failures.flatMap(({ commands }) => commands)))
+    await carryOut(command, clients);
+  for (const undo of planted.toReversed()) if (typeof undo === 'function') await undo();
+  const found = failures.map(({ key }) => key);
+  const expected = mistakes.flatMap(({ fails }) => fails);
+  return [
+    ...mistakes
+      .filter(({ fails }) => !fails.every((key) => found.includes(key)))
+      .map(({ name }) => `doctor overlooked that ${name}`),
+    ...found.filter((key) => !expected.includes(key)).map((key) => `${key} failed without cause`),
+  ];
+};

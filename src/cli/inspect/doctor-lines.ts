@@ -1,0 +1,111 @@
+/** Doctor's results for people: one line for each capability, with the fixes below it. */
+import {
+  CAPABILITY_LABELS,
+  type Capability,
+  type Check,
+  type DoctorReport,
+  type Status,
+} from '../../doctor/report.ts';
+import type { Refusal } from '../../requests/reply.ts';
+import { labelled, span } from '../shared/layout.ts';
+import { type Colour, paint, type Terminal } from '../shared/terminal.ts';
+
+/** A report, or why there is none. */
+export type DoctorResult =
+  | DoctorReport
+  | {
+      readonly fleet: string;
+      readonly verdict: 'unknown';
+      readonly why: Refusal['why'];
+      readonly because: string;
+    };
+
+const STATUSES: Readonly<Record<Status, readonly [word: string, colour: Colour]>> = {
+  ok: ['OK', 'green'],
+  failed: ['FAILED', 'red'],
+  'not-checked': ['NOT CHECKED', 'yellow'],
+};
+
+const LABEL_WIDTH = 15;
+const STATUS_WIDTH = 13;
+const INDENT = LABEL_WIDTH + STATUS_WIDTH;
+
+export const doctorLines = (
+  results: readonly DoctorResult[],
+  terminal: Terminal,
+): readonly string[] =>
+  results.flatMap((result, index) => [
+    ...(index === 0 ? [] : ['']),
+    `${paint(terminal, 'bold', result.fleet)}  doctor${'because' in result ? '' : `, mode ${result.mode}`}`,
+    ...resultLines(result, terminal),
+  ]);
+
+export const resultLines = (result: DoctorResult, terminal: Terminal): readonly string[] =>
+  'because' in result
+    ? statusLines('doctor', 'not-checked', result.because, terminal)
+    : result.capabilities.flatMap((each) => capabilityLines(each, terminal)).map(withoutRepeats);
+
+const COMMAND = /^ {2}\S/;
+
+/** Two capabilities may need the same command, and AWS refuses a security group rule that exists already. */
+const withoutRepeats = (line: string, index: number, lines: readonly string[]): string =>
+  COMMAND.test(line) && lines.indexOf(line) < index ? '  # the same command as above' : line;
+
+const capabilityLines = (
+  { name, status, checks }: Capability,
+  terminal: Terminal,
+): readonly string[] => {
+  const having = (wanted: Status): readonly Check[] =>
+    checks.filter((check) => check.status === wanted);
+  const summary = having('ok')
+    .map(({ detail }) => detail)
+    .join('; ');
+  const label = CAPABILITY_LABELS[name];
+  if (status === 'ok') return statusLines(label, status, summary, terminal);
+  return [
+    ...[...having('failed'), ...having('not-checked')].flatMap((check, index) => [
+      ...statusLines(index === 0 ? label : '', check.status, check.detail, terminal),
+      ...fixLines(check),
+    ]),
+    ...(summary === '' ? [] : belowLabel('passed', summary)),
+  ];
+};
+
+const statusLines = (
+  label: string,
+  status: Status,
+  text: string,
+  terminal: Terminal,
+): readonly string[] => {
+  const [word, colour] = STATUSES[status];
+  const start = `${label.padEnd(LABEL_WIDTH)}${paint(terminal, colour, word)}${' '.repeat(STATUS_WIDTH - word.length)}`;
+  return labelled('', text, INDENT).map((line, index) =>
+    index === 0 ? `${start}${line.slice(INDENT)}` : line,
+  );
+};
+
+const belowLabel = (word: string, text: string): readonly string[] =>
+  labelled(`${' '.repeat(LABEL_WIDTH)}${word}`, text, INDENT);
+
+/** Commands are not wrapped, so that they can be pasted. */
+const fixLines = ({ fix, commands = [] }: Check): readonly string[] => [
+  ...(fix === undefined ? [] : belowLabel('fix', fix)),
+  ...commands.map((command) => `  ${command}`),
+];
+
+/** The last result in one sentence, for `status`. */
+export const lastDoctorLines = (
+  last: DoctorReport,
+  nowMs: number,
+  flags: string,
+): readonly string[] => {
+  const command = `npx quorate doctor ${flags}`;
+  const parts = (['failed', 'not-checked', 'ok'] as const).flatMap((status) => {
+    const labels = last.capabilities
+      .filter((each) => each.status === status)
+      .map(({ name }) => CAPABILITY_LABELS[name]);
+    return labels.length === 0 ? [] : [`${STATUSES[status][0]}: ${labels.join(', ')}`];
+  });
+  const more = last.verdict === 'fine' ? '' : `; details: ${command}`;
+  return labelled('doctor', `${span(nowMs - last.atMs)} ago. ${parts.join('; ')}${more}`);
+};

@@ -1,0 +1,89 @@
+/** `quorate doctor`: if an emergency happened now, would each capability work? The deployed doctor function answers. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { CallFailed } from '../../adapters/aws/sdk/call.ts';
+import { byHand } from '../../adapters/aws/sdk/failure.ts';
+import { DoctorReport } from '../../doctor/report.ts';
+import type { DoctorRequest } from '../../doctor/request.ts';
+import { worstOf } from '../../report/verdict.ts';
+import { refusal } from '../../requests/reply.ts';
+import { tellAnswer } from '../shared/answer.ts';
+import { reportIn } from '../shared/backend.ts';
+import { CONNECT_MS, unreached } from '../shared/deployed.ts';
+import { fleetNames, type GlobalOptions } from '../shared/options.ts';
+import { withProgress } from '../shared/progress.ts';
+import { tellRefusal } from '../shared/refusal.ts';
+import { type Exit, exitOf, type Session, type Terminal } from '../shared/terminal.ts';
+import { type DoctorResult, doctorLines } from './doctor-lines.ts';
+
+/** The function's checks end after 25 s, and it may start cold. */
+const ANSWER_MS = 40_000;
+/** The function runs once at a time, so a second caller waits for up to a minute. */
+const BUSY_TRIES = 30;
+const BUSY_WAIT_MS = 2_000;
+
+const INTERRUPTED = 'interrupted: the function finishes its checks and cleans up by itself';
+
+export const doctor = async (options: GlobalOptions, terminal: Session): Promise<Exit> => {
+  const fleets = await fleetNames(options);
+  const results = await examineFleets(options.stage, fleets, 'person', terminal);
+  const [first, ...others] = results;
+  if (first !== undefined && others.length === 0) {
+    if ('because' in first) return tellRefusal(refusal(first.why, first.because), terminal);
+    tellAnswer(first, terminal, (shown) => doctorLines([shown], terminal));
+    return exitOf(first.verdict);
+  }
+  const verdict = worstOf(results.map((each) => each.verdict));
+  tellAnswer({ verdict, fleets: results }, terminal, (all) => doctorLines(all.fleets, terminal));
+  return exitOf(verdict);
+};
+
+/** Never rejects for what AWS answers. */
+export const examineFleets = async (
+  stage: string,
+  fleets: readonly string[],
+  trigger: DoctorRequest['trigger'],
+  terminal: Session,
+): Promise<readonly DoctorResult[]> => {
+  const results: DoctorResult[] = [];
+  for (const fleet of fleets) {
+    const asked = askDoctor(stage, { fleet, trigger }, terminal);
+    results.push(await withProgress(`the checks of fleet ${fleet}`, asked, terminal));
+  }
+  return results;
+};
+
+/** Never rejects for what AWS answers. */
+export const askDoctor = async (
+  stage: string,
+  request: DoctorRequest,
+  { signal }: Terminal & Partial<Session>,
+): Promise<DoctorResult> => {
+  const reply = reportIn(await invoke(stage, request, signal), DoctorReport);
+  if (reply.ok) return reply.report;
+  const { why, message } = reply;
+  return { fleet: request.fleet, verdict: 'unknown', why, because: byHand(message) };
+};
+
+const invoke = async (
+  stage: string,
+  request: DoctorRequest,
+  signal: AbortSignal | undefined,
+): Promise<unknown> => {
+  const { createFunctionCaller } = await import('../../adapters/aws/lambda/function-call.ts');
+  const caller = createFunctionCaller({ connectMs: CONNECT_MS, answerMs: ANSWER_MS });
+  const name = `quorate-${stage}-doctor`;
+  // A dry run may be part of an emergency, and must not wait.
+  const tries = request.trigger === 'dry-run' ? 1 : BUSY_TRIES;
+  const attempt = async (left: number): Promise<unknown> =>
+    await caller.invoke(name, request, signal).catch(async (error: unknown) => {
+      if (signal?.aborted === true) return refusal('unknown', INTERRUPTED);
+      if (!isBusy(error)) return unreached(name, error);
+      if (left === 1) return refusal('unknown', `another run of ${name} is in progress`);
+      await sleep(BUSY_WAIT_MS, undefined, { signal }).catch(() => null);
+      return await attempt(left - 1);
+    });
+  return await attempt(tries).finally(caller.close);
+};
+
+const isBusy = (error: unknown): boolean =>
+  error instanceof CallFailed && error.failure.code === 'TooManyRequestsException';

@@ -1,0 +1,15 @@
+/** Puts together what the doctor function needs for each fleet. */
+import { requestExercise } from '../adapters/aws/doctor/exercise-call.ts';
+import { readDoctorSettings } from '../config/settings.ts';
+import type { Doctor } from '../doctor/examination.ts';
+import { composeFleets } from './controller.ts';
+
+export const composeDoctors = (): readonly (Doctor & { readonly name: string })[] => {
+  const own = readDoctorSettings();
+  return composeFleets().map((each) => ({
+    ...each,
+    own,
+    exercise: async (request, signal) =>
+      await requestExercise(each.clients, `quorate-${own.stage}-command`, request, signal),
+  }));
+};

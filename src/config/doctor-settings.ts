@@ -1,0 +1,40 @@
+/** The deployed parts that only the doctor function knows (serverless.yml). */
+import * as v from 'valibot';
+import type { DataOf } from '../core/observation.ts';
+
+const list = v.pipe(
+  v.string(),
+  v.transform((text) => text.split(',').filter((each) => each !== '')),
+);
+
+export const DoctorEnvironment = v.pipe(
+  v.object({
+    AWS_REGION: v.string(),
+    ACCOUNT: v.string(),
+    STAGE: v.string(),
+    ACTING_ROLES: list,
+    TOPIC: v.string(),
+    MAIL: v.string(),
+    MAIL_RULE: v.string(),
+    DEAD_LETTERS: v.string(),
+    CHANNELS: v.optional(list, ''),
+  }),
+  v.transform((given) => ({
+    region: given.AWS_REGION,
+    account: given.ACCOUNT,
+    stage: given.STAGE,
+    /** ARNs of the roles of the functions that take actions. */
+    actingRoles: given.ACTING_ROLES,
+    /** ARN of the topic for people. */
+    topic: given.TOPIC,
+    /** ARN of the state machine that publishes to the topic. */
+    mail: given.MAIL,
+    /** Name of the rule that starts the state machine. */
+    mailRule: given.MAIL_RULE.split('/').at(-1) ?? '',
+    /** URL of the dead-letter queue. */
+    deadLetters: given.DEAD_LETTERS,
+    /** `Slack` and `PagerDuty`, where they are configured. */
+    channels: given.CHANNELS,
+  })),
+);
+export type DoctorSettings = DataOf<typeof DoctorEnvironment>;

@@ -1,0 +1,202 @@
+/** Detect: the controller runs, and both probers reach every member's port, canary, application and metrics. */
+import { networksOf } from '../adapters/hazelcast/networks.ts';
+import { readSwitchedOff } from '../audit/controller.ts';
+import { listed } from '../audit/part.ts';
+import type { Fleet } from '../config/fleet.ts';
+import type { Finding, Instance, Probe, Round } from '../core/observation.ts';
+import { observeOnce } from '../loop/evaluate-once.ts';
+import { isStale } from '../report/status.ts';
+import { attemptAll, count, type Examination } from './examination.ts';
+import { aws, openNodePort, REDEPLOY } from './fixes.ts';
+import { type Check, failed, notChecked, orPassed } from './report.ts';
+
+/** A cold prober needs a round to open its client connections, and one lost packet is no mistake in the setup. */
+const ROUNDS_MAX = 3;
+const BETWEEN_ROUNDS_MS = 1_000;
+
+export const checkDetect = async (examination: Examination): Promise<readonly Check[]> =>
+  await attemptAll({ probes: checkProbes(examination), controller: checkController(examination) });
+
+const checkController = async (examination: Examination): Promise<readonly Check[]> => {
+  const { clients, own, row, deps, signal } = examination;
+  const off = await readSwitchedOff({ clients, stage: own.stage }, signal);
+  if (off.length > 0) {
+    const commands = off.map((name) =>
+      aws(examination, `lambda delete-function-concurrency --function-name ${name}`),
+    );
+    const fix = { fix: 'remove the limit; npx quorate pause is the way to stop Quorate', commands };
+    return [failed('controller', `reserved concurrency is 0 for ${off.join(', ')}`, fix)];
+  }
+  // Right after the first deploy there is no state yet. The alarm `silent` covers a controller that never starts.
+  if (row.state === null || !isStale({ state: row.state, nowMs: deps.clock.nowMs() })) return [];
+  const fix = `enable the fleet's schedule in EventBridge Scheduler, and read the log of quorate-${own.stage}-schedule`;
+  return [failed('controller', 'the controller has not probed this fleet for minutes', fix)];
+};
+
+/** One problem of one member, as one prober sees it. */
+export interface Problem {
+  readonly id: string;
+  readonly what: string;
+  /** A number is a port that has to be opened. `null`: the member is starting, so nothing is proven yet. */
+  readonly fix: string | number | null;
+}
+
+interface Sighting extends Problem {
+  readonly prober: string;
+  readonly instanceId: string | null;
+}
+
+const checkProbes = async (examination: Examination): Promise<readonly Check[]> => {
+  const { fleet, members, deps } = examination;
+  if (members.length === 0) return [notChecked('probes', 'the group has no instance in service')];
+  const outside = members.filter(({ address }) => !networksOf(fleet)(address));
+  if (outside.length > 0) {
+    const detail = `${listed(outside.map(({ address }) => address))}: outside the fleet's networks, so never probed`;
+    return [failed('networks', detail, `add the subnets to networks, ${REDEPLOY}`)];
+  }
+  const groups = Map.groupBy(await lastingProblems(examination), ({ id }) => id);
+  const checks = await Promise.all(
+    [...groups.values()].map(async (same) => await checkOf(examination, same)),
+  );
+  const probes = [
+    'member port',
+    ...(fleet.member.canary === null ? [] : ['canary']),
+    ...(fleet.application === null ? [] : ['application']),
+    ...(fleet.memory === null ? [] : ['metrics']),
+  ];
+  const reach = `${count(deps.observers.length, 'prober')} reach ${count(members.length, 'member')}`;
+  return orPassed(checks.flat(), 'probes', `${reach} (${probes.join(', ')})`);
+};
+
+/** The problems that every round shows. */
+const lastingProblems = async (examination: Examination): Promise<readonly Sighting[]> => {
+  const { fleet, deps, row, signal } = examination;
+  const keyOf = ({ id, prober, instanceId }: Sighting): string => `${id} ${prober} ${instanceId}`;
+  const probe = async (): Promise<readonly Sighting[]> => {
+    const needs = { move: false, preview: false };
+    const { rounds } = await observeOnce({ ...fleet, deps }, row, needs);
+    return rounds.flatMap((round) => sightingsIn(examination, round));
+  };
+  let lasting = await probe();
+  for (let round = 1; round < ROUNDS_MAX && lasting.length > 0; round += 1) {
+    if (signal.aborted) break;
+    await deps.clock.sleep(BETWEEN_ROUNDS_MS, signal);
+    const earlier = lasting;
+    const now = await probe();
+    // A prober that failed has proven nothing, so whatever it reports next is still open.
+    const wasBlind = ({ prober }: Sighting): boolean =>
+      earlier.some((each) => each.prober === prober && each.instanceId === null);
+    const keys = new Set(earlier.map(keyOf));
+    const blind = new Set(
+      now.filter((each) => each.instanceId === null).map((each) => each.prober),
+    );
+    lasting = [
+      ...now.filter((each) => keys.has(keyOf(each)) || wasBlind(each)),
+      ...earlier.filter((each) => each.instanceId !== null && blind.has(each.prober)),
+    ];
+  }
+  return lasting;
+};
+
+const sightingsIn = ({ active, members, deps }: Examination, round: Round): readonly Sighting[] => {
+  const prober = round.observer;
+  const broken = (what: string): readonly Sighting[] => {
+    const fix = `read the log of ${prober}; without any log line, check that its subnet exists and has free addresses`;
+    return [{ id: 'prober', what: `does not probe: ${what}`, fix, prober, instanceId: null }];
+  };
+  if ('failed' in round) return broken(round.failed);
+  const isStarting = ({ launchedAtMs }: Instance): boolean =>
+    deps.clock.nowMs() - launchedAtMs < active.policy.startupGraceMs;
+  return members.flatMap((member) => {
+    const { instanceId } = member;
+    const finding = round.findings[instanceId];
+    if (finding === undefined) return broken(round.missed ?? `it gave no result for ${instanceId}`);
+    const isBooting = isStarting(member) && member.target !== 'healthy';
+    return problemsIn(active, finding, isBooting).map((each) => ({ ...each, prober, instanceId }));
+  });
+};
+
+/** @param isBooting the instance is new, and does not pass the load balancer's health check yet */
+export const problemsIn = (
+  fleet: Fleet,
+  finding: Finding,
+  isBooting: boolean,
+): readonly Problem[] => {
+  const { judgement } = finding;
+  if (isBooting && judgement.says === 'fails')
+    return [{ id: 'starting', what: 'is still starting', fix: null }];
+  const problems = [
+    ...memberProblems(fleet, finding),
+    ...endpointProblems('application', fleet.application, finding.application),
+    ...endpointProblems('memory', fleet.memory, finding.memory),
+  ];
+  // The application and its metrics often share a port, which is opened once.
+  return problems.filter(
+    ({ fix }, index) =>
+      typeof fix !== 'number' || problems.findIndex((each) => each.fix === fix) === index,
+  );
+};
+
+const memberProblems = ({ member }: Fleet, finding: Finding): readonly Problem[] => {
+  const { judgement, noList, work, told } = finding;
+  const id = 'member-port';
+  // The judgement alone does not tell a closed port from a hung member while the application answers.
+  const isClosed = told.some(
+    ({ probe, answer }) => probe === 'tcp' && answer.startsWith('no connection'),
+  );
+  if (judgement.says === 'unreached' || isClosed)
+    return [{ id, what: `gives no connection on member port ${member.port}`, fix: member.port }];
+  if (judgement.says === 'unreadable' || judgement.says === 'fails') {
+    const { cause, remedy } = judgement;
+    const fix =
+      remedy?.replace(/^[,\s]*(and )?/, '') ??
+      `if the member is healthy, set member.port to its port, ${REDEPLOY}; otherwise see npx quorate explain`;
+    return [{ id: 'member', what: `${cause} (port ${member.port})`, fix }];
+  }
+  const canary = {
+    id: 'canary',
+    what: `does not admit the canary with cluster name ${member.cluster}`,
+    fix: `set member.cluster and member.version to those of the members (canary: off if clients need credentials or TLS), ${REDEPLOY}`,
+  };
+  return [
+    ...(noList === undefined
+      ? []
+      : [{ id: 'member-list', what: 'does not return its member list', fix: noList }]),
+    ...(work === 'barred' ? [canary] : []),
+  ];
+};
+
+const endpointProblems = (
+  id: 'application' | 'memory',
+  endpoint: { readonly port: number; readonly path: string } | null,
+  probe: Probe<unknown> | null,
+): readonly Problem[] => {
+  if (endpoint === null || probe === null || probe.answer === 'ok') return [];
+  const { port, path } = endpoint;
+  if (probe.cause === 'connectTimeout')
+    return [{ id: `${id}-port`, what: `gives no connection on ${id} port ${port}`, fix: port }];
+  const answer = probe.answer === 'silent' ? 'no response in time' : probe.detail || probe.cause;
+  const fix =
+    probe.cause === 'refused'
+      ? `set ${id}.port to the port that is listened on, ${REDEPLOY}`
+      : `set ${id}.path to a page that answers at once with 2xx and without a login, check ${id === 'memory' ? 'memory.format' : 'application.https'}, ${REDEPLOY}`;
+  return [{ id, what: `fails GET ${path} on port ${port} (${answer})`, fix }];
+};
+
+const checkOf = async (
+  examination: Examination,
+  same: readonly Sighting[],
+): Promise<readonly Check[]> => {
+  const [first] = same;
+  if (first === undefined) return [];
+  const { id, what, fix } = first;
+  const ids = [...new Set(same.flatMap(({ instanceId }) => instanceId ?? []))];
+  const probers = [...new Set(same.map(({ prober }) => prober))];
+  const isSeenByAll = probers.length === examination.deps.observers.length;
+  const detail =
+    ids.length === 0
+      ? `${probers.join(', ')}: ${what}`
+      : `${listed(ids)}: ${what}${isSeenByAll ? '' : `, for ${probers.join(', ')} only`}`;
+  if (fix === null) return [notChecked(id, detail)];
+  return [failed(id, detail, typeof fix === 'number' ? await openNodePort(examination, fix) : fix)];
+};

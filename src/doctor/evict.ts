@@ -1,0 +1,74 @@
+/** Evict: every host would carry out a kill and a fence in time, and the controller may send them and deregister targets. */
+import { checkHosts } from '../adapters/aws/doctor/host-check.ts';
+import { listed } from '../audit/part.ts';
+import type { InstanceId } from '../core/observation.ts';
+import { seconds } from '../core/seconds.ts';
+import { pausesInForce } from '../requests/pause-list.ts';
+import { attemptAll, count, type Examination } from './examination.ts';
+import { quorate } from './fixes.ts';
+import { instanceTagProblems, targetGroupTagProblems } from './groups.ts';
+import { AGENT_FIX, evaluateHost, type HostResult } from './hosts.ts';
+import { checkPermissions, evictionNeeds } from './permissions.ts';
+import { type Check, failed, notChecked, orPassed } from './report.ts';
+
+export const checkEvict = async (examination: Examination): Promise<readonly Check[]> => [
+  ...pauseProblems(examination),
+  ...instanceTagProblems(examination),
+  ...targetGroupTagProblems(examination, examination.group),
+  ...(await attemptAll({
+    hosts: checkAllHosts(examination),
+    permissions: checkPermissions(examination, evictionNeeds(examination)),
+  })),
+];
+
+const pauseProblems = (examination: Examination): readonly Check[] => {
+  const [pause] = pausesInForce(examination.row.pause, examination.deps.clock.nowMs());
+  if (pause === undefined) return [];
+  const detail = `the fleet is paused by ${pause.by} (${pause.reason}), so no action runs`;
+  return [failed('pause', detail, { fix: 'resume', commands: [quorate(examination, 'resume')] })];
+};
+
+const checkAllHosts = async (examination: Examination): Promise<readonly Check[]> => {
+  const { members, fleet } = examination;
+  if (members.length === 0) return [notChecked('hosts', 'the group has no instance in service')];
+  // SSM refuses the whole command if one host is untagged or has no agent.
+  const tagged = members.filter((each) => each.tagged);
+  const offline = tagged.filter(({ agentOnline }) => agentOnline === false);
+  const reachable = tagged.filter((each) => !offline.includes(each));
+  const results = await askTwice(
+    examination,
+    reachable.map(({ instanceId }) => instanceId),
+  );
+  const noAgent = failed('agent', 'no SSM agent is online', AGENT_FIX);
+  const problems = [
+    ...offline.map(({ instanceId }) => ({ instanceId, problem: noAgent })),
+    ...[...results].flatMap(([instanceId, result]) =>
+      result.problems.map((problem) => ({ instanceId, problem })),
+    ),
+  ];
+  const merged = [...Map.groupBy(problems, ({ problem }) => problem.id).values()].flatMap((same) =>
+    same.slice(0, 1).map(({ problem }) => ({
+      ...problem,
+      detail: `${listed(same.map(({ instanceId }) => instanceId))}: ${problem.detail}`,
+    })),
+  );
+  if (results.size === 0) return merged;
+  const delayMs = Math.max(0, ...[...results.values()].map((each) => each.delayMs ?? 0));
+  const detail = `${count(results.size, 'host')} can kill and fence; SSM delivered in ${seconds(delayMs)} (deadline ${seconds(fleet.policy.killDeadlineMs)})`;
+  return orPassed(merged, 'hosts', detail);
+};
+
+/** One slow delivery is no mistake in the setup, so slow hosts get a second command. */
+const askTwice = async (
+  { clients, settings, fleet, deps, signal }: Examination,
+  ids: readonly InstanceId[],
+): Promise<ReadonlyMap<InstanceId, HostResult>> => {
+  const ask = async (hosts: readonly InstanceId[]) => {
+    const replies = await checkHosts({ clients, settings, fleet }, hosts, deps.clock, signal);
+    return replies.map((reply) => [reply.instanceId, evaluateHost(fleet, reply)] as const);
+  };
+  const first = await ask(ids);
+  const slow = first.filter(([, { problems }]) => problems.some(({ id }) => id === 'ssm-delay'));
+  const second = await ask(slow.map(([id]) => id));
+  return new Map([...first, ...second.filter(([, { delayMs }]) => delayMs !== null)]);
+};

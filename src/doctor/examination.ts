@@ -1,0 +1,67 @@
+/** What the checks of one run share. */
+import type { GroupSetup } from '../adapters/aws/doctor/group-setup.ts';
+import type { Network } from '../adapters/aws/doctor/security-groups.ts';
+import type { FleetParts } from '../adapters/aws/sdk/clients.ts';
+import { byHand } from '../adapters/aws/sdk/failure.ts';
+import type { DoctorSettings } from '../config/doctor-settings.ts';
+import type { Fleet } from '../config/fleet.ts';
+import type { GroupColor, Instance, Inventory } from '../core/observation.ts';
+import { QuorateError } from '../loop/errors.ts';
+import type { Deps, Row } from '../loop/ports.ts';
+import { type Check, notChecked } from './report.ts';
+import type { ExerciseRequest, Trigger } from './request.ts';
+
+/** A deployed fleet, with the adapters that reach it. */
+export interface Patient extends FleetParts {
+  readonly deps: Deps;
+}
+
+export interface Doctor extends Patient {
+  readonly own: DoctorSettings;
+  /** Runs an exercise in the command function, so that it uses a role that acts in an emergency. @throws QuorateError */
+  readonly exercise: (request: ExerciseRequest, signal: AbortSignal) => Promise<readonly Check[]>;
+}
+
+export interface Examination extends Doctor {
+  readonly trigger: Trigger;
+  readonly row: Row;
+  readonly side: GroupColor;
+  /** The fleet with the group and cluster name of the active side. */
+  readonly active: Fleet;
+  readonly inventory: Inventory;
+  /** The active group's instances that are in service. */
+  readonly members: readonly Instance[];
+  readonly group: GroupSetup;
+  /** Read on first use, because only the fixes need it. Never rejects; `null`: it cannot be read. */
+  readonly network: () => Promise<Network | null>;
+  readonly signal: AbortSignal;
+}
+
+export const membersOf = ({ instances }: Inventory): readonly Instance[] =>
+  instances.filter(
+    ({ lifecycle, ec2State }) => lifecycle === 'InService' && ec2State === 'running',
+  );
+
+/** An AWS call that fails costs only the check that made it, which is then reported as not checked. */
+export const attempt = async (
+  id: string,
+  checks: Promise<readonly Check[]>,
+): Promise<readonly Check[]> => {
+  try {
+    return await checks;
+  } catch (error) {
+    if (!(error instanceof QuorateError)) throw error;
+    return [notChecked(id, byHand(error.message))];
+  }
+};
+
+/** Runs independent checks at the same time. Each key is the id under which an error is reported. */
+export const attemptAll = async (
+  checks: Readonly<Record<string, Promise<readonly Check[]>>>,
+): Promise<readonly Check[]> => {
+  const results = Object.entries(checks).map(async ([id, each]) => await attempt(id, each));
+  return (await Promise.all(results)).flat();
+};
+
+export const count = (number: number, noun: string): string =>
+  `${number} ${noun}${number === 1 ? '' : 's'}`;

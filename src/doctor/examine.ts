@@ -1,0 +1,125 @@
+/** One run of doctor for one fleet: reads what all checks need, and runs the checks of all capabilities at the same time. */
+import { readGroupSetup } from '../adapters/aws/doctor/group-setup.ts';
+import { readNetwork } from '../adapters/aws/doctor/security-groups.ts';
+import { readingOf, within } from '../adapters/aws/sdk/call.ts';
+import { byHand } from '../adapters/aws/sdk/failure.ts';
+import { fleetOn, noSuchSide } from '../config/fleet.ts';
+import { activeGroupState, INITIAL_STATE } from '../core/state.ts';
+import type { Row } from '../loop/ports.ts';
+import { checkDetect } from './detect.ts';
+import { checkEvict } from './evict.ts';
+import { attempt, type Doctor, type Examination, membersOf } from './examination.ts';
+import { checkFailover } from './failover.ts';
+import { incidentIn } from './incident.ts';
+import { checkNotify } from './notify.ts';
+import { checkReplace } from './replace.ts';
+import {
+  CAPABILITIES,
+  type CapabilityName,
+  type Check,
+  capabilityOf,
+  type DoctorReport,
+  failed,
+  notChecked,
+  verdictOf,
+} from './report.ts';
+import type { Trigger } from './request.ts';
+import { checkSessions } from './sessions.ts';
+
+/** Every call ends by then, so that a person has the result within 30 s. */
+const DEADLINE_MS = 25_000;
+
+/** The adapters have the short deadlines of a tick. A capability that met one is checked again, if it has the time. */
+const REPEAT_UNTIL_MS = 13_000;
+
+/** sdk/failure.ts ends the message about a throttled or lost call with these words. */
+const isTransient = ({ status, detail }: Check): boolean =>
+  status === 'not-checked' && detail.includes('ask again');
+
+type OfGroup = Exclude<CapabilityName, 'notify'>;
+
+const CHECKS: Readonly<Record<OfGroup, (examination: Examination) => Promise<readonly Check[]>>> = {
+  detect: checkDetect,
+  evict: checkEvict,
+  replace: checkReplace,
+  failover: checkFailover,
+  sessions: checkSessions,
+};
+
+/** @throws StoreUnavailable, StateUnreadable */
+export const examine = async (doctor: Doctor, trigger: Trigger): Promise<DoctorReport> => {
+  const { fleet, deps } = doctor;
+  const atMs = deps.clock.nowMs();
+  const signal = within(DEADLINE_MS);
+  const row = await deps.store.load(fleet.name, signal);
+  const incident = incidentIn(row.state, atMs);
+  let prepared: Promise<Examination | Check> | undefined;
+  const checksOf = async (name: CapabilityName): Promise<readonly Check[]> => {
+    if (name === 'notify') return await checkNotify(doctor, signal);
+    // The probers run during an incident anyway, and what they cannot reach may be its cause.
+    if (incident !== null && name !== 'detect') return [notChecked('incident', incident)];
+    prepared ??= prepare(doctor, { trigger, row, signal });
+    const examination = await prepared;
+    if (!('status' in examination)) return await CHECKS[name](examination);
+    prepared = undefined;
+    return [examination];
+  };
+  const patiently = async (name: CapabilityName): Promise<readonly Check[]> => {
+    const checks = await attempt(name, checksOf(name));
+    const mayRepeat = checks.some(isTransient) && deps.clock.nowMs() - atMs < REPEAT_UNTIL_MS;
+    return mayRepeat ? await attempt(name, checksOf(name)) : checks;
+  };
+  const names = trigger === 'dry-run' ? (['failover', 'sessions'] as const) : CAPABILITIES;
+  const capabilities = await Promise.all(
+    names.map(async (name) => capabilityOf(name, await patiently(name))),
+  );
+  return {
+    fleet: fleet.name,
+    atMs,
+    tookMs: deps.clock.nowMs() - atMs,
+    mode: fleet.policy.mode,
+    verdict: verdictOf(capabilities),
+    incident,
+    capabilities,
+  };
+};
+
+const GROUP_FIX = 'correct the group in the fleets file, then run npx quorate deploy';
+
+/** @returns a check instead if the active group cannot be read */
+const prepare = async (
+  doctor: Doctor,
+  run: { readonly trigger: Trigger; readonly row: Row; readonly signal: AbortSignal },
+): Promise<Examination | Check> => {
+  const { fleet, deps, clients, settings } = doctor;
+  const { row, signal } = run;
+  const state = row.state ?? INITIAL_STATE;
+  const side = state.active;
+  const active = fleetOn(fleet, side);
+  if (active === null) return failed('group', noSuchSide(fleet, side), GROUP_FIX);
+  const [inventory, group] = await Promise.all([
+    deps.inventory.read(side, signal, Object.keys(activeGroupState(state).nodes)),
+    readingOf(readGroupSetup(clients, active, signal)),
+  ]);
+  if (!inventory.ok) {
+    return inventory.isGone === true
+      ? failed('group', inventory.error, GROUP_FIX)
+      : notChecked('group', byHand(inventory.error));
+  }
+  if (!group.ok) return notChecked('group', byHand(group.error));
+  const members = membersOf(inventory.value);
+  let network: ReturnType<typeof readNetwork> | undefined;
+  return {
+    ...doctor,
+    ...run,
+    side,
+    active,
+    inventory: inventory.value,
+    members,
+    group: group.value,
+    network: async () => {
+      network ??= readNetwork({ fleet, settings, clients }, members, signal);
+      return await network;
+    },
+  };
+};

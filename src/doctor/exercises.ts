@@ -1,0 +1,69 @@
+/**
+ * The checks that make real calls with an acting role. They run in the command function, which finishes and cleans up
+ * even if its caller is interrupted.
+ */
+import * as v from 'valibot';
+import { trySchedule } from '../adapters/aws/actions/resumer.ts';
+import { terminateDryRun } from '../adapters/aws/doctor/termination.ts';
+import { AnswerUnusable } from '../adapters/aws/inventory/group.ts';
+import type { Result } from '../adapters/aws/sdk/act-result.ts';
+import { within } from '../adapters/aws/sdk/call.ts';
+import { byHand } from '../adapters/aws/sdk/failure.ts';
+import type { Inventory } from '../core/observation.ts';
+import { fleetIn, type Refusal, wrongRequest } from '../requests/reply.ts';
+import { attempt, membersOf, type Patient } from './examination.ts';
+import { incidentIn } from './incident.ts';
+import { type Check, failed, notChecked, passed } from './report.ts';
+import { ExerciseRequest } from './request.ts';
+import { exerciseVerification } from './verification.ts';
+
+/** Of each step: a read, the dry run, or the schedule. */
+const STEP_DEADLINE_MS = 5_000;
+
+export const answerExercise = async (
+  event: unknown,
+  patients: readonly (Patient & { readonly name: string })[],
+): Promise<{ readonly ok: true; readonly checks: readonly Check[] } | Refusal> => {
+  const parsed = v.safeParse(ExerciseRequest, event);
+  if (!parsed.success) return wrongRequest(parsed.issues);
+  const request = parsed.output;
+  const patient = fleetIn(patients, request.fleet);
+  if ('ok' in patient) return patient;
+  return { ok: true, checks: await attempt(request.exercise, exercise(patient, request)) };
+};
+
+const exercise = async (patient: Patient, request: ExerciseRequest): Promise<readonly Check[]> => {
+  const { fleet, deps } = patient;
+  const { state } = await deps.store.load(fleet.name, within(STEP_DEADLINE_MS));
+  const incident = incidentIn(state, deps.clock.nowMs());
+  if (incident !== null) return [notChecked('incident', incident)];
+  const side = state?.active ?? 'blue';
+  const inventory = await deps.inventory.read(side, within(STEP_DEADLINE_MS));
+  if (!inventory.ok) throw new AnswerUnusable(inventory.error);
+  if (request.exercise === 'verification')
+    return await exerciseVerification(patient, side, inventory.value, request.changesListener);
+  const [termination, schedule] = await Promise.all([
+    exerciseTermination(patient, inventory.value),
+    trySchedule(patient, deps.clock.nowMs(), STEP_DEADLINE_MS),
+  ]);
+  return [...termination, checkOf('schedule', 'resume schedule created and deleted', schedule)];
+};
+
+/** Shadow mode and missing tags are reported by other checks. */
+const exerciseTermination = async (
+  { fleet, clients }: Patient,
+  inventory: Inventory,
+): Promise<readonly Check[]> => {
+  const tagged = membersOf(inventory).filter((each) => each.tagged);
+  if (fleet.policy.mode !== 'act' || tagged.length === 0) return [];
+  const result = await terminateDryRun(clients.once.ec2, tagged, within(STEP_DEADLINE_MS));
+  return [checkOf('terminate', 'termination (DryRun)', result)];
+};
+
+const checkOf = (id: string, what: string, { outcome, detail }: Result): Check => {
+  if (outcome === 'done') return passed(id, what);
+  if (outcome !== 'failed') return notChecked(id, byHand(detail));
+  const fix =
+    "allow the call to the stack's roles: check their policies, the permissions boundary and service control policies";
+  return failed(id, detail, fix);
+};

@@ -1,0 +1,135 @@
+/** Fail over: traffic goes to the active group, the standby can launch, and the verification request passes the load balancer. */
+import { type GroupSetup, readGroupSetup } from '../adapters/aws/doctor/group-setup.ts';
+import { GroupGone } from '../adapters/aws/inventory/group.ts';
+import { byHand } from '../adapters/aws/sdk/failure.ts';
+import { type Fleet, fleetOn } from '../config/fleet.ts';
+import { oppositeGroup } from '../core/observation.ts';
+import { attemptAll, type Examination } from './examination.ts';
+import { aws, missingRules, quorate, quoted, REDEPLOY, tagBalancing } from './fixes.ts';
+import {
+  checkLaunch,
+  groupTagProblems,
+  suspensionProblems,
+  targetGroupTagProblems,
+} from './groups.ts';
+import { checkLastMove } from './last-move.ts';
+import { checkPermissions, failoverNeeds } from './permissions.ts';
+import { type Check, failed, notApplicable, notChecked, orPassed } from './report.ts';
+
+const NO_STANDBY =
+  'no standby is configured, so a lost cluster is rebuilt in place, without its sessions';
+
+export const checkFailover = async (examination: Examination): Promise<readonly Check[]> => {
+  const standby = fleetOn(examination.fleet, oppositeGroup(examination.side));
+  if (standby === null) return [notApplicable('standby', NO_STANDBY)];
+  return await attemptAll({
+    routing: checkRouting(examination),
+    standby: checkStandby(examination, standby),
+    'last-move': checkLastMove(examination),
+  });
+};
+
+const checkRouting = async (examination: Examination): Promise<readonly Check[]> => {
+  const { deps, side, group, signal } = examination;
+  const routing = await deps.move?.routing(signal);
+  if (routing?.ok !== true) {
+    const error = routing?.error ?? 'the fleet has no routing';
+    // Throttling and timeouts pass by themselves; every other error also blocks a failover.
+    return error.includes('asked again at the next tick')
+      ? [notChecked('routing', byHand(error))]
+      : [failed('routing', error, `correct the load balancer, or routing and ${REDEPLOY}`)];
+  }
+  const { stranded = [], isHalf } = routing.value;
+  if (routing.value.side !== side || isHalf === true) {
+    const targets = group.targetGroups.map(({ arn }) => arn).join(' or ');
+    const fix = `forward all traffic to ${targets || `group ${group.name}`} again, and let your infrastructure code ignore changes to it`;
+    return [failed('routing', `not all traffic goes to the active group ${group.name}`, fix)];
+  }
+  const detail = `${stranded.join(', ')} also forwards to the active group, but has no tag that lets Quorate switch it`;
+  const problems =
+    stranded.length === 0 ? [] : [failed('stranded', detail, tagBalancing(examination, stranded))];
+  return [
+    ...orPassed(problems, 'routing', `traffic goes to ${group.name}`),
+    ...(await attemptAll({ verification: checkVerification(examination) })),
+  ];
+};
+
+const checkVerification = async (examination: Examination): Promise<readonly Check[]> => {
+  const { fleet, exercise, trigger, signal, network } = examination;
+  const { routing, policy, name } = fleet;
+  // The other kinds of routing verify the nodes directly, which is what `detect` checks.
+  if (routing?.kind !== 'application' || policy.verifyBy !== 'balancer') return [];
+  const changesListener = trigger === 'person';
+  const checks = await exercise({ fleet: name, exercise: 'verification', changesListener }, signal);
+  const isUnanswered = ({ id }: Check): boolean => id === 'balancer-port';
+  const known = checks.some(isUnanswered) ? await network() : null;
+  const fix = known === null ? null : missingRules(examination, known, 'balancer', routing.port);
+  return checks.map((check) => (isUnanswered(check) ? { ...check, ...fix } : check));
+};
+
+const checkStandby = async (examination: Examination, fleet: Fleet): Promise<readonly Check[]> => {
+  const { clients, signal, group } = examination;
+  let standby: GroupSetup;
+  try {
+    standby = await readGroupSetup(clients, fleet, signal);
+  } catch (error) {
+    if (!(error instanceof GroupGone)) throw error;
+    const fix = `create it (npx quorate init --standby), or correct the fleets file and ${REDEPLOY}`;
+    return [failed('standby', `the standby group ${fleet.group} does not exist`, fix)];
+  }
+  const problems = [
+    ...groupTagProblems(examination, standby),
+    ...targetGroupTagProblems(examination, standby),
+    ...suspensionProblems(examination, standby),
+    ...capacityProblems(examination, standby),
+    ...retainedProblems(examination, standby),
+  ];
+  return [
+    ...orPassed(problems, 'standby', `size and tags of standby ${standby.name}`),
+    ...(await attemptAll({
+      launch: checkLaunch(examination, standby),
+      permissions: checkPermissions(
+        examination,
+        failoverNeeds(examination, [group.arn, standby.arn]),
+      ),
+    })),
+  ];
+};
+
+const capacityProblems = (examination: Examination, standby: GroupSetup): readonly Check[] => {
+  const { inventory, fleet, group } = examination;
+  const { name, max, targetGroups } = standby;
+  const resize = `autoscaling update-auto-scaling-group --auto-scaling-group-name ${quoted(name)} --max-size ${inventory.max}`;
+  const isUnattached =
+    fleet.routing?.kind !== 'classic' && group.targetGroups.length > 0 && targetGroups.length === 0;
+  return [
+    ...(max >= inventory.desired
+      ? []
+      : [
+          failed(
+            'standby-size',
+            `standby ${name} has a maximum size of ${max}, but needs ${inventory.desired}`,
+            { fix: "give it the active group's maximum", commands: [aws(examination, resize)] },
+          ),
+        ]),
+    ...(isUnattached
+      ? [
+          failed(
+            'standby-targets',
+            `standby ${name} has no target group`,
+            'attach a target group of its own for each one of the active group',
+          ),
+        ]
+      : []),
+  ];
+};
+
+const retainedProblems = (examination: Examination, { name }: GroupSetup): readonly Check[] =>
+  examination.row.state?.retained === undefined
+    ? []
+    : [
+        failed('retained', `standby ${name} still runs the members of the last failover`, {
+          fix: 'retire them when their sessions are no longer needed',
+          commands: [quorate(examination, 'retire --reason "free the standby"')],
+        }),
+      ];

@@ -1,0 +1,80 @@
+/** Fixes that several capabilities share. Each AWS CLI command names the region, because the reader's default may differ. */
+import type { Network, SecurityGroup } from '../adapters/aws/doctor/security-groups.ts';
+import { FLEET_TAG } from '../adapters/aws/inventory/group.ts';
+import type { Doctor, Examination } from './examination.ts';
+import type { Fix } from './report.ts';
+
+type Deployment = Pick<Doctor, 'own' | 'fleet'>;
+
+export const REDEPLOY = 'then run npx quorate deploy';
+
+export const quoted = (word: string): string =>
+  /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", String.raw`'\''`)}'`;
+
+export const aws = ({ own }: Pick<Doctor, 'own'>, command: string): string =>
+  `aws ${command} --region ${own.region}`;
+
+export const quorate = ({ own, fleet }: Deployment, command: string): string =>
+  `npx quorate ${command} --fleet ${fleet.name} --stage ${own.stage} --region ${own.region}`;
+
+const tagOf = ({ fleet }: Deployment): string => `Key=${FLEET_TAG},Value=${fleet.name}`;
+
+export const tagGroup = (deployment: Deployment, group: string): Fix => {
+  const tag = `ResourceId=${group},ResourceType=auto-scaling-group,${tagOf(deployment)},PropagateAtLaunch=true`;
+  return {
+    fix: 'tag the group, with propagation to new instances',
+    commands: [aws(deployment, `autoscaling create-or-update-tags --tags ${quoted(tag)}`)],
+  };
+};
+
+export const tagInstances = (deployment: Deployment, ids: readonly string[]): Fix => ({
+  fix: 'tag the instances',
+  commands: [
+    aws(deployment, `ec2 create-tags --resources ${ids.join(' ')} --tags ${tagOf(deployment)}`),
+  ],
+});
+
+export const tagBalancing = (deployment: Deployment, arns: readonly string[]): Fix => ({
+  fix: 'add the tag',
+  // AddTags takes one resource at a time.
+  commands: arns.map((arn) =>
+    aws(deployment, `elbv2 add-tags --resource-arns ${arn} --tags ${tagOf(deployment)}`),
+  ),
+});
+
+/** The rules that are missing between the probers and the nodes or the load balancer; `null`: no rule is missing. */
+export const missingRules = (
+  deployment: Pick<Doctor, 'own'>,
+  network: Network,
+  target: 'nodes' | 'balancer',
+  port: number,
+): Fix | null => {
+  const [from] = network.probers;
+  const [to] = network[target];
+  if (from === undefined || to === undefined) return null;
+  const rule = (direction: string, on: SecurityGroup, peer: SecurityGroup): string =>
+    aws(
+      deployment,
+      `ec2 authorize-security-group-${direction} --group-id ${on.id} --protocol tcp --port ${port} --source-group ${peer.id}`,
+    );
+  const isAdmitted = network[target].some((each) => each.admits(network.probers, port));
+  const mayLeave = network.probers.some((each) => each.reaches(network[target], port));
+  const commands = [
+    ...(isAdmitted ? [] : [rule('ingress', to, from)]),
+    ...(mayLeave ? [] : [rule('egress', from, to)]),
+  ];
+  return commands.length === 0
+    ? null
+    : { fix: `open port ${port} from the probers' security group to the ${target}`, commands };
+};
+
+export const openNodePort = async (examination: Examination, port: number): Promise<Fix> => {
+  const network = await examination.network();
+  if (network === null)
+    return { fix: `allow TCP port ${port} from the probers' security group to the nodes'` };
+  return (
+    missingRules(examination, network, 'nodes', port) ?? {
+      fix: `the security groups allow port ${port}: open it in the network ACLs of both subnets and in the host's firewall, and check the routes`,
+    }
+  );
+};

@@ -1,0 +1,65 @@
+/** Checks of an Auto Scaling group that the active group and the standby have in common. */
+import type { GroupSetup } from '../adapters/aws/doctor/group-setup.ts';
+import { findLaunchProblem } from '../adapters/aws/doctor/launch-template.ts';
+import { FLEET_TAG } from '../adapters/aws/inventory/group.ts';
+import { listed } from '../audit/part.ts';
+import type { Examination } from './examination.ts';
+import { aws, quoted, tagBalancing, tagGroup, tagInstances } from './fixes.ts';
+import { type Check, failed, passed } from './report.ts';
+
+const lacksTag = ({ fleet }: Examination): string => `no tag ${FLEET_TAG}=${fleet.name}`;
+
+export const groupTagProblems = (
+  examination: Examination,
+  { name, tag }: GroupSetup,
+): readonly Check[] => {
+  if (tag === 'propagated') return [];
+  const detail =
+    tag === 'missing'
+      ? `group ${name}: ${lacksTag(examination)}`
+      : `group ${name} does not pass the tag ${FLEET_TAG} on to new instances`;
+  return [failed('group-tag', detail, tagGroup(examination, name))];
+};
+
+export const instanceTagProblems = (examination: Examination): readonly Check[] => {
+  const ids = examination.members.filter(({ tagged }) => !tagged).map((each) => each.instanceId);
+  if (ids.length === 0) return [];
+  const detail = `${listed(ids)}: ${lacksTag(examination)}`;
+  return [failed('instance-tags', detail, tagInstances(examination, ids))];
+};
+
+export const targetGroupTagProblems = (
+  examination: Examination,
+  { targetGroups }: GroupSetup,
+): readonly Check[] => {
+  const untagged = targetGroups.filter(({ isTagged }) => !isTagged);
+  if (untagged.length === 0) return [];
+  const detail = `target group ${listed(untagged.map(({ name }) => name))}: ${lacksTag(examination)}`;
+  const arns = untagged.map(({ arn }) => arn);
+  return [failed('target-group-tags', detail, tagBalancing(examination, arns))];
+};
+
+/** Without these processes a terminated instance gets no successor, or its successor gets no traffic. */
+const NEEDED_PROCESSES: readonly string[] = ['Launch', 'Terminate', 'AddToLoadBalancer'];
+
+export const suspensionProblems = (
+  examination: Examination,
+  { name, suspended }: GroupSetup,
+): readonly Check[] => {
+  const processes = suspended.filter((each) => NEEDED_PROCESSES.includes(each));
+  if (processes.length === 0) return [];
+  const command = `autoscaling resume-processes --auto-scaling-group-name ${quoted(name)} --scaling-processes ${processes.join(' ')}`;
+  const fix = { fix: 'resume the processes', commands: [aws(examination, command)] };
+  return [failed('suspended', `group ${name} has ${processes.join(' and ')} suspended`, fix)];
+};
+
+/** @throws CallFailed */
+export const checkLaunch = async (
+  { clients, signal }: Examination,
+  group: GroupSetup,
+): Promise<readonly Check[]> => {
+  const problem = await findLaunchProblem(clients, group, signal);
+  if (problem === null) return [passed('launch', 'launch template and image exist')];
+  const fix = `point group ${group.name} to a launch template version that exists and has an available image`;
+  return [failed('launch', `group ${group.name} cannot launch: ${problem}`, fix)];
+};

@@ -1,0 +1,78 @@
+/** Evaluates what infra/documents/check-host.sh reports: whether kill and fence would pass their preconditions in time. */
+import type { HostReply } from '../adapters/aws/doctor/host-check.ts';
+import { readHostText } from '../audit/host-text.ts';
+import type { Fleet } from '../config/fleet.ts';
+import { seconds } from '../core/seconds.ts';
+import { REDEPLOY } from './fixes.ts';
+import { type Check, failed, notChecked } from './report.ts';
+
+/** Synchronised clocks differ by milliseconds. */
+const CLOCK_TOLERANCE_MS = 1_000;
+
+const CLOCK_FIX = 'synchronise the clock with the Amazon Time Sync Service (chrony)';
+export const AGENT_FIX =
+  'start amazon-ssm-agent on the host, attach AmazonSSMManagedInstanceCore to its role, and let it reach the SSM endpoints';
+
+/** The fix for each precondition that the script reports as `NAME=ok` or `NAME=reason`. */
+const PRECONDITIONS = {
+  tools: 'install coreutils, util-linux and iproute2 in the image',
+  identity: 'update the SSM agent, and do not copy its state or that of cloud-init into the image',
+  disk: 'free space in /run or /var/lib, and let root own the folder quorate there',
+  unit: `set member.service to the unit that runs the member, ${REDEPLOY}`,
+  process: `set member.port and member.service to those of the running member, ${REDEPLOY}`,
+  fence: 'install iproute2, and nftables or iptables, in the image',
+} as const;
+
+export interface HostResult {
+  /** Their details do not name the host. */
+  readonly problems: readonly Check[];
+  /** From sending the command until the script ran, by the host's clock; `null`: the host did not report it. */
+  readonly delayMs: number | null;
+}
+
+export const evaluateHost = (fleet: Fleet, reply: HostReply): HostResult => {
+  const { instanceId, output, status, sentAtMs } = reply;
+  const { settings, failure } = readHostText(instanceId, output);
+  if (settings['now'] === undefined) {
+    const problem =
+      output === ''
+        ? failed('agent', `did not run the SSM command in time (${status})`, AGENT_FIX)
+        : failed('script', failure ?? 'cannot run the script', PRECONDITIONS.tools);
+    return { problems: [problem], delayMs: null };
+  }
+  const problems = Object.entries(PRECONDITIONS).flatMap(([id, fix]) => {
+    const said = settings[id] ?? 'unknown';
+    if (said === 'ok') return [];
+    return said === 'unknown'
+      ? [notChecked(id, `could not complete the ${id} check`)]
+      : [failed(id, said.replace(/^(failed|refused): /, ''), fix)];
+  });
+  const hostNowMs = Number(settings['now']);
+  return {
+    problems: [...timingProblems(fleet, reply, hostNowMs), ...problems],
+    delayMs: hostNowMs - sentAtMs,
+  };
+};
+
+/** The script ran between the sending and the reply, so a time outside that span shows a wrong clock. */
+const timingProblems = (
+  { policy }: Fleet,
+  { sentAtMs, repliedAtMs }: HostReply,
+  hostNowMs: number,
+): readonly Check[] => {
+  if (!Number.isFinite(hostNowMs)) return [failed('clock', 'cannot read its clock', CLOCK_FIX)];
+  if (hostNowMs > repliedAtMs + CLOCK_TOLERANCE_MS) {
+    const detail = `clock is at least ${seconds(hostNowMs - repliedAtMs)} ahead, so commands expire early`;
+    return [failed('clock', detail, CLOCK_FIX)];
+  }
+  if (hostNowMs < sentAtMs - CLOCK_TOLERANCE_MS) {
+    const detail = `clock is at least ${seconds(sentAtMs - hostNowMs)} behind, so expired commands are accepted`;
+    return [failed('clock', detail, CLOCK_FIX)];
+  }
+  // The kill script checks its deadline again after it has collected evidence.
+  const neededMs = hostNowMs - sentAtMs + policy.captureMs;
+  if (neededMs <= policy.killDeadlineMs) return [];
+  const detail = `SSM delivered after ${seconds(hostNowMs - sentAtMs)}, too late for a kill that expires after ${seconds(policy.killDeadlineMs)}`;
+  const fix = `set policy.killDeadline to ${Math.ceil((2 * neededMs) / 1_000)}s, ${REDEPLOY}; or check the host's load and its route to ssmmessages`;
+  return [failed('ssm-delay', detail, fix)];
+};

@@ -1,0 +1,24 @@
+/** Decides whether an incident is in progress. During one, doctor sends no command to a host and exercises nothing. */
+import { NO_QUORUM_CONDITIONS } from '../core/incident.ts';
+import { activeGroupState, evictionsOf, type State } from '../core/state.ts';
+import { isStale } from '../report/status.ts';
+
+/**
+ * A cluster that is `Blind` or `Unknown` does not count, because that is what a mistake in the setup looks like. Neither
+ * does an evicted instance that is only draining.
+ *
+ * @returns a description, or `null` if there is none
+ */
+export const incidentIn = (state: State | null, nowMs: number): string | null => {
+  if (state === null) return null;
+  if (state.failover !== null) return 'a failover is in progress';
+  if (state.retirement !== null) return 'a replacement is in progress';
+  if (evictionsOf(state).some(({ evictedAtMs }) => evictedAtMs === null))
+    return 'an eviction is in progress';
+  if (isStale({ state, nowMs })) return null;
+  const { cluster } = activeGroupState(state);
+  if (NO_QUORUM_CONDITIONS.includes(cluster)) return `the cluster has no quorum (${cluster})`;
+  const { incident, summary } = state;
+  const isSick = incident?.endedMs === null && incident.members.some(({ fate }) => fate === 'sick');
+  return isSick || (summary?.suspects.length ?? 0) > 0 ? 'a member is unhealthy' : null;
+};

@@ -1,0 +1,131 @@
+/** IAM permissions of the acting roles, by IAM's policy simulator, for the calls that have no `DryRun`. */
+import { type Denial, type Need, simulate } from '../adapters/aws/doctor/simulation.ts';
+import { listenerOf } from '../config/balancer-arn.ts';
+import type { Examination } from './examination.ts';
+import { type Check, failed, notChecked, orPassed } from './report.ts';
+
+const SHADOW =
+  'shadow mode has no permission to act, so that is not checked: set mode: act and deploy';
+
+const arnOf = ({ own }: Examination, service: string, rest: string): string =>
+  `arn:aws:${service}:${own.region}:${own.account}:${rest}`;
+
+/** The policies do not tell instances apart, so one stands for all. */
+const instanceOf = (examination: Examination): readonly string[] =>
+  examination.members
+    .slice(0, 1)
+    .map(({ instanceId }) => arnOf(examination, 'ec2', `instance/${instanceId}`));
+
+const need = (service: string, actions: string, resources: readonly string[]): Need => ({
+  actions: actions.split(' ').map((action) => `${service}:${action}`),
+  resources,
+});
+
+export const evictionNeeds = (examination: Examination): readonly Need[] => {
+  const { settings, group } = examination;
+  const documents = ['kill-member', 'fence-peer', 'stop-member', 'ask-host'].map((name) =>
+    arnOf(examination, 'ssm', `document/${settings.documents}-${name}`),
+  );
+  const targetGroups = group.targetGroups.map(({ arn }) => arn);
+  return [
+    need('ssm', 'SendCommand', documents),
+    need('ssm', 'SendCommand', instanceOf(examination)),
+    need('elasticloadbalancing', 'DeregisterTargets RegisterTargets', targetGroups),
+  ];
+};
+
+export const replacementNeeds = (examination: Examination): readonly Need[] => {
+  const { group, settings } = examination;
+  const actions =
+    'TerminateInstanceInAutoScalingGroup EnterStandby ExitStandby SetDesiredCapacity SetInstanceHealth SuspendProcesses ResumeProcesses';
+  return [
+    need('autoscaling', actions, [group.arn]),
+    need('ec2', 'TerminateInstances', instanceOf(examination)),
+    { ...need('autoscaling', 'ResumeProcesses', [group.arn]), role: settings.resumer },
+  ];
+};
+
+/** @param groups the ARNs of both groups */
+export const failoverNeeds = (
+  examination: Examination,
+  groups: readonly string[],
+): readonly Need[] => {
+  const { fleet, settings } = examination;
+  const courier = arnOf(examination, 'lambda', `function:${settings.courier}`);
+  return [
+    need('autoscaling', 'UpdateAutoScalingGroup SuspendProcesses', groups),
+    ...routingNeeds(examination, groups),
+    ...(fleet.sessions === null ? [] : [need('lambda', 'InvokeFunction', [courier])]),
+  ];
+};
+
+const routingNeeds = ({ fleet }: Examination, groups: readonly string[]): readonly Need[] => {
+  const { routing } = fleet;
+  if (routing === null) return [];
+  switch (routing.kind) {
+    case 'application': {
+      const listener = listenerOf(routing.arn);
+      const action = listener === routing.arn ? 'ModifyListener' : 'ModifyRule';
+      return [
+        need('elasticloadbalancing', action, [routing.arn]),
+        need('elasticloadbalancing', 'CreateRule', [listener]),
+      ];
+    }
+    case 'network':
+      return [need('elasticloadbalancing', 'ModifyListener', [routing.arn])];
+    case 'classic':
+      return [need('autoscaling', 'AttachLoadBalancers DetachLoadBalancers', groups)];
+    case 'record':
+      return [
+        need('route53', 'ChangeResourceRecordSets', [
+          `arn:aws:route53:::hostedzone/${routing.zone}`,
+        ]),
+      ];
+  }
+};
+
+/** @throws CallFailed */
+export const checkPermissions = async (
+  { fleet, own, clients, signal }: Examination,
+  needs: readonly Need[],
+): Promise<readonly Check[]> => {
+  if (fleet.policy.mode !== 'act') return [notChecked('permissions', SHADOW)];
+  const simulation = { fleet: fleet.name, region: own.region, roles: own.actingRoles };
+  const denials = await simulate(clients, simulation, needs, signal);
+  const checks = [...Map.groupBy(denials, ({ by }) => by)].map(([by, same]) =>
+    checkOfDenials(by, same, own.stage),
+  );
+  return orPassed(checks, 'permissions', 'IAM permissions (simulated)');
+};
+
+export const checkOfDenials = (
+  by: Denial['by'],
+  denials: readonly Denial[],
+  stage: string,
+): Check => {
+  const unique = (texts: readonly string[]): string => [...new Set(texts)].join(', ');
+  const actions = unique(denials.map(({ action }) => action));
+  const roles = unique(denials.map(({ role }) => role.split('/').at(-1) ?? role));
+  const detail = `IAM denies ${actions} to ${roles} (simulated)`;
+  switch (by) {
+    case 'organization':
+      // The simulator is known to deny wrongly under such policies with conditions (aws/aws-sdk issue 102).
+      return notChecked(
+        'permissions',
+        `${detail} by a service control policy, which the simulator may evaluate wrongly: read the policy, or rehearse in this account`,
+      );
+    case 'boundary':
+      return failed('permissions', detail, `allow ${actions} in the permissions boundary`);
+    case 'deny': {
+      const policies =
+        unique(denials.flatMap((denial) => denial.policies)) || "the role's policies";
+      return failed('permissions', detail, `remove the Deny statement from ${policies}`);
+    }
+    case 'omission':
+      return failed(
+        'permissions',
+        detail,
+        `restore the role's inline policies; drift detection on stack quorate-${stage} shows what was changed`,
+      );
+  }
+};

@@ -1,0 +1,86 @@
+/** The last result of a fleet, which `status` shows, and the failures that were already notified. */
+import * as v from 'valibot';
+import type { DataOf } from '../core/observation.ts';
+import type { Advice, StateStore } from '../loop/ports.ts';
+import { parseJson } from '../text/parse-json.ts';
+import { CAPABILITY_LABELS, type Capability, type Check, DoctorReport } from './report.ts';
+
+const DoctorRecord = v.object({
+  report: DoctorReport,
+  notified: v.array(v.string()),
+  lastMoveAtMs: v.exactOptional(v.number()),
+});
+type DoctorRecord = DataOf<typeof DoctorRecord>;
+
+type Store = Pick<StateStore, 'notes'>;
+
+/** `null`: doctor has not run yet. @throws StoreUnavailable */
+export const readRecord = async (store: Store, fleet: string): Promise<DoctorRecord | null> => {
+  const text = await store.notes?.read(fleet, 'doctor');
+  const record = v.safeParse(DoctorRecord, parseJson(text ?? ''));
+  return record.success ? record.output : null;
+};
+
+interface Failure {
+  readonly key: string;
+  readonly capability: Capability['name'];
+  readonly check: Check;
+}
+
+/**
+ * Stores a report. A failure is notified again only after its check has passed in between.
+ *
+ * @param advise absent where a person reads the result; the next daily run then notifies what still fails
+ * @throws QuorateError
+ */
+export const record = async (
+  store: Store,
+  report: DoctorReport,
+  advise?: (advice: Advice) => Promise<void>,
+): Promise<void> => {
+  const before = await readRecord(store, report.fleet);
+  const known = before?.notified ?? [];
+  const lastMoveAtMs =
+    report.capabilities.flatMap(({ checks }) => checks).find(({ id }) => id === 'last-move')
+      ?.atMs ?? before?.lastMoveAtMs;
+  const failures = report.capabilities.flatMap(({ name, checks }) =>
+    checks
+      .filter(({ status }) => status === 'failed')
+      .map((check) => ({ key: `${name}/${check.id}`, capability: name, check })),
+  );
+  const kept = known.filter(
+    (key) => failures.some((each) => each.key === key) || isOpen(report, key),
+  );
+  const write = async (notified: readonly string[]): Promise<void> =>
+    await store.notes?.write(
+      report.fleet,
+      'doctor',
+      JSON.stringify({ report, notified, lastMoveAtMs }),
+    );
+  // The result is stored first, so that `status` shows it even if the notification fails.
+  await write(kept);
+  const fresh = failures.filter(({ key }) => !known.includes(key));
+  if (advise === undefined || fresh.length === 0) return;
+  await advise(adviceOf(report.fleet, fresh));
+  await write([...new Set([...kept, ...fresh.map(({ key }) => key)])]);
+};
+
+/** A failure may still exist if a part of its capability could not be checked. Shadow mode never checks permissions. */
+const isOpen = ({ capabilities, mode }: DoctorReport, key: string): boolean =>
+  capabilities
+    .filter(({ name }) => key.startsWith(`${name}/`))
+    .flatMap(({ checks }) => checks)
+    .filter(({ id }) => mode === 'act' || id !== 'permissions')
+    .some(({ status, isNotApplicable }) => status === 'not-checked' && isNotApplicable !== true);
+
+const adviceOf = (fleet: string, fresh: readonly Failure[]): Advice => {
+  const labels = new Set(fresh.map(({ capability }) => CAPABILITY_LABELS[capability]));
+  return {
+    subject: `${fleet}: Quorate could not ${[...labels].join(', ')} in an emergency`,
+    lines: fresh.flatMap(({ capability, check: { detail, fix, commands = [] } }) => [
+      `${CAPABILITY_LABELS[capability]}: ${detail}. Fix: ${fix}.`,
+      ...commands,
+    ]),
+    command: 'doctor',
+  };
+};

@@ -1,0 +1,108 @@
+/** The result of `quorate doctor`: single checks, grouped by the capability that depends on them. */
+import * as v from 'valibot';
+import type { DataOf } from '../core/observation.ts';
+import { Verdict, worstOf } from '../report/verdict.ts';
+
+export const CAPABILITIES = [
+  'detect',
+  'evict',
+  'replace',
+  'failover',
+  'sessions',
+  'notify',
+] as const;
+export type CapabilityName = (typeof CAPABILITIES)[number];
+
+export const CAPABILITY_LABELS: Readonly<Record<CapabilityName, string>> = {
+  detect: 'detect',
+  evict: 'evict',
+  replace: 'replace',
+  failover: 'fail over',
+  sessions: 'keep sessions',
+  notify: 'notify',
+};
+
+const Status = v.picklist(['ok', 'failed', 'not-checked']);
+export type Status = DataOf<typeof Status>;
+
+export const Check = v.object({
+  /** What was checked. The id is stable, and names no instance, so that a replaced instance does not notify again. */
+  id: v.string(),
+  status: Status,
+  detail: v.string(),
+  /** Present in every failed check. */
+  fix: v.exactOptional(v.string()),
+  /** Shell commands that apply the fix. */
+  commands: v.exactOptional(v.array(v.string())),
+  /** In the check `last-move`: when that was. */
+  atMs: v.exactOptional(v.number()),
+  /** The check was not run because the fleet is configured without the feature. This does not affect the verdict. */
+  isNotApplicable: v.exactOptional(v.literal(true)),
+});
+export type Check = DataOf<typeof Check>;
+
+const Capability = v.object({
+  name: v.picklist(CAPABILITIES),
+  status: Status,
+  checks: v.array(Check),
+});
+export type Capability = DataOf<typeof Capability>;
+
+export const DoctorReport = v.object({
+  fleet: v.string(),
+  atMs: v.number(),
+  tookMs: v.number(),
+  mode: v.string(),
+  verdict: Verdict,
+  /** The incident that limited the run to passive checks; `null`: there was none. */
+  incident: v.nullable(v.string()),
+  capabilities: v.array(Capability),
+});
+export type DoctorReport = DataOf<typeof DoctorReport>;
+
+export interface Fix {
+  readonly fix: string;
+  readonly commands?: readonly string[];
+}
+
+export const passed = (id: string, detail: string): Check => ({ id, status: 'ok', detail });
+
+export const failed = (id: string, detail: string, fix: Fix | string): Check => ({
+  id,
+  status: 'failed',
+  detail,
+  ...(typeof fix === 'string' ? { fix } : fix),
+});
+
+export const notChecked = (id: string, detail: string): Check => ({
+  id,
+  status: 'not-checked',
+  detail,
+});
+
+export const notApplicable = (id: string, detail: string): Check => ({
+  ...notChecked(id, detail),
+  isNotApplicable: true,
+});
+
+/** The problems, or one passed check if there are none. */
+export const orPassed = (
+  problems: readonly Check[],
+  id: string,
+  detail: string,
+): readonly Check[] => (problems.length > 0 ? problems : [passed(id, detail)]);
+
+/** A capability is OK only if every one of its checks ran and passed. */
+export const capabilityOf = (name: CapabilityName, checks: readonly Check[]): Capability => {
+  if (checks.some(({ status }) => status === 'failed')) return { name, status: 'failed', checks };
+  const isProven = checks.length > 0 && checks.every(({ status }) => status === 'ok');
+  return { name, status: isProven ? 'ok' : 'not-checked', checks };
+};
+
+export const verdictOf = (capabilities: readonly Capability[]): Verdict =>
+  worstOf(capabilities.flatMap(({ checks }) => checks.map(verdictOfCheck)));
+
+const verdictOfCheck = ({ status, isNotApplicable }: Check): Verdict => {
+  if (status === 'failed') return 'unhealthy';
+  return status === 'ok' || isNotApplicable === true ? 'fine' : 'unknown';
+};

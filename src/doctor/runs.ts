@@ -1,0 +1,55 @@
+/** The two ways into the doctor function: a request for one fleet, and the daily run over all of them. */
+import * as v from 'valibot';
+import { readingOf } from '../adapters/aws/sdk/call.ts';
+import { QuorateError } from '../loop/errors.ts';
+import { fleetIn, type Refusal, storeRefusal, wrongRequest } from '../requests/reply.ts';
+import type { Doctor } from './examination.ts';
+import { examine } from './examine.ts';
+import { incidentIn } from './incident.ts';
+import { record } from './record.ts';
+import type { DoctorReport } from './report.ts';
+import { DoctorRequest } from './request.ts';
+
+type Named = Doctor & { readonly name: string };
+
+export const answerDoctor = async (
+  event: unknown,
+  doctors: readonly Named[],
+): Promise<{ readonly ok: true; readonly report: DoctorReport } | Refusal> => {
+  const parsed = v.safeParse(DoctorRequest, event);
+  if (!parsed.success) return wrongRequest(parsed.issues);
+  const { fleet, trigger } = parsed.output;
+  const doctor = fleetIn(doctors, fleet);
+  if ('ok' in doctor) return doctor;
+  try {
+    const report = await examine(doctor, trigger);
+    // A partial result must not replace a complete one. The caller gets the report even if it cannot be stored.
+    if (trigger !== 'dry-run' && report.incident === null)
+      await readingOf(record(doctor.deps.store, report));
+    return { ok: true, report };
+  } catch (error) {
+    return storeRefusal(error);
+  }
+};
+
+/** One fleet after the other, so that doctor never takes more than one of the command function's two executions. */
+export const runDaily = async (doctors: readonly Named[]): Promise<readonly string[]> => {
+  const results: string[] = [];
+  for (const doctor of doctors) {
+    const result = await runDailyFor(doctor).catch((error: unknown) => {
+      if (error instanceof QuorateError) return error.message;
+      throw error;
+    });
+    results.push(`${doctor.name}: ${result}`);
+  }
+  return results;
+};
+
+const runDailyFor = async (doctor: Doctor): Promise<string> => {
+  const { store, reporter, clock } = doctor.deps;
+  const incident = incidentIn((await store.load(doctor.fleet.name)).state, clock.nowMs());
+  if (incident !== null) return `skipped, because ${incident}`;
+  const report = await examine(doctor, 'daily');
+  if (report.incident === null) await record(store, report, reporter.advise);
+  return report.verdict;
+};

@@ -1,0 +1,82 @@
+/** Keep sessions: from inside the VPC, the courier reaches its row, a member and the bucket, and finds the named maps. */
+import { byHand } from '../adapters/aws/sdk/failure.ts';
+import { describeMapSize, describeWrongMapNames } from '../core/map-sizes.ts';
+import type { ReplicationCheck } from '../core/replication-check.ts';
+import type { Examination } from './examination.ts';
+import { aws, missingRules, quoted, REDEPLOY } from './fixes.ts';
+import { type Check, type Fix, failed, notApplicable, notChecked, passed } from './report.ts';
+
+const NO_MAPS = 'no session maps are configured, so a failover logs every user out';
+
+export const checkSessions = async (examination: Examination): Promise<readonly Check[]> => {
+  const { deps, side, members } = examination;
+  if (deps.checkReplication === undefined) return [notApplicable('maps', NO_MAPS)];
+  const reply = await deps.checkReplication(side, members);
+  if (!reply.ok) return [notChecked('courier', byHand(reply.error))];
+  const { row, bucket } = reply.value;
+  return [
+    row.ok
+      ? passed('table', 'state table reached')
+      : failed(
+          'table',
+          `session replication cannot reach DynamoDB: ${withoutRetry(row.error)}`,
+          await openService(examination, 'dynamodb'),
+        ),
+    ...(bucket?.ok === true ? [passed('bucket', 'snapshot bucket listed')] : []),
+    ...(bucket?.ok === false ? [await bucketFailure(examination, bucket.error)] : []),
+    await checkMaps(examination, reply.value),
+  ];
+};
+
+/** A timeout here means a missing route, so the usual promise of another try is left out. */
+const withoutRetry = (error: string): string => error.replace(': asked again at the next tick', '');
+
+const bucketFailure = async (examination: Examination, error: string): Promise<Check> => {
+  const fix = /NoSuchBucket|AccessDenied/.test(error)
+    ? `set sessions.vault.bucket to a bucket of this region whose policy admits the courier's role, ${REDEPLOY}`
+    : await openService(examination, 's3');
+  return failed('bucket', `the snapshot bucket cannot be listed: ${withoutRetry(error)}`, fix);
+};
+
+const checkMaps = async (
+  examination: Examination,
+  { member, maps }: ReplicationCheck,
+): Promise<Check> => {
+  const { active, members, network } = examination;
+  if (members.length === 0) return notChecked('member', 'the group has no instance in service');
+  if (!member.ok) {
+    const known = await network();
+    const fix =
+      (known && missingRules(examination, known, 'nodes', active.member.port)) ??
+      `set the cluster name to that of the members (now ${active.member.cluster}), ${REDEPLOY}`;
+    return failed('member', `session replication reaches no member: ${member.error}`, fix);
+  }
+  if (!maps.ok) return notChecked('maps', maps.error);
+  const wrong = describeWrongMapNames(maps.value);
+  if (wrong !== null)
+    return failed('maps', wrong, `set sessions.maps to the maps that hold sessions, ${REDEPLOY}`);
+  const named = maps.value.filter(({ isNamed }) => isNamed);
+  const sizes = `map ${named.map(describeMapSize).join(', ')}`;
+  // Hazelcast creates a map at its first use, so on an idle cluster a wrong name looks like a right one.
+  return named.some(({ size }) => size !== null && size > 0)
+    ? passed('maps', sizes)
+    : notChecked('maps', `${sizes}, so the name is unproven: log in once, and run doctor again`);
+};
+
+const openService = async (examination: Examination, service: 'dynamodb' | 's3'): Promise<Fix> => {
+  const name = `com.amazonaws.${examination.own.region}.${service}`;
+  const endpoint = `give the probers' subnets a gateway endpoint for ${name}, or a NAT gateway`;
+  const network = await examination.network();
+  const [group] = network?.probers ?? [];
+  const prefixList = network?.prefixLists.get(name);
+  if (group === undefined || prefixList === undefined)
+    return { fix: `${endpoint}, and allow TCP port 443 out of their security group` };
+  if (network?.probers.some((each) => each.reachesService(prefixList))) return { fix: endpoint };
+  const ports = { IpProtocol: 'tcp', FromPort: 443, ToPort: 443 };
+  const permissions = JSON.stringify([{ ...ports, PrefixListIds: [{ PrefixListId: prefixList }] }]);
+  const command = `ec2 authorize-security-group-egress --group-id ${group.id} --ip-permissions ${quoted(permissions)}`;
+  return {
+    fix: `allow TCP port 443 out of the probers' security group; if that is not enough, ${endpoint}`,
+    commands: [aws(examination, command)],
+  };
+};

@@ -1,0 +1,104 @@
+/** Sends the verification request of a failover through the load balancer, but to the active group. */
+import { within } from '../adapters/aws/sdk/call.ts';
+import { byHand } from '../adapters/aws/sdk/failure.ts';
+import type { GroupColor, Inventory, Preview } from '../core/observation.ts';
+import type { Patient } from './examination.ts';
+import { REDEPLOY } from './fixes.ts';
+import { type Check, failed, notChecked, passed } from './report.ts';
+
+const CALL_DEADLINE_MS = 5_000;
+/** A cold prober may miss the first request. A new listener rule takes seconds to reach the load balancer's nodes. */
+const TRIES = { withoutRule: 3, withRule: 6 } as const;
+const BETWEEN_TRIES_MS = 1_000;
+const DELETE_TRIES = 3;
+
+export const exerciseVerification = async (
+  patient: Patient,
+  side: GroupColor,
+  { balancerAddresses }: Inventory,
+  changesListener: boolean,
+): Promise<readonly Check[]> => {
+  const { fleet, deps } = patient;
+  if (balancerAddresses === null)
+    return [notChecked('verification', 'the load balancer could not be read: ask again')];
+  const send = async (hasRule: boolean): Promise<Check> =>
+    await sendRequests(patient, { balancerAddresses, hasRule });
+  if (!changesListener || fleet.policy.mode !== 'act') return [await send(false)];
+  const rule = await deps.actuator.perform(
+    { kind: 'preview', side },
+    side,
+    within(CALL_DEADLINE_MS),
+  );
+  const request = await send(rule.outcome === 'done');
+  // A creation whose reply was lost may have happened, so the rule is looked for in any case.
+  const leftover = await deleteRule(patient, side);
+  if (rule.outcome === 'done') return [request, ...leftover];
+  const fix = "allow the call to the stack's roles, and keep the listener below its quota of rules";
+  const problem =
+    rule.outcome === 'failed'
+      ? failed('rule', `the verification rule cannot be created: ${rule.detail}`, fix)
+      : notChecked('rule', byHand(rule.detail));
+  return [problem, request, ...leftover];
+};
+
+interface Route {
+  readonly balancerAddresses: readonly string[];
+  readonly hasRule: boolean;
+}
+
+const sendRequests = async ({ fleet, deps }: Patient, route: Route): Promise<Check> => {
+  const { balancerAddresses, hasRule } = route;
+  const deadlineMs = fleet.policy.probeDeadlineMs;
+  const request = { fleet: fleet.name, balancerAddresses, deadlineMs };
+  for (let left: number = hasRule ? TRIES.withRule : TRIES.withoutRule; ; left -= 1) {
+    const previews = await Promise.all(
+      deps.observers.map(async (each) => await each.preview(request, within(CALL_DEADLINE_MS))),
+    );
+    const isOver = left === 1 || hasPassed(previews);
+    if (isOver) return checkOfRequests(fleet, route, previews);
+    await deps.clock.sleep(BETWEEN_TRIES_MS);
+  }
+};
+
+const hasPassed = (previews: readonly Preview[]): boolean =>
+  previews.some(({ answer }) => answer === 'ok') &&
+  previews.every(({ answer }) => answer !== 'wrong');
+
+const checkOfRequests = (
+  fleet: Patient['fleet'],
+  { hasRule }: Route,
+  previews: readonly Preview[],
+): Check => {
+  if (hasPassed(previews)) {
+    const rule = hasRule ? 'rule created and deleted' : 'without its rule';
+    return passed('verification', `verification request passes the load balancer (${rule})`);
+  }
+  const worst = previews.find(({ answer }) => answer === 'wrong') ?? previews[0];
+  const detail = `the verification request fails: ${worst?.detail}`;
+  if (previews.every(({ answer }) => answer === 'silent'))
+    return failed('balancer-port', detail, 'let the probers reach the load balancer');
+  const isBehindRule =
+    fleet.routing?.kind === 'application' && /:listener-rule\//.test(fleet.routing.arn);
+  // Without Quorate's own rule, the listener may have sent the request to another application.
+  if (isBehindRule && !hasRule)
+    return notChecked('verification', `${detail}; only doctor run by hand adds the rule for it`);
+  const fix = `set application.path to a page that answers through the listener, ${REDEPLOY}`;
+  return failed('verification', detail, fix);
+};
+
+/** A failover that began meanwhile has pointed the rule to the other group, and deletes it itself. */
+const deleteRule = async ({ deps }: Patient, side: GroupColor): Promise<readonly Check[]> => {
+  let reason = '';
+  for (let left = DELETE_TRIES; left > 0; left -= 1) {
+    const routing = await deps.move?.routing(within(CALL_DEADLINE_MS));
+    if (routing?.ok === true && ![side, null].includes(routing.value.preview)) return [];
+    const act = { kind: 'endPreview', side } as const;
+    const { outcome, detail } = await deps.actuator.perform(act, side, within(CALL_DEADLINE_MS));
+    if (outcome === 'done') return [];
+    reason = byHand(detail);
+    await deps.clock.sleep(BETWEEN_TRIES_MS);
+  }
+  const fix =
+    "allow the call to the stack's roles and run doctor again, or delete the listener rule that has Quorate's header";
+  return [failed('rule', `the verification rule was not deleted: ${reason}`, fix)];
+};

@@ -1,0 +1,104 @@
+/** The packaged doctor at the lab's AWS, with its deployed roles. The scenario `doctor-finds-mistakes` adds real members and load. */
+import { createServer, type Server } from 'node:http';
+import { ModifyListenerCommand } from '@aws-sdk/client-elastic-load-balancing-v2';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { PLAN, ZONES } from '../../lab/parts.ts';
+import { failuresIn, IN_AWS, playRound, type Site } from '../../lab/scenarios/mistakes.ts';
+import type { DoctorReport } from '../../src/doctor/report.ts';
+import { skipWithoutMoto, until } from './cloud-bench.ts';
+import { loopbackOf } from './ladder-hosts.ts';
+import { PREFIX } from './packaged-bench.ts';
+import { type PackagedFleet, startPackagedFleet } from './packaged-fleet.ts';
+
+describe.skipIf(skipWithoutMoto)('doctor', { timeout: 180_000 }, () => {
+  let fleet: PackagedFleet;
+  let site: Site;
+  let balancers: readonly Server[] = [];
+
+  /** On a busy machine an AWS call may miss its deadline, which leaves a check open and is no result. */
+  const examine = async (trigger = 'person'): Promise<DoctorReport> =>
+    await until(async () => {
+      const { report } = (await fleet.invoke('doctor', { fleet: 'api', trigger })) as {
+        report?: DoctorReport;
+      };
+      const checks = report?.capabilities.flatMap((each) => each.checks) ?? [];
+      const isOpen = checks.some((each) => each.status === 'not-checked' && !each.isNotApplicable);
+      return !isOpen && report;
+    });
+  const keysOf = (report: DoctorReport) => failuresIn(report).map(({ key }) => key);
+  const actionsSince = (from: number) => fleet.changes(from).map(({ action }) => action);
+
+  beforeAll(async () => {
+    fleet = await startPackagedFleet((text, port) =>
+      text
+        .replace(`'${PLAN.listener}' }`, `'${PLAN.listener}', port: ${port} }`)
+        // Members that a busy machine slows down are no incident here.
+        .replace('tickEvery: 500ms', 'tickEvery: 2s\n      probeDeadline: 1500ms'),
+    );
+    const { bench, world, hosts } = fleet;
+    site = { region: { ...bench }, world, prefix: PREFIX, folder: bench.logFolder };
+    balancers = ZONES.map((zone) =>
+      createServer((_, response) => response.end()).listen(
+        hosts.port,
+        loopbackOf(PLAN.balancer(zone)),
+      ),
+    );
+    await fleet.whole();
+  }, 240_000);
+  afterAll(async () => {
+    for (const server of balancers) server.close();
+    await fleet?.stop();
+  });
+
+  it('names each mistake in AWS, and none once its fixes are applied', async () => {
+    for (const mistakes of IN_AWS) expect(await playRound(site, mistakes, examine)).toEqual([]);
+
+    const from = fleet.bench.journal.find().length;
+    const report = await examine();
+    expect(report.capabilities.map(({ name, status }) => `${name} ${status}`)).toEqual([
+      'detect ok',
+      'evict ok',
+      'replace ok',
+      'failover ok',
+      'sessions not-checked',
+      'notify ok',
+    ]);
+    expect(report.verdict).toBe('fine');
+    expect(actionsSince(from)).toEqual(
+      expect.arrayContaining(['CreateRule', 'DeleteRule', 'CreateSchedule', 'DeleteSchedule']),
+    );
+    expect(fleet.bench.rules().filter(({ priority }) => priority !== null)).toEqual([]);
+    expect(fleet.bench.oneOffs.size).toBe(0);
+    expect(fleet.members()).toHaveLength(3);
+  });
+
+  it('notifies a new failure once, changes no listener when nobody runs it, and is shown by status', async () => {
+    const [host = ''] = fleet.members();
+    const mails = () => fleet.bench.mails.filter(({ subject }) => subject.includes('could not'));
+    const from = fleet.bench.journal.find().length;
+    const daily = async () =>
+      await until(
+        async () => String(await fleet.invoke('doctor', { awake: 'daily' })) === 'api: unhealthy',
+      );
+    fleet.hosts.withoutAgent.add(host);
+    await daily();
+    await daily();
+    fleet.hosts.withoutAgent.delete(host);
+
+    expect(mails().filter(({ text }) => text.includes(`${host}: no SSM agent`))).toHaveLength(1);
+    expect(actionsSince(from)).not.toContain('CreateRule');
+    expect((await fleet.quorate('status')).stdout).toMatch(/^doctor .* FAILED: evict/m);
+  });
+
+  it('names a listener that was set back to the empty group', async () => {
+    const { aws, world } = fleet;
+    const DefaultActions = [
+      { Type: 'forward' as const, TargetGroupArn: world.standby?.targetGroupArn },
+    ];
+    await aws.elb.send(
+      new ModifyListenerCommand({ ListenerArn: world.listenerArn, DefaultActions }),
+    );
+
+    expect(keysOf(await examine('dry-run'))).toEqual(['failover/routing']);
+  });
+});
