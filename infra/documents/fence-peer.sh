@@ -146,7 +146,7 @@ connections() { # inode
 # The member's network namespace: a container may have its own. That of its unit's main process, and, where a container
 # engine stands between, every other one that is connected to the peer.
 find_namespaces() {
-  main=$(systemctl show -p MainPID "$SSM_Service" 2>/dev/null) || main=
+  main=$(timeout 3 systemctl show -p MainPID "$SSM_Service" 2>/dev/null) || main=
   main=${main#MainPID=}
   {
     is_number "$main" && [ "$main" -gt 1 ] && stat -Lc %i "/proc/$main/ns/net" 2>/dev/null || echo "$here"

@@ -49,14 +49,13 @@ block() { # inode, way
       [ -n "$(list_route "$1")" ] || in_namespace "$1" ip route add prohibit "$address/32" $mark 2>/dev/null
       ;;
     nft)
-      # One transaction, and the same table however often it runs.
-      in_namespace "$1" nft -f - 2>/dev/null <<RULES
-add table ip $(nft_table)
-delete table ip $(nft_table)
-add table ip $(nft_table)
-add chain ip $(nft_table) output { type filter hook output priority -1; }
-add rule ip $(nft_table) output ip daddr $address ip protocol tcp reject with tcp reset
-RULES
+      # One transaction, and the same table however often it runs. The rules go through a pipe, because bash before 5.1 writes a
+      # here-document to /tmp, which may be full.
+      table="ip $(nft_table)"
+      printf '%s\n' "add table $table" "delete table $table" "add table $table" \
+        "add chain $table output { type filter hook output priority -1; }" \
+        "add rule $table output ip daddr $address ip protocol tcp reject with tcp reset" |
+        in_namespace "$1" nft -f - 2>/dev/null
       ;;
     # In OUTPUT only: a rule in INPUT would swallow the resets that this one sends to the local socket.
     iptables) iptables_rule "$1" -C || iptables_rule "$1" -I ;;

@@ -22,9 +22,15 @@ finish() { # exit code, last line
   exit "$1"
 }
 
-now_ms() { date +%s%3N; }
-
 is_number() { case $1 in '' | *[!0-9]*) return 1 ;; *) [ "${#1}" -le 15 ] ;; esac; }
+
+# Seconds and nanoseconds are read apart, because only GNU's date takes a width for %N. That of uutils 0.8 (Ubuntu 26.04) ignores
+# the width, and that of BusyBox may not know %N at all.
+now_ms() {
+  set -- $(date '+%s %N') 0
+  is_number "$2" || set -- "$1" 0
+  echo $(($1 * 1000 + 10#$2 / 1000000))
+}
 
 # The document's patterns have said so already; an agent may be old, and a document may be edited.
 require_numbers() { # names of parameters
@@ -70,7 +76,12 @@ writable_folder() {
   for folder in "$@"; do
     # A name of its own: two runs that met here must not send each other to different folders and locks.
     probe=$folder/.probe.$BASHPID
-    if own_folder "$folder" 2>/dev/null && : 2>/dev/null >"$probe" && rm "$probe"; then
+    own_folder "$folder" 2>/dev/null || continue
+    # The probe has content, because a full disk still takes empty files.
+    (echo >"$probe") 2>/dev/null
+    written=$?
+    rm -f "$probe" 2>/dev/null
+    if [ "$written" = 0 ]; then
       echo "$folder"
       return 0
     fi

@@ -16,7 +16,8 @@ find_processes() {
 # Older versions of systemd let a service name any process its main one (sd_notify): it counts if it is in the unit's
 # control group. Of that, the last part is compared: systemctl may escape the slices before it.
 main_process() {
-  unit=$(systemctl show -p MainPID -p ControlGroup "$SSM_Service" 2>/dev/null) || return 0
+  # On a host that is short of memory systemd may not answer, and systemctl would wait 25 s for it: longer than an order is valid.
+  unit=$(timeout 3 systemctl show -p MainPID -p ControlGroup "$SSM_Service" 2>/dev/null) || return 0
   main_pid=${unit##*MainPID=}
   main_pid=${main_pid%%$'\n'*}
   is_number "$main_pid" && [ "$main_pid" -gt 1 ] || return 0
