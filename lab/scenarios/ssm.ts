@@ -136,17 +136,18 @@ const fenceHalfApplied: Scenario = {
   title: 'The master hangs, and one peer fails to fence it',
   story:
     'The master hangs on a host that runs no commands, and the fence command fails on one of its two peers. All peers or none must ' +
-    'fence a master, because a member that still sees the old master rejects the new one and the cluster splits. The first peer has ' +
-    'already claimed mastership, so Quorate retries on the second.',
+    'fence a master, because a member that still sees the old master rejects the new one and the cluster splits. The other peer has ' +
+    'already dropped the master, so Quorate retries on the one that failed.',
   strikes: 'master',
   disturb: async (stage, { victim, peers }) => {
     stage.region.ssm.hold(victim.instanceId);
-    const last = peers.at(-1);
-    if (last === undefined) return;
-    const end = failFences(stage, last.instanceId);
+    // The first peer fails, because SSM by default sends a command to no further host after an error.
+    const [first] = peers;
+    if (first === undefined) return;
+    const end = failFences(stage, first.instanceId);
     // Once: a host that never can is not begun with.
     soon(async () => {
-      while (!isFenceFailed(stage, last.instanceId)) await sleep(LOOK_EVERY_MS);
+      while (!isFenceFailed(stage, first.instanceId)) await sleep(LOOK_EVERY_MS);
       end();
     });
     await Promise.resolve();

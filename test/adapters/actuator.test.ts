@@ -27,6 +27,7 @@ describe('kill', () => {
         DocumentName: 'quorate-kill-member',
         InstanceIds: [A],
         TimeoutSeconds: 30,
+        MaxErrors: '100%',
         Comment: 'quorate shop kill 7',
         Parameters: {
           InstanceId: [A],
@@ -90,6 +91,7 @@ describe('ask', () => {
         DocumentName: 'quorate-ask-host',
         InstanceIds: [A],
         TimeoutSeconds: 30,
+        MaxErrors: '100%',
         Comment: 'quorate shop ask',
         Parameters: { InstanceId: [A], Service: ['shop.service'] },
       },

@@ -56,22 +56,43 @@ describe.skipIf(skipWithoutMoto)('Run Command in the lab', () => {
   const send = async (
     Parameters: Record<string, string[]>,
     InstanceIds: readonly string[] = [ids[0]!],
+    MaxErrors?: string,
   ): Promise<string> => {
     const request = new SendCommandCommand({
       DocumentName: 'say',
       InstanceIds: [...InstanceIds],
       Parameters,
       TimeoutSeconds: 30,
+      MaxErrors,
     });
     return (await aws.ssm.send(request)).Command!.CommandId!;
   };
   const get = async (CommandId: string, InstanceId = ids[0]!) =>
     await aws.ssm.send(new GetCommandInvocationCommand({ CommandId, InstanceId }));
-  const ended = async (id: string): Promise<GetCommandInvocationCommandOutput> =>
+  const ended = async (id: string, host = ids[0]!): Promise<GetCommandInvocationCommandOutput> =>
     await until(async () => {
-      const seen = await get(id).catch(() => null);
+      const seen = await get(id, host).catch(() => null);
       return seen && !['Pending', 'InProgress', 'Delayed'].includes(seen.Status!) && seen;
     });
+
+  it('sends to no further host after an error, unless MaxErrors allows it', async () => {
+    const mend = bench.ssm.fail(ids[0]!, 'say');
+    const stopped = await ended(await send({ word: ['x'] }, ids), ids[2]);
+    const continued = await ended(await send({ word: ['x'] }, ids, '100%'), ids[2]);
+    mend();
+    expect(stopped).toMatchObject({ Status: 'Cancelled', StatusDetails: 'Terminated' });
+    expect(continued).toMatchObject({ Status: 'Success' });
+  });
+
+  it('sends to further hosts only after the first has acknowledged the command', async () => {
+    const release = bench.ssm.hold(ids[0]!, 'say');
+    const shared = await send({ word: ['x'] }, ids);
+    await ended(await send({ word: ['x'] }, [ids[1]!]), ids[1]);
+    const waiting = await get(shared, ids[1]);
+    release();
+    expect(waiting).toMatchObject({ Status: 'Pending' });
+    expect(await ended(shared, ids[1])).toMatchObject({ Status: 'Success' });
+  });
 
   it('does not know a new command at once, then runs it inside the host', async () => {
     const { settings } = bench.ssm;
@@ -157,7 +178,7 @@ describe.skipIf(skipWithoutMoto)('Run Command in the lab', () => {
   it('runs one command on several hosts, each with its own end', async () => {
     const release = bench.ssm.hold(ids[1]!, 'say');
     const mend = bench.ssm.fail(ids[2]!, 'say');
-    const id = await send({ word: ['many'] }, ids);
+    const id = await send({ word: ['many'] }, ids, '100%');
     const all = await until(async () => {
       const invocations = await listed(id);
       return (

@@ -13,8 +13,9 @@ import {
 import { reply } from '../gateway/wire.ts';
 import { newCommandId } from './ssm.ts';
 import { agentHandlers, type SsmApiParts } from './ssm-agents-api.ts';
-import type { Invocation } from './ssm-command.ts';
+import type { Invocation, Order } from './ssm-command.ts';
 import { checkValues, scriptsOf } from './ssm-document.ts';
+import { errorsAllowedOf } from './ssm-rate-control.ts';
 
 const TIMEOUT_S_DEFAULT = 3600;
 
@@ -27,14 +28,12 @@ export const ssmHandlers = (parts: SsmApiParts): Handlers => {
     const ids = readIds(call.parameters);
     const values = checkValues(document, record(call.parameters, 'Parameters'));
     for (const id of ids) checkInstance(id);
-    const timeoutS = optionalNumber(call.parameters, 'TimeoutSeconds') ?? TIMEOUT_S_DEFAULT;
-    if (timeoutS < 30) throw new AwsError('ValidationException', 'TimeoutSeconds: at least 30.');
+    const limits = readLimits(call.parameters, ids.length);
     const commandId = newCommandId();
     const comment = optionalText(call.parameters, 'Comment') ?? '';
     const scripts = scriptsOf(document, values, agent());
     for (const instanceId of ids) {
-      const deliveryMs = timeoutS * 1000;
-      ssm.send({ commandId, instanceId, document: name, comment, scripts, deliveryMs });
+      ssm.send({ commandId, instanceId, document: name, comment, scripts, ...limits });
     }
     const Command = {
       CommandId: commandId,
@@ -45,7 +44,7 @@ export const ssmHandlers = (parts: SsmApiParts): Handlers => {
       Status: 'Pending',
       StatusDetails: 'Pending',
       RequestedDateTime: Date.now() / 1000,
-      TimeoutSeconds: timeoutS,
+      TimeoutSeconds: limits.deliveryMs / 1000,
       TargetCount: ids.length,
     };
     return reply(call, { Command });
@@ -100,6 +99,16 @@ export const ssmHandlers = (parts: SsmApiParts): Handlers => {
       ...agentHandlers(parts)['ssm'],
     },
   };
+};
+
+const readLimits = (
+  parameters: Parameters,
+  hosts: number,
+): Pick<Order, 'deliveryMs' | 'errorsAllowed'> => {
+  const timeoutS = optionalNumber(parameters, 'TimeoutSeconds') ?? TIMEOUT_S_DEFAULT;
+  if (timeoutS < 30) throw new AwsError('ValidationException', 'TimeoutSeconds: at least 30.');
+  const errorsAllowed = errorsAllowedOf(optionalText(parameters, 'MaxErrors'), hosts);
+  return { deliveryMs: timeoutS * 1000, errorsAllowed };
 };
 
 const readIds = (parameters: Parameters): readonly string[] => {

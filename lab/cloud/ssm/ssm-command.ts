@@ -43,4 +43,6 @@ export interface Order {
   readonly scripts: readonly SsmScript[];
   /** After this long without delivery it never runs. */
   readonly deliveryMs: number;
+  /** With more failures on the other hosts of its command it never runs either. */
+  readonly errorsAllowed: number;
 }

@@ -2,6 +2,7 @@
 import type { Hypervisor } from '../../parts.ts';
 import type { CommandState, Invocation, Order, SsmSettings } from './ssm-command.ts';
 import type { SsmScript } from './ssm-document.ts';
+import { earlierWavesOf, errorsIn } from './ssm-rate-control.ts';
 
 /** `GetCommandInvocation` cuts longer output. */
 const STDOUT_LENGTH_MAX = 24_000;
@@ -15,16 +16,22 @@ export interface ExecutionParts {
   readonly sleep: (ms: number) => Promise<unknown>;
   readonly isReachable: (invocation: Invocation) => boolean;
   readonly isFailing: (invocation: Invocation) => boolean;
+  /** The invocations of a command, in the order of its hosts. */
+  readonly invocationsOf: (commandId: string) => readonly Invocation[];
 }
 
 type Execution = (order: Order, invocation: Invocation) => Promise<void>;
 
 export const createExecution = (parts: ExecutionParts): Execution => {
-  const { hypervisor, settings, sleep, isReachable, isFailing } = parts;
-  const deliver = async (invocation: Invocation, deliveryMs: number): Promise<boolean> => {
+  const { hypervisor, settings, sleep, isReachable, isFailing, invocationsOf } = parts;
+  /** @returns whether the condition came about before the command was cancelled or its delivery timed out */
+  const waitFor = async (
+    invocation: Invocation,
+    deliveryMs: number,
+    condition: () => boolean,
+  ): Promise<boolean> => {
     const until = invocation.requestedAtMs + deliveryMs;
-    await sleep(settings.dispatchMs);
-    while (!isReachable(invocation)) {
+    while (!condition()) {
       if (invocation.abort.signal.aborted) return false;
       if (Date.now() >= until) {
         finish(invocation, 'TimedOut', 'DeliveryTimedOut');
@@ -33,6 +40,21 @@ export const createExecution = (parts: ExecutionParts): Execution => {
       await sleep(RETRY_MS);
     }
     return !invocation.abort.signal.aborted;
+  };
+  const deliver = async (order: Order, invocation: Invocation): Promise<boolean> => {
+    const { commandId, deliveryMs, errorsAllowed } = order;
+    const earlier = earlierWavesOf(invocation, invocationsOf(commandId));
+    if (earlier.length > 0) {
+      const areDelivered = (): boolean => earlier.every(({ state }) => state !== 'Pending');
+      if (!(await waitFor(invocation, deliveryMs, areDelivered))) return false;
+      // AWS publishes no figure, so an acknowledgement is taken to travel as long as a result.
+      await sleep(settings.reportMs);
+    }
+    await sleep(settings.dispatchMs);
+    if (!(await waitFor(invocation, deliveryMs, () => isReachable(invocation)))) return false;
+    if (errorsIn(invocationsOf(commandId)) <= errorsAllowed) return true;
+    finish(invocation, 'Cancelled', 'Terminated');
+    return false;
   };
   const runStep = async (invocation: Invocation, step: SsmScript): Promise<'ok' | 'timeout'> => {
     const timeout = AbortSignal.timeout(step.timeoutMs);
@@ -51,8 +73,8 @@ export const createExecution = (parts: ExecutionParts): Execution => {
       return 'timeout';
     }
   };
-  return async ({ scripts, deliveryMs }, invocation) => {
-    if (!(await deliver(invocation, deliveryMs))) return;
+  return async (order, invocation) => {
+    if (!(await deliver(order, invocation))) return;
     invocation.state = 'InProgress';
     invocation.details = 'InProgress';
     invocation.startedAtMs = Date.now();
@@ -60,7 +82,7 @@ export const createExecution = (parts: ExecutionParts): Execution => {
     const result = { ...invocation, exitCode: 0 };
     const fails = isFailing(invocation);
     if (fails) Object.assign(result, { exitCode: 1, stdout: 'failed by the lab\n' });
-    for (const step of fails ? [] : scripts) {
+    for (const step of fails ? [] : order.scripts) {
       if ((await runStep(result, step)) === 'timeout') {
         if (!invocation.abort.signal.aborted) finish(invocation, 'TimedOut', 'ExecutionTimedOut');
         return;

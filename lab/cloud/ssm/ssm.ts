@@ -43,6 +43,7 @@ export const createSsm = ({ hypervisor, settings, sleep }: SsmParts): Ssm => {
     settings,
     sleep,
     isReachable,
+    invocationsOf: (id) => [...invocations.values()].filter(({ commandId }) => commandId === id),
     isFailing: ({ instanceId, document }) => failing.has(instanceId, document),
   });
   return {

@@ -396,6 +396,11 @@ const peersOf = (tick: Tick, { instanceId, address }: Target): Peers => {
     unreachable: hosts.filter(
       (id) => !isTagged(id) || tick.nodes.some((node) => node.instanceId === id && node.hostSilent),
     ),
+    areAgentsOnline: hosts.every(
+      (id) =>
+        inventory.ok &&
+        inventory.value.instances.some((each) => each.instanceId === id && each.agentOnline),
+    ),
     unknownMembers: [...new Set(views.flat())].filter((each) => each !== address && !own.has(each)),
   };
 };

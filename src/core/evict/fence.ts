@@ -44,6 +44,8 @@ export interface Peers {
   readonly master: InstanceId | null;
   /** Peers whose host cannot run SSM commands, or whose instance is not tagged. */
   readonly unreachable: readonly InstanceId[];
+  /** SSM has just reported the agent of every peer as online, so it will accept a command for each of them. */
+  readonly areAgentsOnline?: boolean;
   /** Members that the peers list but that cannot apply a fence: unhealthy, not probed, or in another group. */
   readonly unknownMembers: readonly Address[];
 }
@@ -104,14 +106,24 @@ export const beginFence = (
 /**
  * Splits the hosts into SSM commands. The required peers get a command of their own, because SSM rejects a whole
  * command if it does not know one of its hosts.
+ *
+ * SSM delivers a command to one host first, and to more only after that host has acknowledged it. So the peers of a
+ * master get one command each, unless SSM might reject one of them: a shared command then keeps the fence from being
+ * half applied.
  */
-export const commandBatchesOf = ({
-  hosts,
-  isMaster,
-}: Fence): readonly (readonly InstanceId[])[] => {
+export const commandBatchesOf = (
+  { hosts, isMaster }: Fence,
+  areAgentsOnline = false,
+): readonly (readonly InstanceId[])[] => {
   const ids = hosts.map(({ instanceId }) => instanceId);
+  if (isMaster && areAgentsOnline && ids.length <= SEPARATE_COMMANDS_MAX) {
+    return ids.map((id) => [id]);
+  }
   return isMaster ? inBatches(ids) : [ids.slice(0, 1), ...inBatches(ids.slice(1))];
 };
+
+/** SSM accepts only a few commands per second, so separate commands would be no faster for more hosts. */
+const SEPARATE_COMMANDS_MAX = 6;
 
 /** SSM's limit on the number of instances in one command. */
 const COMMAND_HOSTS_MAX = 50;

@@ -374,7 +374,9 @@ const withFence = (step: EvictionProgress, context: EvictionContext): EvictionPr
   if (why !== null)
     return { ...step, eviction: withStepOutcome(eviction, 'fence', 'skipped', why) };
   const fence = beginFence(eviction, context);
-  const acts = commandBatchesOf(fence).map((hosts) => fenceAct(fence, hosts, nowMs, seats));
+  const acts = commandBatchesOf(fence, peers.areAgentsOnline).map((hosts) =>
+    fenceAct(fence, hosts, nowMs, seats),
+  );
   return { ...step, eviction, fence, acts: [...step.acts, ...acts] };
 };
 

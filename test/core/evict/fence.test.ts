@@ -119,7 +119,8 @@ describe('the fence by peers', () => {
 
   it('asks all others at once when the victim is the master', () => {
     expect(wordsOf(play(vanishing(1, 14), [1, 15])).slice(2)).toEqual([
-      '11 fence i-2 i-3',
+      '11 fence i-2',
+      '11 fence i-3',
       '15 replace',
     ]);
   });
@@ -127,7 +128,8 @@ describe('the fence by peers', () => {
   it('is completed, not undone, once a peer has dropped the master', () => {
     const half = play(vanishing(1, 99), [1, 22], { answers: { ...ALL, 'i-3': REFUSED } });
     expect(wordsOf(half).slice(2)).toEqual([
-      '11 fence i-2 i-3',
+      '11 fence i-2',
+      '11 fence i-3',
       '16 fence i-3',
       // The ladder goes on meanwhile.
       '18 replace',
@@ -142,7 +144,8 @@ describe('the fence by peers', () => {
   it('is undone everywhere while no peer has dropped the master', () => {
     const allRefused = { 'i-2': REFUSED, 'i-3': REFUSED };
     expect(wordsOf(play(vanishing(1, 99), [1, 17], { answers: allRefused })).slice(2)).toEqual([
-      '11 fence i-2 i-3',
+      '11 fence i-2',
+      '11 fence i-3',
       '15 lift i-2',
       '15 lift i-3',
       '17 replace',
@@ -264,6 +267,11 @@ it('is asked of no more hosts at once than SSM takes', () => {
     commandBatchesOf({ ...fence, isMaster }).map(({ length }) => length);
   expect(sizes(true)).toEqual([50, 50, 20]);
   expect(sizes(false)).toEqual([1, 50, 50, 19]);
+  const ofMaster = (count: number, areAgentsOnline: boolean) =>
+    commandBatchesOf({ ...fence, hosts: hosts.slice(0, count), isMaster: true }, areAgentsOnline);
+  expect(ofMaster(4, true).map(({ length }) => length)).toEqual([1, 1, 1, 1]);
+  expect(ofMaster(4, false)).toHaveLength(1);
+  expect(ofMaster(20, true)).toHaveLength(1);
 });
 
 it('is about every address that EC2 gives the victim, as long as no other instance has it', () => {

@@ -36,6 +36,8 @@ export const orderByHand = async (
     DocumentName: document,
     InstanceIds: [...hosts],
     TimeoutSeconds: DELIVERY_S,
+    // By default SSM sends to no further host after one has failed.
+    MaxErrors: '100%',
     Comment: comment,
     Parameters: Object.fromEntries(
       Object.entries(parameters).map(([name, value]) => [name, [`${value}`]]),

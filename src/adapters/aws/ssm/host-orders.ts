@@ -60,6 +60,8 @@ const send = async (
     DocumentName: `${settings.documents}-${document}`,
     InstanceIds: [...hosts],
     TimeoutSeconds: DELIVERY_TIMEOUT_S,
+    // By default SSM sends to no further host after one has failed, which would leave half a fence.
+    MaxErrors: '100%',
     Comment: ['quorate', fleet.name, ...words].join(' ').slice(0, 100),
     Parameters: Object.fromEntries(
       Object.entries(values).map(([name, value]) => [name, [`${value}`]]),
