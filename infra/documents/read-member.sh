@@ -16,28 +16,48 @@ properties='hazelcast\.(max\.no\.heartbeat\.seconds|shutdownhook\.(policy|enable
 
 tell_host() {
   echo "refuses=$(can_refuse)"
-  timeout 3 systemctl show -p TimeoutStopUSec "$SSM_Service" 2>/dev/null | grep -E '^TimeoutStopUSec=[a-z0-9 ]+$'
+  timeout 3 systemctl show -p LoadState -p ActiveState -p TimeoutStopUSec "$SSM_Service" 2>/dev/null |
+    grep -E '^(LoadState|ActiveState|TimeoutStopUSec)=[a-z0-9 -]+$' || echo LoadState=unknown
   sed -nE 's/^MemTotal: +([0-9]+) kB/memory=\1k/p' /proc/meminfo
 }
 
 # ---------------------------------------------------------------------------------------------------- the JVM
 
-# One option a line: those of the environment first, as the JVM takes them.
+# The options that the JVM took, one a line; of two, the later one counts. The JVM lists them in its counters, but cuts that list at
+# 1,024 characters (PerfMaxStringConstLength).
 options_of() { # pid
-  tr '\0' '\n' <"/proc/$1/environ" | sed -nE 's/^(JAVA_TOOL|JDK_JAVA)_OPTIONS=//p' | tr -s ' ' '\n'
-  tr '\0' '\n' <"/proc/$1/cmdline"
+  if counters=$(counters_of "$1") && taken=$(text_in "$counters" java.rt.vmArgs) && [ "${#taken}" -lt 1024 ]; then
+    printf '%s\n' "$taken" | tr ' ' '\n'
+    return
+  fi
+  options_in "$1" JAVA_TOOL_OPTIONS
+  # The launcher reads this variable since Java 9.
+  case $java in 1.*) ;; *) options_in "$1" JDK_JAVA_OPTIONS ;; esac
+  # What follows the main class, the archive or the module is an argument of the application.
+  tr '\n\0' ' \n' <"/proc/$1/cmdline" | awk '
+    NR == 1 || is_value { is_value = 0; next }
+    /^(-cp|-classpath|-p|--(class-path|module-path|upgrade-module-path|add-(modules|exports|opens|reads)|limit-modules|patch-module|enable-native-access|source))$/ { is_value = 1; next }
+    !/^[-@]/ || /^--module=/ { exit }
+    { print }'
+  options_in "$1" _JAVA_OPTIONS
+}
+
+options_in() { # pid, name of an environment variable
+  tr '\0' '\n' <"/proc/$1/environ" | sed -n "s/^$2=//p" | tr -s ' \t' '\n'
 }
 
 tell_jvm() { # pid
   program=$(readlink "/proc/$1/exe")
   home=/proc/$1/root${program%/bin/*}
-  cat "$home/release" "$home/../release" 2>/dev/null | sed -nE 's/^JAVA_VERSION="([0-9._]+).*/java=\1/p' | head -n 1
+  java=$(cat "$home/release" "$home/../release" 2>/dev/null | sed -nE 's/^JAVA_VERSION="([0-9._]+).*/\1/p' | head -n 1)
+  [ -z "$java" ] || echo "java=$java"
   options_of "$1" | sed -nE '
     s/^-Xmx([0-9]+[kKmMgGtT]?)$/MaxHeapSize=\1/p
     s/^-XX:((MaxMetaspaceSize|MaxPermSize|MaxHeapSize|MaxRAMPercentage)=[0-9.]+[kKmMgGtT]?)$/\1/p
     s/^-XX:\+((ExitOn|CrashOn|HeapDumpOn)OutOfMemoryError)$/\1=yes/p
     s/^-XX:-((ExitOn|CrashOn|HeapDumpOn)OutOfMemoryError)$/\1=no/p
-    s/^-XX:OnOutOfMemoryError=.*/OnOutOfMemoryError=yes/p
+    s/^-XX:OnOutOfMemoryError=["\x27]?(\/usr)?(\/bin\/)?kill( .*)?$/OnOutOfMemoryError=yes/p
+    s/^-XX:OnOutOfMemoryError=.*/OnOutOfMemoryError=other/p
     s/^(@|-XX:Flags=|-XX:VMOptionsFile=).*/options=elsewhere/p'
   options_of "$1" | sed -n 's/^-D//p' | grep -xE "$properties=[A-Za-z0-9]+"
   counters=$(counters_of "$1") && used=$(number_in "$counters" sun.gc.metaspace.used) && echo "metaspace=$((used / 1024))k"
@@ -67,13 +87,16 @@ request() { # flags, length, kind
   number 4 0xffffffff
 }
 
+# Reads exactly so many bytes. The head of uutils 0.0.30 reads ahead, and would swallow the next frame.
+receive() { timeout 3 dd bs="$1" count=1 iflag=fullblock <&3 2>/dev/null; }
+
 # Sets `size` and `is_last`.
 next_frame() {
-  set -- $(timeout 3 head -c 6 <&3 | od -An -v -tu1)
+  set -- $(receive 6 | od -An -v -tu1)
   [ $# -eq 6 ] && size=$(($1 + ($2 << 8) + ($3 << 16) + ($4 << 24) - 6)) && is_last=$(($6 & 32))
 }
 
-content() { timeout 3 head -c "$size" <&3; }
+content() { [ "$size" = 0 ] || receive "$size"; }
 
 configuration_of_member() { # address
   exec 3<>"/dev/tcp/$1/$SSM_Port" || return 1
@@ -102,20 +125,39 @@ configuration_of_member() { # address
 
 # Of a configuration in XML, one element a line.
 settings_in() {
-  sed 's/</\n</g' | awk '
+  tr '\r\n' '  ' | sed 's/</\n</g' | awk '
     function value() { text = $0; sub(/^[^>]*>[ \t\r]*/, "", text); sub(/[ \t\r]+$/, "", text); return word(text) }
     function word(text) { return text ~ /^[A-Za-z0-9._:*-]+$/ && length(text) < 80 ? text : "?" }
-    function attribute(name) { return match($0, name "=\"[^\"]*\"") ? word(substr($0, RSTART + length(name) + 2, RLENGTH - length(name) - 3)) : "" }
+    function quoted(name) {
+      return match($0, "[ \t]" name "=(\"[^\"]*\"|\047[^\047]*\047)") ? substr($0, RSTART + length(name) + 3, RLENGTH - length(name) - 4) : ""
+    }
+    function attribute(name) { return quoted(name) == "" ? "" : word(quoted(name)) }
+    # A name may have any character, so it is percent-encoded. One with a placeholder is not known.
+    function encoded(name,    at, letter, all) {
+      if (name == "" || length(name) > 200 || name ~ /[$][{]/) return "?"
+      for (at = 1; at <= length(name); at++) {
+        letter = substr(name, at, 1)
+        all = all (letter ~ /[A-Za-z0-9._:*\/-]/ ? letter : sprintf("%%%02X", code[letter]))
+      }
+      return all
+    }
+    BEGIN { for (n = 1; n < 256; n++) code[sprintf("%c", n)] = n }
     /^<!--/ { is_comment = 1 }
     is_comment { if (/-->/) is_comment = 0; next }
     /^<property name=/ { print attribute("name") "=" value() }
     /^<partition-group / { print "zones=" (attribute("enabled") == "true" ? attribute("group-type") : "no") }
     /^<rest-api / { print "rest=" attribute("enabled") }
-    /^<map name=/ { map = attribute("name"); copies = 1; spare = 0; merge = "" }
+    /^<import / { print "imports=yes" }
+    /^<(split-brain-protection|quorum)[ \t]/ { rule = quoted("name"); is_on[rule] = attribute("enabled") != "false" }
+    /^<(minimum-cluster-size|quorum-size)>/ && least[rule] != "?" { least[rule] = value() }
+    /^<(quorum-)?function-class-name>/ { least[rule] = "?" }
+    /^<(split-brain-protection|quorum)-ref>/ { value(); is_used[text] = 1 }
+    /^<map[ \t]/ { map = encoded(quoted("name")); copies = 1; spare = 0; merge = "" }
     /^<backup-count>/ { copies = value() }
     /^<async-backup-count>/ { spare = value() }
-    /^<merge-policy/ { merge = value(); sub(/.*\./, "", merge) }
-    /^<\/map>/ && map != "" { print "map=" map " " copies " " spare " " merge; map = "" }'
+    /^<merge-policy[ >]/ { merge = value(); sub(/.*\./, "", merge) }
+    /^<\/map>|^<map[ \t][^>]*\/>/ && map != "" { print "map=" map " " copies " " spare " " merge; map = "" }
+    END { for (rule in is_used) if (is_on[rule]) print "protection=" encoded(rule) " " (rule in least ? least[rule] : 2) }'
 }
 
 tell_member() { # pid
@@ -132,8 +174,8 @@ tell_member() { # pid
     [ -n "$told" ] || return 0
     echo configuration=file
   fi
-  echo "$told" | grep -xE "($properties|zones|rest)=.*"
-  # Last: SSM keeps 2,500 characters, and of many maps some may be missing.
+  echo "$told" | grep -xE "($properties|zones|rest|imports|protection)=.*"
+  # The maps come last, because SSM cuts long output. The reader knows by the missing `done` that some are not listed.
   echo "$told" | grep '^map='
 }
 

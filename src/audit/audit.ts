@@ -9,22 +9,29 @@ export interface AuditReport extends Judgement {
   readonly fleet: string;
   readonly verdict: Verdict;
   readonly unread: readonly Unread[];
+  /** Without the group nothing that was read is about this fleet, and findings and worst cases mean nothing. */
+  readonly isGroupRead: boolean;
 }
 
 export const auditOf = (facts: Facts): AuditReport => {
   const { unread, ...settings } = settingsOf(facts);
   const judgement = judge(settings);
-  const found = judgement.findings.length > 0 ? 'unhealthy' : 'fine';
-  // Without the group nothing that was read is about this fleet.
-  const verdict = facts.group.ok ? found : 'unknown';
-  return { fleet: facts.fleet.name, verdict, ...judgement, unread };
+  const isGroupRead = facts.group.ok;
+  const withoutFindings = !isGroupRead || hasGaps(unread) ? 'unknown' : 'fine';
+  const verdict = isGroupRead && judgement.findings.length > 0 ? 'unhealthy' : withoutFindings;
+  return { fleet: facts.fleet.name, verdict, ...judgement, unread, isGroupRead };
 };
+
+/** Whether something that exists could not be read. */
+export const hasGaps = (unread: readonly Unread[]): boolean =>
+  unread.some(({ isYetToCome }) => isYetToCome !== true);
 
 /** @param span writes ms */
 export const costWords = (
-  { seconds, until, sessions, when }: Cost,
+  { seconds, until, sessions, effect, when }: Cost,
   span: (ms: number) => string,
 ): string => {
+  if (effect !== undefined) return `when ${when}, ${effect}`;
   if (sessions !== undefined) return `${Math.round(sessions * 100)} % of the sessions when ${when}`;
   const longer = seconds == null ? null : span(seconds * 1000);
   if (until === 'whole') {

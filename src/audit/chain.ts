@@ -46,6 +46,8 @@ export interface Chain {
   readonly mergesWrites: boolean;
   /** A member that is stopped moves its data away first. */
   readonly stopsGracefully: boolean;
+  /** Split-brain protection rejects operations while the cluster has fewer members; 0: there is none. */
+  readonly protectedMembers: number;
 
   // The JVM.
   readonly limitsMetaspace: boolean;
@@ -58,6 +60,8 @@ export interface Chain {
   readonly hasAgents: boolean;
   /** The member's process can be found on its host, and killed. */
   readonly showsProcess: boolean;
+  /** `member.service` is the systemd unit that runs the member. */
+  readonly hasUnit: boolean;
   /** The host has a way to refuse a peer. */
   readonly canRefuse: boolean;
   /** systemd's `TimeoutStopSec`: how long a member that hangs outlives the order to stop. */
@@ -93,7 +97,7 @@ export interface Check {
   readonly successes: number;
 }
 
-/** What is not read counts as well set, so that it costs nothing and no finding rests on a guess. */
+/** What is not read costs nothing, so that no finding rests on a guess. The report lists it, and its verdict is then never `fine`. */
 export const WELL_SET: Chain = {
   members: 3,
   zoneMembers: 1,
@@ -113,11 +117,13 @@ export const WELL_SET: Chain = {
   spreadsCopies: true,
   mergesWrites: true,
   stopsGracefully: true,
+  protectedMembers: 0,
   limitsMetaspace: true,
   endsOutOfMemory: true,
   heapDumpS: 0,
   hasAgents: true,
   showsProcess: true,
+  hasUnit: true,
   canRefuse: true,
   // systemd's default (systemd-system.conf(5), DefaultTimeoutStopSec).
   stopS: 90,

@@ -3,7 +3,7 @@ import * as v from 'valibot';
 import { seconds } from '../core/seconds.ts';
 import type { Advice } from '../loop/ports.ts';
 import { parseJson } from '../text/parse-json.ts';
-import { type AuditReport, auditOf, costWords } from './audit.ts';
+import { type AuditReport, auditOf, costWords, hasGaps } from './audit.ts';
 import type { Sources } from './facts.ts';
 import type { Finding } from './judge.ts';
 import { readFacts } from './read.ts';
@@ -18,13 +18,13 @@ export const auditDaily = async (
 ): Promise<string> => {
   const { name } = sources.fleet;
   const report = auditOf(await readFacts(sources));
-  if (report.verdict === 'unknown') return `${name}: the group could not be read`;
+  if (!report.isGroupRead) return `${name}: the group could not be read`;
   const { notes } = sources.store;
   const known = await knownOf(sources);
   const fresh = report.findings.filter((finding) => !known.includes(finding.name));
   if (fresh.length > 0) await advise(adviceOf(report, fresh));
   // What could not be read today may stand as it was.
-  const kept = report.unread.some(({ isYetToCome }) => isYetToCome !== true) ? known : [];
+  const kept = hasGaps(report.unread) ? known : [];
   const names = new Set([...kept, ...report.findings.map((finding) => finding.name)]);
   await notes?.write(name, 'audit', JSON.stringify([...names]));
   return `${name}: ${report.findings.length} findings, ${fresh.length} of them new`;

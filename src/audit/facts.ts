@@ -75,6 +75,12 @@ export interface HostFacts {
   /** Names of those that Hazelcast's own configuration has: it goes before the JVM's flags. */
   readonly configured: readonly string[];
   readonly maps: readonly MapFacts[];
+  /** Some map may have a configuration that is not among `maps`: the output was cut, or an entry could not be read. */
+  readonly hasUnreadMaps: boolean;
+  /** The split-brain protection rules that are enabled and in use. */
+  readonly protections: readonly ProtectionFacts[];
+  /** The output ends before the member's settings do, so a missing setting says nothing. */
+  readonly isCutShort: boolean;
   /** Why the member's process was not found; `null`: it was. */
   readonly failure: string | null;
 }
@@ -83,6 +89,12 @@ export interface MapFacts {
   readonly name: string;
   readonly backups: number;
   readonly mergePolicy: string;
+}
+
+export interface ProtectionFacts {
+  readonly name: string;
+  /** Its `minimum-cluster-size`; `null`: a placeholder or a function of the application decides. */
+  readonly members: number | null;
 }
 
 /** What Quorate itself remembers and is. */

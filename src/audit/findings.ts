@@ -13,6 +13,8 @@ export interface Rule {
   readonly of: keyof Chain;
   /** What is right here; the same as it is where nothing is wrong. Without it: that it holds. */
   readonly right?: (chain: Chain) => Partial<Chain>;
+  /** The cost of a setting that the worst cases do not model. */
+  readonly effect?: { readonly effect: string; readonly when: string };
   readonly remedy: string | ((right: Chain, names: Names) => string);
   /** Of the JVM. */
   readonly flags?: (names: Names) => readonly string[];
@@ -49,6 +51,10 @@ const quicker = (check: Check): Check => ({
   failures: Math.min(check.failures, CHECK.failures),
   successes: Math.min(check.successes, CHECK.successes),
 });
+
+/** A remedy covers every resource with the problem, or the next audit would report the same finding for another one. */
+const above = (limit: number, values: Readonly<Record<string, number>>): readonly string[] =>
+  Object.entries(values).flatMap(([name, value]) => (value > limit ? [name] : []));
 
 const setAttributes = (arn: string, ...attributes: readonly string[]): string =>
   `aws elbv2 modify-target-group-attributes --target-group-arn ${arn} --attributes ${attributes.join(' ')}`;
@@ -170,6 +176,24 @@ export const RULES: readonly Rule[] = [
     source: 'https://docs.hazelcast.com/hazelcast/5.5-snapshot/maintain-cluster/shutdown',
   },
   {
+    name: 'split-brain protection',
+    of: 'protectedMembers',
+    right: ({ protectedMembers, members }) => ({
+      // A group without instances says nothing about the size of its cluster.
+      protectedMembers:
+        members === 0 || protectedMembers < members ? protectedMembers : members - 1,
+    }),
+    effect: {
+      effect: 'all operations on protected data fail until a replacement has joined',
+      when: 'one member is evicted or lost',
+    },
+    remedy: ({ members }) =>
+      members < 3
+        ? 'run at least three members with a minimum-cluster-size of 2, or disable the protection'
+        : `set minimum-cluster-size to ${Math.floor(members / 2) + 1}, a majority of the ${members} members, or run more members`,
+    source: `${HAZELCAST}/network-partitioning/split-brain-protection`,
+  },
+  {
     name: 'no limit of Metaspace',
     of: 'limitsMetaspace',
     right: () => ({ limitsMetaspace: true, endsOutOfMemory: true }),
@@ -207,6 +231,18 @@ export const RULES: readonly Rule[] = [
     remedy:
       "name the member's systemd unit in member.service; install ss (iproute2); containers: docs/deploy.md",
     source: 'docs/deploy.md, "Hosts"',
+  },
+  {
+    name: 'wrong unit',
+    of: 'hasUnit',
+    effect: {
+      effect:
+        'Quorate cannot stop it gracefully, keep it down after a kill, or read its memory from the host',
+      when: 'a member fails or is replaced',
+    },
+    remedy:
+      'run the member as a systemd unit, and name that unit in member.service (systemctl status PID shows it)',
+    source: 'docs/deploy.md, "What it needs"',
   },
   {
     name: 'no way to refuse a peer',
@@ -249,9 +285,10 @@ export const RULES: readonly Rule[] = [
       deregistrationS: Math.min(deregistrationS, DEREGISTRATION_S),
     }),
     remedy: `set deregistration_delay.timeout_seconds of the target group to ${DEREGISTRATION_S}, or to your longest request`,
-    commands: ({ deregistrationS }, { draining }) => [
-      setAttributes(draining, `Key=deregistration_delay.timeout_seconds,Value=${deregistrationS}`),
-    ],
+    commands: ({ deregistrationS }, { draining }) =>
+      above(deregistrationS, draining).map((arn) =>
+        setAttributes(arn, `Key=deregistration_delay.timeout_seconds,Value=${deregistrationS}`),
+      ),
     source: `${BALANCING}/edit-target-group-attributes.html`,
   },
   {
@@ -260,9 +297,10 @@ export const RULES: readonly Rule[] = [
     right: () => ({ healthyLeast: 1 }),
     remedy:
       'set target_group_health.unhealthy_state_routing.minimum_healthy_targets.count to 1, and .percentage to off',
-    commands: (_, { opening }) => [
-      setAttributes(opening, `Key=${HEALTHY}.count,Value=1`, `Key=${HEALTHY}.percentage,Value=off`),
-    ],
+    commands: ({ healthyLeast }, { opening }) =>
+      above(healthyLeast, opening).map((arn) =>
+        setAttributes(arn, `Key=${HEALTHY}.count,Value=1`, `Key=${HEALTHY}.percentage,Value=off`),
+      ),
     source: `${BALANCING}/modify-target-group-health-settings.html`,
   },
   {
@@ -299,13 +337,14 @@ export const RULES: readonly Rule[] = [
     of: 'hookS',
     right: ({ hookS }) => ({ hookS: Math.min(hookS, HOOK_S) }),
     remedy: `set HeartbeatTimeout of the termination hook to ${HOOK_S} s: a member that hangs never completes it`,
-    commands: ({ hookS }, names) => [
-      scaling(
-        'put-lifecycle-hook',
-        names,
-        `--lifecycle-hook-name ${quoted(names.hook)} --heartbeat-timeout ${hookS}`,
+    commands: ({ hookS }, names) =>
+      above(hookS, names.hooks).map((hook) =>
+        scaling(
+          'put-lifecycle-hook',
+          names,
+          `--lifecycle-hook-name ${quoted(hook)} --heartbeat-timeout ${hookS}`,
+        ),
       ),
-    ],
     source: `${SCALING}/warm-pool-instance-lifecycle.html`,
   },
   {
@@ -313,7 +352,7 @@ export const RULES: readonly Rule[] = [
     of: 'pooled',
     right: () => ({ pooled: 0 }),
     remedy:
-      'start the member only once its instance is in service, or do without the warm pool: its instances join the cluster and are stopped again',
+      'delete the warm pool, whose instances join the cluster and are stopped again. A pool is safe if the member starts only once its instance is in service, but the audit cannot check that',
     source: `${SCALING}/warm-pool-instance-lifecycle.html`,
   },
 ];

@@ -15,16 +15,20 @@ const HEARTBEAT_S: Readonly<Record<Fleet['member']['version'], number | null>> =
 
 /** @param isMute members let no client in */
 export const hostSettings = (hosts: readonly HostFacts[], fleet: Fleet, isMute: boolean): Part => {
-  const seen = hosts.filter(({ failure }) => failure === null);
+  const seen = hosts.filter(isRead);
   const failed = hosts.filter(({ failure }) => failure !== null);
   const stops = hosts.map(({ settings }) => secondsOf(settings['TimeoutStopUSec']));
   const stopS = Math.max(0, ...stops.filter((each) => each !== null));
   const bound = hosts.filter(({ settings }) => settings['refuses'] === 'no');
+  const unitless = hosts.filter((host) => unitProblemOf(host) !== null);
+  const [problem = ''] = unitless.map(unitProblemOf);
   return together(
     stopS > 0 ? { chain: { stopS }, told: {} } : NOTHING,
     flag('showsProcess', failed, `${namesOf(failed)}: ${failed[0]?.failure ?? ''}`),
     flag('canRefuse', bound, `neither nft, iptables nor ss -K works on ${namesOf(bound)}`),
+    flag('hasUnit', unitless, `${fleet.member.service} ${problem} on ${namesOf(unitless)}`),
     jvmSettings(seen),
+    protection(seen),
     heartbeat(seen, fleet),
     memberSettings(seen.filter(isTold), fleet),
     readability(seen.filter(isTold), fleet, isMute),
@@ -34,6 +38,16 @@ export const hostSettings = (hosts: readonly HostFacts[], fleet: Fleet, isMute: 
 
 const namesOf = (hosts: readonly HostFacts[]): string =>
   listed(hosts.map(({ instanceId }) => instanceId));
+
+const isRead = ({ failure, isCutShort }: HostFacts): boolean => failure === null && !isCutShort;
+
+/** A unit that is not active is a problem only if the member runs all the same. */
+const unitProblemOf = (host: HostFacts): string | null => {
+  const { LoadState, ActiveState } = host.settings;
+  if (LoadState === 'not-found') return 'is unknown to systemd';
+  const isIdle = ActiveState === 'inactive' || ActiveState === 'failed';
+  return isIdle && isRead(host) ? `is ${ActiveState} while the member runs` : null;
+};
 
 /** Its configuration was read as a whole, so that what is not in it has its default. */
 const isTold = ({ settings }: HostFacts): boolean => settings['configuration'] !== undefined;
@@ -48,17 +62,18 @@ const HEAP_PERCENT = 25;
 /** Options in files of their own are not followed. */
 const hasOptionsFile = ({ settings }: HostFacts): boolean => settings['options'] === 'elsewhere';
 
+const has = (host: HostFacts, ...names: readonly string[]): boolean =>
+  names.some((name) => (host.settings[name] ?? 'no') !== 'no');
+
+const EXIT_FLAGS = ['ExitOnOutOfMemoryError', 'CrashOnOutOfMemoryError'];
+
 const jvmSettings = (all: readonly HostFacts[]): Part => {
   const hosts = all.filter((host) => !hasOptionsFile(host));
-  const has = (host: HostFacts, ...names: readonly string[]): boolean =>
-    names.some((name) => (host.settings[name] ?? 'no') !== 'no');
   // PermGen, before Java 8, always has a limit. A later JVM does not heed the flag for it.
   const isOld = ({ settings: { java, MaxPermSize } }: HostFacts): boolean =>
     java === undefined ? MaxPermSize !== undefined : /^1\.[1-7]\b/.test(java);
   const free = hosts.filter((host) => !isOld(host) && !has(host, 'MaxMetaspaceSize'));
-  const enduring = hosts.filter(
-    (host) => !has(host, 'ExitOnOutOfMemoryError', 'CrashOnOutOfMemoryError', 'OnOutOfMemoryError'),
-  );
+  const enduring = hosts.filter((host) => !has(host, ...EXIT_FLAGS, 'OnOutOfMemoryError'));
   const dumps = hosts
     .filter((host) => has(host, 'HeapDumpOnOutOfMemoryError'))
     .map(({ settings }) => heapOf(settings) / DISK_BYTES_PER_S);
@@ -147,7 +162,9 @@ const memberSettings = (hosts: readonly HostFacts[], { sessions, member }: Fleet
   const maps = hosts.flatMap((host) =>
     sessions === null
       ? host.maps.filter(({ name }) => !name.startsWith('__'))
-      : sessions.maps.flatMap((name) => entryFor(name, host.maps) ?? []),
+      : sessions.maps.flatMap((name) =>
+          isMapRead(host, name) ? (entryFor(name, host.maps) ?? []) : [],
+        ),
   );
   const backups = Math.min(...maps.map((map) => map.backups));
   const least = mapsIn(maps.filter((map) => map.backups === backups));
@@ -157,8 +174,8 @@ const memberSettings = (hosts: readonly HostFacts[], { sessions, member }: Fleet
     ({ settings }) =>
       // 2.x knows no such policy: a flag would only hide it.
       member.version !== '2.x' &&
-      (settings['hazelcast.shutdownhook.policy'] !== 'GRACEFUL' ||
-        settings['hazelcast.shutdownhook.enabled'] === 'false'),
+      !hasOwnShutdown(settings) &&
+      settings['hazelcast.shutdownhook.policy']?.toUpperCase() !== 'GRACEFUL',
   );
   return together(
     least.length === 0
@@ -179,6 +196,26 @@ const memberSettings = (hosts: readonly HostFacts[], { sessions, member }: Fleet
       `hazelcast.shutdownhook.policy is not GRACEFUL on ${namesOf(hasty)}`,
     ),
   );
+};
+
+/** Without Hazelcast's hook the policy has no effect: the application shuts the member down, as Vert.x does, or nothing does. */
+const hasOwnShutdown = (settings: HostFacts['settings']): boolean =>
+  settings['hazelcast.shutdownhook.enabled']?.toLowerCase() === 'false';
+
+/** While some entries are unread, only an entry of the map's own name is certain to be the one that counts. */
+const isMapRead = ({ hasUnreadMaps, maps }: HostFacts, map: string): boolean =>
+  !hasUnreadMaps || maps.some(({ name }) => name === map);
+
+const protection = (hosts: readonly HostFacts[]): Part => {
+  const [strictest] = hosts
+    .flatMap(({ protections }) => protections)
+    .toSorted((a, b) => (b.members ?? 0) - (a.members ?? 0));
+  if (strictest?.members == null) return NOTHING;
+  const { name, members } = strictest;
+  return {
+    chain: { protectedMembers: members },
+    told: { protectedMembers: `split-brain protection "${name}" needs ${members} members` },
+  };
 };
 
 /** As Hazelcast chooses: the entry of that name, else the longest one with a `*` that fits, else `default`. */
@@ -232,12 +269,47 @@ export const unreadHosts = (
     holds: (host: HostFacts) => boolean,
     why: string,
   ): readonly Unread[] => {
-    const some = hosts.filter((host) => host.failure === null && holds(host));
+    const some = hosts.filter((host) => isRead(host) && holds(host));
     return some.length === 0 ? [] : [{ what: `${what} on ${namesOf(some)}`, why }];
   };
+  const missed = Map.groupBy(
+    hosts.filter((host) => !isRead(host)),
+    ({ failure }) => failure ?? 'the host did not finish its answer',
+  );
   return [
     ...(late.length === 0 ? [] : [{ what: listed(late), why: 'no answer of the host' }]),
+    ...[...missed].map(([why, some]) => ({ what: `the JVM and member on ${namesOf(some)}`, why })),
     ...unread("Hazelcast's configuration", (host) => !isTold(host), UNTOLD),
+    ...unread(
+      'the backups and merge policy of some maps',
+      (host) => fleet.sessions?.maps.some((name) => !isMapRead(host, name)) ?? host.hasUnreadMaps,
+      'SSM cut the output (ssm:GetCommandInvocation reads more of it), or the configuration file has imports or placeholders',
+    ),
+    ...unread(
+      'split-brain protection',
+      ({ protections }) => protections.some(({ members }) => members === null),
+      'a custom function or a placeholder decides: make sure that it tolerates the loss of one member',
+    ),
+    ...unread(
+      'graceful shutdown',
+      ({ settings }) => hasOwnShutdown(settings),
+      "Hazelcast's shutdown hook is disabled: make sure that the application calls HazelcastInstance.shutdown() on SIGTERM",
+    ),
+    ...unread(
+      'whether the JVM exits on OutOfMemoryError',
+      (host) => host.settings['OnOutOfMemoryError'] === 'other' && !has(host, ...EXIT_FLAGS),
+      'OnOutOfMemoryError runs a command of your own: add -XX:+ExitOnOutOfMemoryError, unless that command kills the JVM',
+    ),
+    ...unread(
+      `the unit ${fleet.member.service}`,
+      ({ settings }) => settings['LoadState'] === 'unknown',
+      'systemctl is missing or did not answer',
+    ),
+    ...unread(
+      'whether a peer can be fenced',
+      ({ settings }) => settings['refuses'] === '',
+      'there is neither nft nor iptables, and the kernel configuration cannot be read: install nftables',
+    ),
     ...unread(
       'the flags of the JVM',
       hasOptionsFile,

@@ -1,26 +1,68 @@
 /** What the document on a host prints, a setting a line. */
-import type { HostFacts, MapFacts } from './facts.ts';
+import { unescape as percentDecoded } from 'node:querystring';
+import type { HostFacts, MapFacts, ProtectionFacts } from './facts.ts';
 
-const MAP = /^(\S+) (\d+) (\d+) (\S*)$/;
+const MAP = /^([^\s?]+) (\d+) (\d+)(?: ([^\s?]+))?$/;
+/** These are lists. */
+const REPEATED = ['map', 'protection'];
+
+/** Whether the script ran to its end, and SSM kept all that it printed. */
+export const isComplete = (output: string): boolean =>
+  /^\s*(done\s*$|(failed|refused): )/m.test(output);
 
 export const readHostText = (instanceId: string, output: string): HostFacts => {
-  const lines = output.split('\n').map((line) => line.trim());
+  const all = output.split('\n').map((line) => line.trim());
+  const isCut = !isComplete(output);
+  // The last line before a cut may be incomplete. GetCommandInvocation puts a marker behind it.
+  const lines = isCut ? all.filter((line) => !/output truncated/i.test(line)).slice(0, -1) : all;
   const pairs = lines.flatMap((line): readonly (readonly [string, string])[] => {
     const [, name, value] = /^([A-Za-z][\w.]*)=(.*)$/.exec(line) ?? [];
     return name === undefined || value === undefined ? [] : [[name, value]];
   });
+  const valuesOf = (wanted: string): readonly string[] =>
+    pairs.flatMap(([name, value]) => (name === wanted ? [value] : []));
   const configuration = pairs.findIndex(([name]) => name === 'configuration');
+  const mapLines = valuesOf('map');
+  const maps = mapLines.flatMap(mapOf);
   return {
     instanceId,
     configured: configuration < 0 ? [] : pairs.slice(configuration + 1).map(([name]) => name),
     // The last one counts, as for the JVM.
-    settings: Object.fromEntries(pairs.filter(([name]) => name !== 'map')),
-    maps: pairs.flatMap(([name, value]) => (name === 'map' ? mapOf(value) : [])),
+    settings: Object.fromEntries(pairs.filter(([name]) => !REPEATED.includes(name))),
+    maps,
+    hasUnreadMaps: isCut || maps.length < mapLines.length || valuesOf('imports').length > 0,
+    protections: valuesOf('protection').map(protectionOf),
+    isCutShort: isCut && mapLines.length === 0,
     failure: lines.find((line) => /^(failed|refused): /.test(line)) ?? null,
   };
 };
 
 const mapOf = (text: string): readonly MapFacts[] => {
   const [, name, copies, spare, mergePolicy = ''] = MAP.exec(text) ?? [];
-  return name === undefined ? [] : [{ name, backups: Number(copies) + Number(spare), mergePolicy }];
+  return name === undefined
+    ? []
+    : [{ name: nameOf(name), backups: Number(copies) + Number(spare), mergePolicy }];
 };
+
+const protectionOf = (text: string): ProtectionFacts => {
+  const [name = '', members = ''] = text.split(' ');
+  return { name: nameOf(name), members: /^\d+$/.test(members) ? Number(members) : null };
+};
+
+const ENTITIES: Readonly<Record<string, string>> = {
+  amp: '&',
+  lt: '<',
+  gt: '>',
+  quot: '"',
+  apos: "'",
+};
+
+/** A name is the percent-encoded text of an XML attribute. It comes from a host, so control characters do not pass. */
+const nameOf = (encoded: string): string =>
+  percentDecoded(encoded)
+    .replace(/&(?:#(\d{1,5})|#x([\da-f]{1,4})|(\w+));/gi, (entity, decimal, hex, word) =>
+      word === undefined
+        ? String.fromCodePoint(decimal === undefined ? Number.parseInt(hex, 16) : Number(decimal))
+        : (ENTITIES[word] ?? entity),
+    )
+    .replace(/\p{C}/gu, '?');

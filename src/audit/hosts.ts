@@ -1,12 +1,13 @@
 /** Asks hosts how their members are set up, by the document that only reads. */
-import type { SSMClient } from '@aws-sdk/client-ssm';
+import type { CommandInvocation, SSMClient } from '@aws-sdk/client-ssm';
 import { AnswerUnusable } from '../adapters/aws/inventory/group.ts';
+import { createOutputReader } from '../adapters/aws/recording/command-output.ts';
 import { slicesOf } from '../adapters/aws/sdk/call.ts';
 import { orderByHand, outputOf } from '../adapters/aws/ssm/hand-order.ts';
 import type { Fleet } from '../config/fleet.ts';
 import type { InstanceId } from '../core/observation.ts';
 import type { HostFacts } from './facts.ts';
-import { readHostText } from './host-text.ts';
+import { isComplete, readHostText } from './host-text.ts';
 
 interface Asked {
   readonly member: Fleet['member'];
@@ -32,8 +33,20 @@ export const readHosts = async (
         parameters: { Service: member.service, Port: member.port, Cluster: member.cluster },
       }),
   );
-  return (await Promise.all(told)).flat().flatMap((each) => {
-    const output = outputOf(each);
-    return output === '' ? [] : [readHostText(each.InstanceId ?? '', output)];
-  });
+  const hosts: HostFacts[] = [];
+  // One host at a time, because SSM throttles GetCommandInvocation.
+  for (const each of (await Promise.all(told)).flat()) {
+    const output = await wholeOutputOf(client, each);
+    if (output !== '') hosts.push(readHostText(each.InstanceId ?? '', output));
+  }
+  return hosts;
+};
+
+/** SSM's list has the first 2,500 characters, about 40 maps. Where the first 24,000 cannot be had, the audit says that maps are unread. */
+const wholeOutputOf = async (client: SSMClient, invocation: CommandInvocation): Promise<string> => {
+  const { CommandId: commandId = '', InstanceId: instanceId = '', Status } = invocation;
+  const listed = outputOf(invocation);
+  if (Status !== 'Success' || isComplete(listed)) return listed;
+  const whole = await createOutputReader(client)({ commandId, instanceId });
+  return 'output' in whole && whole.output.length > listed.length ? whole.output : listed;
 };

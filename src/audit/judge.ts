@@ -12,6 +12,8 @@ export interface Cost {
   readonly until?: 'relief' | 'whole';
   /** Share of the sessions that is lost, from 0 to 1. */
   readonly sessions?: number;
+  /** What goes wrong, where that is not measured in seconds or sessions. */
+  readonly effect?: string;
   readonly when: string;
 }
 
@@ -80,14 +82,18 @@ const findingOf = (rule: Rule, { chain, best, told, names }: Context): readonly 
   if (read === undefined || isSame(mended[of], chain[of])) return [];
   // Where two settings each keep users waiting, neither helps alone: so each is tried in a chain that is right otherwise, too.
   const spoilt = { ...best, [of]: chain[of] };
-  const now = worstOf([...costsOf(chain, mended), ...costsOf(spoilt, best)]);
+  const now = rule.effect
+    ? [rule.effect]
+    : worstOf([...costsOf(chain, mended), ...costsOf(spoilt, best)]);
   const alone = worstOf([
     ...costsOf(withoutQuorate(chain), withoutQuorate(mended)),
     ...costsOf(withoutQuorate(spoilt), withoutQuorate(best)),
   ]);
   const costs = now.length > 0 ? now : alone.map((cost) => ({ ...cost, when: cost.when + ALONE }));
   if (costs.length === 0) return [];
-  const isMuch = costs.some(({ seconds }) => seconds === undefined || isOver(seconds, MUCH_S));
+  const isMuch = costs.some(
+    ({ seconds }: Cost) => seconds === undefined || isOver(seconds, MUCH_S),
+  );
   return [
     {
       name,

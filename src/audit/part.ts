@@ -18,18 +18,20 @@ export interface Names {
   readonly untagged: readonly string[];
   /** Processes of the group that must not be suspended, and are. */
   readonly suspended: readonly string[];
-  readonly hook: string;
+  /** The timeout of each termination hook, by name. */
+  readonly hooks: Readonly<Record<string, number>>;
   /** Properties that Hazelcast's own configuration sets: a flag of the JVM changes nothing there. */
   readonly configured: readonly string[];
   /** A limit with room, as the JVM writes it. */
   readonly metaspace: string;
   /** The flag by which a JVM without memory ends. */
   readonly exit: string;
-  /** ARNs of the target groups whose check, drain time or minimum counts, and of those that ask the cluster. */
+  /** ARNs of the target groups whose check counts, and of those that ask the cluster. */
   readonly checked: string;
-  readonly draining: string;
-  readonly opening: string;
   readonly asking: readonly string[];
+  /** The deregistration delay and the minimum of healthy targets of each target group, by ARN. */
+  readonly draining: Readonly<Record<string, number>>;
+  readonly opening: Readonly<Record<string, number>>;
   /** A page of Hazelcast's that depends on the member alone, and is on wherever `/hazelcast/health` is. `null`: there is none. */
   readonly ownPage: string | null;
 }

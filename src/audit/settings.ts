@@ -61,7 +61,7 @@ export const settingsOf = (facts: Facts): Settings => {
   const isMute = controller.ok && controller.value.isMute;
   take('hosts, JVMs and members', hosts, (all) => hostSettings(all, fleet, isMute));
   take('Quorate itself', controller, controllerSettings);
-  if (hosts.ok) unread.push(...unreadHosts(hosts.value, agents.ok ? agents.value : [], fleet));
+  if (hosts.ok) unread.push(...unreadHosts(hosts.value, ids, fleet));
   const { chain, told, names } = together(...parts);
   if (chain.believesBalancer === true && chain.isDeployed === true && chain.bootS === null) {
     unread.push({
@@ -81,14 +81,14 @@ export const settingsOf = (facts: Facts): Settings => {
 const NAMELESS: Omit<Names, 'fleet' | 'group' | 'region'> = {
   untagged: [],
   suspended: [],
-  hook: '',
+  hooks: {},
   configured: [],
   // Most applications need less.
   metaspace: '512m',
   exit: '-XX:+ExitOnOutOfMemoryError',
   checked: '',
-  draining: '',
-  opening: '',
+  draining: {},
+  opening: {},
   asking: [],
   ownPage: '/hazelcast/health/node-state',
 };
@@ -156,15 +156,16 @@ const groupSettings = (group: GroupFacts, name: string): Part => {
 };
 
 const hookSettings = (hooks: readonly HookFacts[]): Part => {
-  const [longest] = hooks
-    .filter(({ isTermination }) => isTermination)
-    .toSorted((a, b) => b.timeoutS - a.timeoutS);
+  const terminating = hooks.filter(({ isTermination }) => isTermination);
+  const [longest] = terminating.toSorted((a, b) => b.timeoutS - a.timeoutS);
   return longest === undefined
     ? { chain: { hookS: 0 }, told: {} }
     : {
         chain: { hookS: longest.timeoutS },
         told: { hookS: `the hook ${longest.name} may take ${longest.timeoutS} s` },
-        names: { hook: longest.name },
+        names: {
+          hooks: Object.fromEntries(terminating.map(({ name, timeoutS }) => [name, timeoutS])),
+        },
       };
 };
 
@@ -196,8 +197,8 @@ const checkSettings = (groups: readonly TargetGroupFacts[], members: number): Pa
     },
     names: {
       checked: first.arn,
-      draining: slowest.arn,
-      opening: opening.arn,
+      draining: Object.fromEntries(groups.map((each) => [each.arn, each.deregistrationS])),
+      opening: Object.fromEntries(groups.map((each) => [each.arn, leastOf(each)])),
       asking: asking.map(({ arn }) => arn),
     },
   };

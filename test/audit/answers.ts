@@ -27,6 +27,7 @@ export const attributes = (drainS: number): WireAnswer =>
 export const outputOf = (text: string): WireAnswer =>
   json({
     CommandInvocations: IDS.map((InstanceId) => ({
+      CommandId: 'command-1',
       InstanceId,
       Status: 'Success',
       CommandPlugins: [{ Name: 'aws:runShellScript', Output: text }],

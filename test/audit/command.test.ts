@@ -3,7 +3,7 @@ import { beforeAll, describe, expect, it } from 'vitest';
 import type { AuditReport } from '../../src/audit/audit.ts';
 import { useWire } from '../adapters/use-wire.ts';
 import { A, B, BLUE, IDS, instancesXml, instanceXml } from '../adapters/wire-fleet.ts';
-import { ec2Error, jsonError, xmlError } from '../adapters/wire-server.ts';
+import { ec2Error, json, jsonError, xmlError } from '../adapters/wire-server.ts';
 import { newFile, quorate, save } from '../cli/cli.ts';
 import { attributes, goodAudit, groupWith, outputOf, targetGroup } from './answers.ts';
 import { GOOD_HOST } from './fleet.ts';
@@ -87,6 +87,23 @@ describe('quorate audit', () => {
     });
     const { unread } = JSON.parse((await audit('act', '--json')).out) as AuditReport;
     expect(unread).toEqual([]);
+  });
+
+  it('reads the rest of an output that SSM has cut, and cannot tell without it', async () => {
+    const whole = GOOD_HOST.replace('done', 'map=carts 0 0\ndone');
+    const ListCommandInvocations = outputOf(whole.slice(0, -12));
+    answer({
+      ListCommandInvocations,
+      GetCommandInvocation: json({ Status: 'Success', StandardOutputContent: whole }),
+    });
+    expect((await audit('act')).out).toContain('backup-count is 0 for carts');
+    answer({
+      ListCommandInvocations,
+      GetCommandInvocation: jsonError('AccessDeniedException', 'no'),
+    });
+    const { exit, out } = await audit('act');
+    expect(out).toMatch(/^shop {2}0 findings, 1 not checked\n/);
+    expect(exit).toBe(3);
   });
 
   it('reads AWS alone before the first deploy', async () => {

@@ -42,6 +42,8 @@ const PLANTED: Readonly<Record<string, Partial<Facts>>> = {
     ...wellBut.hosts('GRACEFUL', 'TERMINATE'),
     ...wellBut.group({ min: 1 }),
   },
+  'split-brain protection': wellBut.hosts('rest=true', 'rest=true\nprotection=all 3'),
+  'wrong unit': wellBut.hosts('memory=', 'LoadState=not-found\nmemory='),
   'no limit of Metaspace': wellBut.hosts('MaxMetaspaceSize=256m', ''),
   'lives on without memory': wellBut.hosts('ExitOnOutOfMemoryError=yes', ''),
   'heap dump': wellBut.hosts('MaxHeapSize=2g', 'MaxHeapSize=8g\nHeapDumpOnOutOfMemoryError=yes'),
@@ -269,7 +271,7 @@ it('judges nothing that it could not read, and names it', () => {
   const error = 'AWS denied autoscaling:DescribeLifecycleHooks (AccessDenied): allow that action';
   const { findings, unread } = auditOf({
     ...WELL,
-    ...wellBut.hosts(/configuration=[\s\S]*/, ''),
+    ...wellBut.hosts(/configuration=[\s\S]*/, 'done'),
     hooks: { ok: false, error },
   });
   expect(findings).toEqual([]);

@@ -12,6 +12,9 @@ const SETTINGS = `
   <partition-group enabled="true" group-type="ZONE_AWARE"/>
   <map name="sessions"><backup-count>0</backup-count><async-backup-count>1</async-backup-count>
     <merge-policy>DiscardMergePolicy</merge-policy></map>
+  <map name="_web_My Shop"><backup-count>0</backup-count>
+    <split-brain-protection-ref>all</split-brain-protection-ref></map>
+  <split-brain-protection name="all" enabled="true"><minimum-cluster-size>3</minimum-cluster-size></split-brain-protection>
 </hazelcast>`;
 const OWN = `
   <properties>
@@ -45,7 +48,7 @@ describe.skipIf(isMissing).each(chosenWithClient(['5.7.0']))(
 
     it('tells how it is set up, and no secret', async () => {
       const output = await ask(CLUSTER);
-      const { settings, maps, failure } = readHostText('i-1', output);
+      const { settings, maps, protections, failure } = readHostText('i-1', output);
 
       expect(failure).toBeNull();
       expect(settings).toMatchObject({
@@ -62,6 +65,8 @@ describe.skipIf(isMissing).each(chosenWithClient(['5.7.0']))(
         backups: 1,
         mergePolicy: 'DiscardMergePolicy',
       });
+      expect(maps).toContainEqual(expect.objectContaining({ name: '_web_My Shop', backups: 0 }));
+      expect(protections).toEqual([{ name: 'all', members: 3 }]);
       expect(output).not.toContain('hunter2');
       // SSM keeps no more of it.
       expect(output.length).toBeLessThan(2_500);

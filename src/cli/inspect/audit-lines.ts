@@ -5,20 +5,22 @@ import { labelled, span } from '../shared/layout.ts';
 import { type Colour, paint, type Terminal } from '../shared/terminal.ts';
 
 export const auditLines = (report: AuditReport, terminal: Terminal): readonly string[] => {
-  const { fleet, verdict, cases, unread } = report;
-  const isKnown = verdict !== 'unknown';
+  const { fleet, verdict, cases, unread, isGroupRead: isKnown } = report;
   // What little was read costs nobody knows what.
   const findings = isKnown ? report.findings : [];
   const [first] = findings;
   const count = findings.length === 1 ? '1 finding' : `${findings.length} findings`;
-  const colour = !isKnown ? 'yellow' : first === undefined ? 'green' : 'red';
+  const summary = verdict === 'unknown' ? `${count}, ${unread.length} not checked` : count;
+  const colour = verdict === 'unknown' ? 'yellow' : first === undefined ? 'green' : 'red';
   return [
-    `${paint(terminal, 'bold', fleet)}  ${paint(terminal, colour, isKnown ? count : 'cannot tell')}`,
+    `${paint(terminal, 'bold', fleet)}  ${paint(terminal, colour, isKnown ? summary : 'cannot tell')}`,
     ...findings.flatMap((finding) => ['', ...findingLines(finding, terminal)]),
     ...restartLines(findings),
     ...(isKnown ? ['', ...caseLines(cases, terminal)] : []),
     ...(findings.length > 1 ? labelled('begin with', titleOf(first?.name ?? '')) : []),
-    ...(unread.length === 0 ? [] : ['', isKnown ? 'not checked (assumed OK):' : 'not checked:']),
+    ...(unread.length === 0
+      ? []
+      : ['', isKnown ? 'not checked, and left out of the worst cases:' : 'not checked:']),
     ...unread.flatMap(({ what, why }) => labelled('', `${what}: ${why}`, 2)),
   ];
 };
@@ -62,6 +64,8 @@ const TITLES: Readonly<Record<string, string>> = {
   'lives on without memory': 'JVM does not exit on OutOfMemoryError',
   'no way to refuse a peer': 'no packet filter for fencing',
   'check that asks the cluster': 'health check depends on other members',
+  'split-brain protection': 'split-brain protection that one eviction would trip',
+  'wrong unit': 'member.service is not the unit of the member',
   'slow check': 'slow load balancer health check',
 };
 
