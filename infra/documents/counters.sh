@@ -12,7 +12,8 @@ counters_of() { # pid
 }
 
 value_at() { # file, name; sets `at`
-  at=$(timeout 1 grep -abom 1 "$2" "$1" | head -n 1)
+  # A JVM's file has 2 MiB at most. The read is bounded by size, because the timeout of uutils adds 0.1 s to each of many calls.
+  at=$(head -c 2097152 "$1" 2>/dev/null | grep -abom 1 "$2" | head -n 1)
   at=$((${at%%:*} - 20)) 2>/dev/null && [ "$at" -gt 0 ] || return 1
   at=$((at + $(od -An -v -tu4 -j "$((at + 16))" -N 4 "$1")))
 }
@@ -61,7 +62,7 @@ metaspace_limit() { text_in "$file" java.rt.vmArgs | tr ' ' '\n' | sed -nE 's/^-
 
 # How full its memory is, in parts of 10,000 of what it may have: ` classes=6123 heap=7100 collections=12 since=40`. The heap's counters are
 # written after each collection of a part of it, so they tell what is kept only just after a full one: beside stands how many there were, and how
-# many seconds ago the last one ended.
+# many seconds ago the last one ended. `g1=1` says that the collector is G1, whose old generation tells of a leak at any time.
 memory_of() { # pid
   file=$(counters_of "$1") || return 0
   classes_come_and_go || tell_classes
@@ -70,8 +71,20 @@ memory_of() { # pid
   beside=$(number_in "$file" sun.gc.collector.2.invocations) || beside=0
   full_collections "$file" || return 0
   if [ "$beside" = 0 ]; then last=1; else last=2; fi
-  ticks=$(($(number_in "$file" sun.os.hrt.ticks) - $(number_in "$file" "sun.gc.collector.$last.lastExitTime")))
-  printf ' collections=%s since=%s' "$((collections + beside))" "$((ticks / $(number_in "$file" sun.os.hrt.frequency)))"
+  if [ "$(text_in "$file" sun.gc.policy.name)" = GarbageFirst ]; then printf ' g1=1'; fi
+  frequency=$(number_in "$file" sun.os.hrt.frequency) && ended=$(number_in "$file" "sun.gc.collector.$last.lastExitTime") &&
+    uptime=$(jvm_uptime_ms) || return 0
+  since_ms=$((uptime - ended / (frequency / 1000)))
+  printf ' collections=%s since=%s' "$((collections + beside))" "$((since_ms > 0 ? since_ms / 1000 : 0))"
+}
+
+# Java 25 no longer publishes its clock. The age of the process is no substitute, because a wrapper script may have run in it first.
+jvm_uptime_ms() {
+  if ticks=$(number_in "$file" sun.os.hrt.ticks); then
+    echo "$((ticks / (frequency / 1000)))"
+  else
+    began_ms=$(number_in "$file" sun.rt.createVmBeginTime) && echo "$(($(now_ms) - began_ms))"
+  fi
 }
 
 # Those fill their memory up to its limit before a collection takes them, so that it tells nothing of what is kept.

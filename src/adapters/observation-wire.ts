@@ -76,6 +76,7 @@ const Request = v.strictObject({
         hasWorked: v.exactOptional(v.boolean()),
         processMs: v.nullable(v.number()),
         listedAs: v.exactOptional(Host),
+        skipsMetrics: v.exactOptional(v.boolean()),
       }),
     ),
   ),

@@ -112,6 +112,8 @@ export interface Memory {
   readonly metaspace: Pool | null;
   /** The heap usage after the last garbage collection. */
   readonly heapAfterGc: Pool | null;
+  /** The present usage of G1's old generation, garbage included. Absent with other collectors. */
+  readonly g1Old?: Pool;
 }
 
 /**
@@ -183,7 +185,7 @@ export interface Finding {
   readonly copies?: { readonly areMade: boolean; readonly ageMs: number; readonly isUntold?: true };
   /** The application check. A failure is a symptom, never a verdict on this member. */
   readonly application: Probe<null>;
-  /** `null`: the fleet has no memory metrics configured. */
+  /** `null`: the fleet has no memory metrics configured, or they were not read in this round. */
   readonly memory: Probe<Memory> | null;
   /** A warning for operators about a member that is otherwise healthy. */
   readonly remark?: string;
@@ -238,6 +240,8 @@ export interface MemberProbeHistory {
   readonly processMs: number | null;
   /** The host under which the last process was listed, if that differs from its EC2 address. */
   readonly listedAs?: string;
+  /** This prober must not read the member's metrics in this round. Older versions ignore the field. */
+  readonly skipsMetrics?: boolean;
 }
 
 /** What a probe round checks in addition to the standard probes. */

@@ -166,6 +166,11 @@ export const MemoryTrend = v.looseObject({
   classes: v.array(MemorySample),
   /** Heap usage after garbage collections. */
   heap: v.array(MemorySample),
+  /** G1's old generation with its garbage, while it is more than half full. Absent with other collectors. */
+  g1Old: v.exactOptional(v.array(MemorySample)),
+  /** When the member's metrics last gave a usable level of each pool. The host is queried for the others. */
+  classesMeteredAtS: v.exactOptional(Count),
+  heapMeteredAtS: v.exactOptional(Count),
   /** Metaspace has no limit, so its exhaustion cannot be forecast. */
   isFree: v.exactOptional(v.boolean()),
   /** When the host was last queried for memory counters, and the number of full collections at that time. */

@@ -78,6 +78,7 @@ export const observeOnce = async (
     dueAtMs,
     pause,
     orders,
+    isSingleLook: true,
   };
   const before = state ?? INITIAL_STATE;
   return await observe(needs === undefined ? context : { ...context, needs }, before);

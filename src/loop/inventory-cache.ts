@@ -1,12 +1,14 @@
 /** The loop's inventory reads and probe rounds, and the inventories that it caches between ticks. */
 
 import { judgedRound } from '../adapters/hazelcast/judge/findings.ts';
+import { metricsTurnOf } from '../core/judge/metrics-schedule.ts';
 import { knownOf } from '../core/judge/process.ts';
 import type { RequiredFailoverReads } from '../core/judge/questions.ts';
 import type {
   Address,
   ExtraProbes,
   GroupColor,
+  InstanceId,
   Inventory,
   Observation,
   OperatorCommand,
@@ -28,6 +30,8 @@ export interface ObserveContext {
   readonly cache: InventoryCache;
   /** What to read for a failover. Absent: what the state requires. */
   readonly needs?: RequiredFailoverReads;
+  /** A single look for an operator, which reads every member's metrics whether or not they are due. */
+  readonly isSingleLook?: boolean;
 }
 
 const INVENTORY_DEADLINE_MS = 5_000;
@@ -38,7 +42,7 @@ interface ProbeOptions {
   readonly probeDeadlineMs: number;
   readonly questions: ExtraProbes;
   /** What is already known about the members of the probed group. */
-  readonly before: Pick<GroupState, 'nodes'>;
+  readonly before: Pick<GroupState, 'nodes' | 'lastTickMs'>;
 }
 
 /** Caches the last inventory of each group between ticks. */
@@ -46,6 +50,8 @@ export class InventoryCache {
   readonly #inventories = new Map<GroupColor, Reading<Inventory>>();
   /** The groups that have not been read since the last action. */
   readonly #changed = new Set<GroupColor>();
+  /** When the last round of each group began. `lastTickMs` is its end, which may lie in the next interval of the metrics schedule. */
+  readonly #lookedAtMs = new Map<GroupColor, number>();
 
   async inventory(
     { deps }: ObserveContext,
@@ -89,19 +95,35 @@ export class InventoryCache {
   }
 
   async look(
-    { fleet, deps }: ObserveContext,
+    { fleet, deps, isSingleLook = false }: ObserveContext,
     side: GroupColor,
     nodes: readonly Target[],
     { before, ...asked }: ProbeOptions,
   ): Promise<readonly Round[]> {
     // A prober that reaches no member uses these addresses to test its own connectivity.
     const balancerAddresses = this.balancerAddresses() ?? [];
-    const known = knownOf(before, deps.clock.nowMs());
-    const request = { fleet, side, nodes, balancerAddresses, ...asked, known };
+    const nowMs = deps.clock.nowMs();
+    const known = knownOf(before, nowMs);
+    const request = { fleet, side, nodes, balancerAddresses, ...asked };
+    const lastLookMs = this.#lookedAtMs.get(side) ?? before.lastTickMs;
+    if (!asked.questions.isLast) this.#lookedAtMs.set(side, nowMs);
+    const readerOf = (id: InstanceId): number | null => {
+      const member = before.nodes[id];
+      if (member === undefined || asked.questions.isLast) return null;
+      const turn = metricsTurnOf(member, lastLookMs, nowMs);
+      return turn === null ? null : turn % deps.observers.length;
+    };
+    const knownFor = (prober: number): typeof known =>
+      Object.fromEntries(
+        Object.entries(known).map(([id, history]) => [
+          id,
+          isSingleLook || readerOf(id) === prober ? history : { ...history, skipsMetrics: true },
+        ]),
+      );
     const signal = AbortSignal.timeout(asked.probeDeadlineMs + PROBE_MARGIN_MS);
     return await Promise.all(
-      deps.observers.map(async (observer) =>
-        judgedRound(await observer.look(request, signal), known),
+      deps.observers.map(async (observer, index) =>
+        judgedRound(await observer.look({ ...request, known: knownFor(index) }, signal), known),
       ),
     );
   }

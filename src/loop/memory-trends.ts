@@ -3,7 +3,7 @@
  * takes a few minutes longer and nothing else is lost, so an unavailable store is not an error here.
  */
 import * as v from 'valibot';
-import { MIN_MEMORY_GROWTH } from '../core/judge/memory.ts';
+import { MEMORY_POOLS, MIN_MEMORY_GROWTH } from '../core/judge/memory.ts';
 import { type DataOf, InstanceId } from '../core/observation.ts';
 import { type GroupState, type MemberState, MemoryTrend } from '../core/side.ts';
 import type { State } from '../core/state.ts';
@@ -104,8 +104,11 @@ const tryStore = async <T>(work: (signal: AbortSignal) => Promise<T>): Promise<T
  * @param before the saved trend of the same process
  */
 const hasSignificantSample = (before: MemoryTrend, now: MemoryTrend): boolean =>
-  (['classes', 'heap'] as const).some((pool) => {
-    const [[last], [next]] = [before[pool], now[pool]];
+  (['classesMeteredAtS', 'heapMeteredAtS'] as const).some(
+    (field) => (now[field] ?? 0) - (before[field] ?? 0) >= STEADY_SAVE_INTERVAL_S,
+  ) ||
+  MEMORY_POOLS.some((pool) => {
+    const [[last], [next]] = [before[pool] ?? [], now[pool] ?? []];
     return (
       next !== undefined &&
       (last === undefined ||

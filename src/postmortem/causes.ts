@@ -18,8 +18,8 @@ interface Facts {
 const EXHAUSTED = 0.9;
 /** Metrics report used Metaspace, and fragmentation exhausts it at about 83 % (core/judge/memory.ts). */
 const METRIC_EXHAUSTED = { metaspace: 80, heap: 90 } as const;
-/** A memory reading that is older than this at the time of the failure says nothing about it. */
-const READING_AGE_MS = 30_000;
+/** A memory reading that is older than this at the time of the failure says nothing about it. Metrics are read once a minute. */
+const READING_AGE_MS = 70_000;
 
 export const causesOf = (timeline: Timeline): readonly Cause[] => {
   const found = (timeline.incident?.members ?? []).map((affected) => {

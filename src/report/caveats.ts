@@ -90,19 +90,16 @@ const GAPS = {
     'Metaspace',
     'no recent reading, or the JVM has unloaded so many classes that usage may be garbage',
   ],
-  heap: [
-    'the heap',
-    'no reading after a full GC yet; with G1, set `memory` to the JMX exporter or Jolokia',
-  ],
+  heap: ['the heap', 'no reading after a full GC yet'],
 } as const;
 
 const gapsIn = (
-  { isFree, classes: [newest], heap, collections }: MemoryTrend,
+  { isFree, classes: [newest], heap, g1Old, collections }: MemoryTrend,
   nowMs: number,
 ): readonly (keyof typeof GAPS)[] => {
-  const ofHeap = heap.length === 0 ? (['heap'] as const) : [];
+  const ofHeap = heap.length === 0 && g1Old === undefined ? (['heap'] as const) : [];
   if (isFree === true) return ['free', ...ofHeap];
-  if (newest === undefined && heap.length === 0 && collections === undefined) return ['untold'];
+  if (newest === undefined && ofHeap.length > 0 && collections === undefined) return ['untold'];
   const isRead = newest !== undefined && nowMs - 1000 * newest.atS <= TOLD_AFTER_MS;
   return isRead ? ofHeap : ['classes', ...ofHeap];
 };

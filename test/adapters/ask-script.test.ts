@@ -1,12 +1,13 @@
 /** The script of the document that asks a host, with systemd's answers as `systemctl show` gives them. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { globSync } from 'node:fs';
 import { chmod, readdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { countAs } from './counters-file.ts';
 import { hasTool } from './has-tool.ts';
-import { createHost, type Host } from './victim.ts';
+import { createHost, type Host, listeningClass, victimOf } from './victim.ts';
 
 describe('the question to a host', () => {
   let host: Host;
@@ -114,6 +115,42 @@ describe('the question to a host', () => {
         await ended;
       }
     });
+  });
+
+  it.for(['java', ...globSync('/usr/lib/jvm/*25*/bin/java').slice(0, 1)])(
+    'tells the time since the last collection, and that the collector is G1, on %s',
+    async (java, { skip }) => {
+      skip(!hasTool('javac'), 'needs a JDK');
+      const flags = ['-XX:+UseG1GC', '-XX:TieredStopAtLevel=1', '-Xmx64m'];
+      const jvm = await victimOf(spawn(java, [...flags, '-cp', listeningClass(), 'Member']));
+      try {
+        await systemctl(`echo ActiveState=active; echo MainPID=${jvm.pid}`);
+        expect(await host.run()).toMatchObject({
+          lastLine: expect.stringMatching(/ heap=\d+ g1=1 collections=0 since=\d{1,3} age=\d+$/),
+          stderr: '',
+        });
+      } finally {
+        jvm.process.kill('SIGKILL');
+        await jvm.ended;
+      }
+    },
+  );
+
+  it('counts from the start of a JVM that does not publish its clock, like Java 25', async () => {
+    const startedAtMs = Date.now() - 3_600_000;
+    const end = countAs(() => ({
+      'sun.gc.collector.1.invocations': 7,
+      'sun.gc.collector.1.time': 900,
+      'sun.gc.collector.1.lastExitTime': 1_600e9,
+      'sun.os.hrt.frequency': 1e9,
+      'sun.rt.createVmBeginTime': startedAtMs,
+    }));
+    try {
+      await systemctl(`echo ActiveState=active; echo MainPID=${process.pid}`);
+      expect((await host.run()).lastLine).toMatch(/ collections=7 since=2\d{3} /);
+    } finally {
+      end();
+    }
   });
 
   const MB = 1024 ** 2;

@@ -29,12 +29,12 @@ describe.skipIf(!canRun)('the kill script (needs Linux, ss and flock)', () => {
   };
 
   it.each([
-    ['ignores the width of %N, like uutils 0.8', '${@//\\%3N/%N}'],
-    ['does not know %N, like BusyBox', '${@//N/%N}'],
-  ])('keeps time with a date that %s', async (_, words) => {
+    ['ignores the width of %N, like uutils 0.8', 's/%3N/%N/'],
+    ['does not know %N, like BusyBox', 's/%3*N/%%N/'],
+  ])('keeps time with a date that %s', async (_, edit) => {
     host = await createHost(victim.port);
     const date = execFileSync('sh', ['-c', 'command -v date'], { encoding: 'utf8' }).trim();
-    await install('date', `exec ${date} "${words}"`);
+    await install('date', `[ $# = 1 ] && set -- "$(echo "$1" | sed '${edit}')"; exec ${date} "$@"`);
     const late = await host.run({ NotAfter: `${Date.now() - 3_600_000}` });
     expect(late.lastLine).toMatch(/^refused: late by 3\d{3} s$/);
     expect(await host.run()).toMatchObject({ exitCode: 0, stderr: '' });

@@ -25,6 +25,33 @@ describe('the recorded memory', () => {
     });
   });
 
+  it.each([
+    ['micrometer-g1-java17.txt', true],
+    ['micrometer-g1-java25.txt', true],
+    ['exporter-1.0-g1-java25.txt', undefined],
+    ['opentelemetry-g1-java25.txt', undefined],
+  ])('of %s has Metaspace and the old generation of G1', (name, hasGarbage) => {
+    const read = readPrometheus(recorded(name));
+    if (read.answer !== 'ok') throw new Error(`${name} was not read`);
+    const { metaspace, heapAfterGc, g1Old } = read.value;
+    const maxBytes = 128 * 1024 ** 2;
+    expect(metaspace).toEqual({ usedBytes: expect.any(Number), maxBytes });
+    expect(heapAfterGc?.hasGarbage).toBe(hasGarbage);
+    for (const pool of [heapAfterGc, g1Old]) {
+      expect(pool?.maxBytes).toBe(maxBytes);
+      expect(pool?.usedBytes).toBeGreaterThan(0.42 * maxBytes);
+    }
+  });
+
+  it('of OpenTelemetry tells when classes come and go', () => {
+    const page = recorded('opentelemetry-g1-java25.txt');
+    expect(
+      readPrometheus(page.replace(/(jvm_class_unloaded_total\{.*) 0\.0/, '$1 4000')),
+    ).toMatchObject({
+      value: { metaspace: { hasGarbage: true } },
+    });
+  });
+
   it('of the lab is read, before its first collection', () => {
     expect(readPrometheus(recorded('lab.txt'))).toEqual({
       answer: 'ok',

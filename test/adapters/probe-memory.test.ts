@@ -19,6 +19,11 @@ const pool = (usedBytes: number, maxBytes: number | null = null) => ({ usedBytes
 /** Before its first collection. */
 const uncollected = (usedBytes: number) => ({ ...pool(usedBytes), hasGarbage: true }) as const;
 
+const withG1 = (read: ReturnType<typeof pools>, g1Old: ReturnType<typeof pool>) => ({
+  ...read,
+  value: { ...read.value, g1Old },
+});
+
 describe('a page in Prometheus text', () => {
   it.each<[string, string, ReturnType<typeof pools>]>([
     [
@@ -42,7 +47,7 @@ jvm_memory_max_bytes{area="heap",id="G1 Old Gen"} 100
 jvm_gc_live_data_size_bytes 80
 jvm_gc_max_data_size_bytes 100
 `,
-      pools(null, { ...uncollected(90), maxBytes: 100 }),
+      withG1(pools(null, { ...uncollected(90), maxBytes: 100 }), pool(90, 100)),
     ],
     ...(
       [
@@ -161,7 +166,7 @@ describe('an answer of Jolokia', () => {
         CollectionUsage: { used: 40, max: 100 },
       },
     });
-    expect(readJolokia(body)).toEqual(pools(pool(5), pool(40, 100)));
+    expect(readJolokia(body)).toEqual(withG1(pools(pool(5), pool(40, 100)), pool(90, 100)));
   });
 
   it('that is an error with HTTP status 200 is one', () => {
@@ -233,7 +238,7 @@ describe('a node that is asked for its memory', () => {
 
   it('gets one GET a gauge of Actuator', async () => {
     const values = {
-      'jvm.memory.used': 50,
+      'jvm.memory.used?tag=area:nonheap': 50,
       'jvm.memory.max?tag=area:nonheap': 100,
       'jvm.gc.live': 30,
       'jvm.gc.max': 90,
@@ -246,13 +251,13 @@ describe('a node that is asked for its memory', () => {
         'GET /m/jvm.classes.unloaded',
         'GET /m/jvm.classes.loaded',
         'GET /m/jvm.gc.live.data.size',
+        'GET /m/jvm.memory.used?tag=area:heap&tag=id:G1%20Old%20Gen',
         'GET /m/jvm.gc.max.data.size',
-        'GET /m/jvm.memory.max?tag=area:heap&tag=id:G1%20Old%20Gen',
       ],
     });
-    const g1 = await ask(gauges({ ...values, 'jvm.memory.max?tag=area:heap': 90 }), 'actuator');
+    const g1 = await ask(gauges({ ...values, 'jvm.memory.used?tag=area:heap': 40 }), 'actuator');
     expect(g1).toMatchObject({
-      memory: pools(pool(50, 100), { ...uncollected(30), maxBytes: 90 }),
+      memory: withG1(pools(pool(50, 100), { ...uncollected(30), maxBytes: 90 }), pool(40, 90)),
     });
   });
 

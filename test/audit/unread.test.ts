@@ -70,6 +70,6 @@ it('gives a command for every target group and hook that has the problem', () =>
   });
   const named = findings
     .flatMap(({ commands }) => commands)
-    .map((command) => /(?:-arn|-hook-name) (\w+)/.exec(command)?.[1]);
+    .map((command) => /(?:-arn|-hook-name) (\w+)/.exec(command)?.[1] ?? '');
   expect(named.toSorted()).toEqual(['a', 'b', 'dns', 'logs']);
 });

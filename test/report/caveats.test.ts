@@ -33,7 +33,7 @@ describe('a forecast of memory', () => {
       { ...told, classes: readAt(1) },
       /Metaspace for i-3: .*unloaded/,
     ],
-    ['only classes are told', { ...told, heap: [] }, /the heap for i-3: .*G1/],
+    ['only classes are told', { ...told, heap: [] }, /the heap for i-3: .*full GC/],
   ] as const)('is said to be missing where %s', (_, filling, words) => {
     expect(caveats(filling)).toEqual([expect.stringMatching(words)]);
   });

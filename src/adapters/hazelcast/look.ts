@@ -14,10 +14,10 @@ import type { LookRequest } from '../../loop/ports.ts';
 import type { LookReply } from '../observation-wire.ts';
 import { attempt, type Bounds } from './attempt.ts';
 import type { Sight, Sights } from './judge/sight.ts';
-import { type Extras, isMembersPort } from './member-sight.ts';
+import { isMembersPort } from './member-sight.ts';
 import { balancersOf, networksOf } from './networks.ts';
 import { withShutPorts } from './shut-port.ts';
-import { sightOf } from './sight.ts';
+import { type NodeExtras, sightOf } from './sight.ts';
 import { type Witnesses, witnessesOf } from './witnesses.ts';
 
 /** Less than a network round trip with one retransmitted SYN makes no sense; more would outlast the tick. */
@@ -62,13 +62,15 @@ export const look = async (
     const port = request.known?.[instanceId]?.answered.port ?? fleet.member.port;
     return isMembersPort(fleet.member.port, port) ? port : fleet.member.port;
   };
-  const extrasOf = (target: Target): Extras => ({
+  const extrasOf = (target: Target): NodeExtras => ({
     canary: async (limits) => await witnesses.canary(target, questions, limits),
     client: witnesses.client(target, questions),
     safety: questions.safety,
     isClogged: witnesses.isClogged(target),
     port: portOf(target),
     listedPort: listedPorts.get(target.instanceId),
+    skipsMetrics: request.known?.[target.instanceId]?.skipsMetrics === true,
+    isLast: questions.isLast,
   });
   const [seen, crossings] = await Promise.all([
     sightsOf(fleet, nodes, { ...bounds, extrasOf }),
@@ -127,7 +129,7 @@ const silentFirst = (fleet: Fleet, nodes: readonly Target[]): readonly Target[] 
 const sightsOf = async (
   fleet: Fleet,
   nodes: readonly Target[],
-  { extrasOf, ...bounds }: Bounds & { readonly extrasOf: (target: Target) => Extras },
+  { extrasOf, ...bounds }: Bounds & { readonly extrasOf: (target: Target) => NodeExtras },
 ): Promise<Record<InstanceId, Sight>> => {
   const sights = new Map<InstanceId, Sight>();
   const waiting = silentFirst(fleet, nodes).values();

@@ -2,8 +2,9 @@
 import type { Fleet } from '../../config/fleet.ts';
 import type { Address } from '../../core/observation.ts';
 import type { Bounds } from './attempt.ts';
-import { ask, type Question } from './http-probe.ts';
+import type { Question } from './http-probe.ts';
 import type { Sight } from './judge/sight.ts';
+import { askSparingLogins } from './login-backoff.ts';
 import { type Extras, memberSight, NO_EXTRAS } from './member-sight.ts';
 import { askMemory } from './memory/memory.ts';
 
@@ -20,22 +21,34 @@ export const applicationQuestion = (path: string): Question<null> => ({
 
 export type Watched = Pick<Fleet, 'member' | 'application' | 'memory'>;
 
+export interface NodeExtras extends Extras {
+  readonly skipsMetrics?: boolean;
+  /** The round is a final check, which must not rest on a remembered answer. */
+  readonly isLast?: boolean;
+}
+
 /** Never rejects. A fleet without an application to call gives `ok` after 0 ms for it. */
 export const sightOf = async (
   fleet: Watched,
   address: Address,
   bounds: Bounds,
-  extras: Extras = NO_EXTRAS,
+  extras: NodeExtras = NO_EXTRAS,
 ): Promise<Sight> => {
   const [member, application, memory] = await Promise.all([
     memberSight(fleet, address, bounds, extras),
     fleet.application === null
       ? { answer: 'ok' as const, value: null, tookMs: 0 }
-      : ask({ address, port: fleet.application.port }, bounds, {
-          ...applicationQuestion(fleet.application.path),
-          isSecure: fleet.application.https === true,
-        }),
-    fleet.memory === null ? null : askMemory(fleet.memory, address, bounds),
+      : askSparingLogins(
+          { address, port: fleet.application.port },
+          { ...bounds, isUrgent: extras.isLast === true },
+          {
+            ...applicationQuestion(fleet.application.path),
+            isSecure: fleet.application.https === true,
+          },
+        ),
+    fleet.memory === null || extras.skipsMetrics === true
+      ? null
+      : askMemory(fleet.memory, address, bounds),
   ]);
   return { ...member, application, memory };
 };

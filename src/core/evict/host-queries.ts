@@ -3,13 +3,13 @@
  * Neither needs a response from the JVM.
  *
  *   while the member fails   so that a JVM that is out of memory is evicted at once, and a failed service is not awaited
- *   every few minutes        for healthy members that have no memory metrics (judge/memory.ts)
+ *   every few minutes        for healthy members whose metrics do not report the heap after collections (judge/memory.ts)
  *
  * judge/host-reports.ts records the answers.
  */
 import type { HostQuery, Planned, Situation } from '../acts.ts';
 import { HOST_ANSWER_MS, reportCountsFromMs } from '../judge/host-reports.ts';
-import { EMPTY_MEMORY_HISTORY, memoryLevelsFromMetrics } from '../judge/memory.ts';
+import { EMPTY_MEMORY_HISTORY, isMetered } from '../judge/memory.ts';
 import {
   type InstanceId,
   instanceIn,
@@ -120,7 +120,7 @@ const SAMPLE_INTERVAL_MS = 300_000;
 /** SSM accepts only a few commands per second. */
 const SAMPLES_PER_TICK_MAX = 5;
 
-/** The members without memory metrics that are due for a sample. None is sampled during an incident. */
+/** The members without usable heap metrics that are due for a sample. None is sampled during an incident. */
 const dueForMemorySample = (
   { observation, nodes }: Situation,
   state: State,
@@ -134,14 +134,14 @@ const dueForMemorySample = (
   if (!isCalm) return [];
   return nodes
     .filter(({ instanceId, condition }) => {
-      const { worksSinceMs = null, filling } = known[instanceId] ?? {};
-      const lastSampleS = Math.max(filling?.askedAtS ?? 0, filling?.classes[0]?.atS ?? 0);
+      const { worksSinceMs = null, filling = EMPTY_MEMORY_HISTORY } = known[instanceId] ?? {};
+      const lastSampleS = filling.askedAtS ?? 0;
       const isSampleDue =
         nowMs - Math.max(worksSinceMs ?? nowMs, 1_000 * lastSampleS) >= SAMPLE_INTERVAL_MS;
       return (
         isSampleDue &&
         (condition === 'Healthy' || condition === 'Impaired') &&
-        memoryLevelsFromMetrics(instanceId, observation.rounds) === null &&
+        !isMetered(filling, 'heap', nowMs) &&
         mayQueryHost(observation, instanceId)
       );
     })

@@ -32,7 +32,7 @@ import {
   answerOf,
   areMostRunningOutOfMemory,
   EMPTY_MEMORY_HISTORY,
-  memoryHistoryAfter,
+  memoryHistoryFrom,
   memoryLevelsFromHost,
   memoryLevelsFromMetrics,
 } from './memory.ts';
@@ -319,12 +319,11 @@ const memoryUsageOf = (
 ): Pick<MemberState, 'filling'> => {
   if (verdict.verdict !== 'works') return {};
   const known = before?.uuidSinceMs === memory.uuidSinceMs ? before.filling : undefined;
-  const levels =
-    memoryLevelsFromMetrics(instanceId, rounds) ??
-    memoryLevelsFromHost(answerOf(operations, commands, instanceId));
-  return levels === null && memory.filling === undefined
+  const metrics = memoryLevelsFromMetrics(instanceId, rounds);
+  const host = memoryLevelsFromHost(answerOf(operations, commands, instanceId));
+  return metrics === null && host === null && memory.filling === undefined
     ? {}
-    : { filling: memoryHistoryAfter(known ?? EMPTY_MEMORY_HISTORY, levels, nowMs) };
+    : { filling: memoryHistoryFrom(known ?? EMPTY_MEMORY_HISTORY, { metrics, host }, nowMs) };
 };
 
 /** Updates the fields that depend on the majority partition. */

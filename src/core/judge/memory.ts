@@ -24,9 +24,11 @@ const FULL_LEVEL = {
   classes: 8_000,
   /** At this level the JVM collects garbage continuously (infra/documents/counters.sh). */
   heap: 9_000,
+  g1Old: 9_000,
 } as const;
 type PoolName = keyof typeof FULL_LEVEL;
-const POOL_LABELS = { classes: 'Metaspace', heap: 'heap' } as const;
+export const MEMORY_POOLS: readonly PoolName[] = ['classes', 'heap', 'g1Old'];
+const POOL_LABELS = { classes: 'Metaspace', heap: 'heap', g1Old: 'heap' } as const;
 
 /**
  * Heap usage grows with load, and a morning ramp-up looks like a leak until it levels off. So the absolute level also
@@ -40,6 +42,20 @@ const HEAP_FLOOR = {
    * of the data.
    */
   shared: 8_500,
+} as const;
+
+/**
+ * G1 rarely runs a full collection, so most sources never report its live data. Garbage makes its old generation rise
+ * and fall, but G1 aims to reclaim it below 80 % of the heap: 10 % are its reserve, 5 % its allowed waste, and 5 % the
+ * smallest young generation. Measured: single readings of 95 % at 42 % live data, when a young collection found no room
+ * (test/fixtures/jvm-memory/g1-old.json).
+ */
+const G1_FLOOR = {
+  /** Readings below this level are not kept. */
+  kept: 5_000,
+  /** No forecast is made unless the newest `readings` are all at this level, whatever other members do. */
+  told: 8_000,
+  readings: 3,
 } as const;
 
 /** Growth below this many basis points is noise. */
@@ -68,6 +84,8 @@ interface Levels {
   /** `free`: the pool has no limit. `null`: not reported. */
   readonly classes: number | 'free' | null;
   readonly heap: number | null;
+  /** G1's old generation, garbage included. */
+  readonly g1Old?: number;
   /** The number of full collections so far. Present when the source does not report heap usage after each collection. */
   readonly collections?: number;
   /** Seconds since the last full collection ended. */
@@ -88,7 +106,8 @@ export const memoryLevelsFromMetrics = (
     const isFree = metaspace !== null && metaspace.maxBytes === null;
     const classes = isFree ? 'free' : retainedLevelOf(metaspace);
     const heap = retainedLevelOf(heapAfterGc);
-    // Without usable metrics, the host is queried for the usage after collections instead.
+    const g1Old = retainedLevelOf(memory.value.g1Old ?? null);
+    if (g1Old !== null) return [{ classes, heap, g1Old }];
     return classes === null && heap === null ? [] : [{ classes, heap }];
   });
   return all.find(({ classes }) => classes !== null) ?? all[0] ?? null;
@@ -105,7 +124,7 @@ const retainedLevelOf = (pool: Pool | null): number | null => {
 /** Parses the memory fields of a host report (`memory_of` in infra/documents/counters.sh); `null`: the report has none. */
 export const memoryLevelsFromHost = (words: string): Levels | null => {
   const reported = new Map(
-    [...words.matchAll(/ (classes|heap|collections|since)=(free|\d{1,5})\b/g)].map(
+    [...words.matchAll(/ (classes|heap|collections|since|g1)=(free|\d{1,5})\b/g)].map(
       ([, name, value]) => [name, value === 'free' ? value : Number(value)] as const,
     ),
   );
@@ -121,9 +140,38 @@ export const memoryLevelsFromHost = (words: string): Levels | null => {
     classes: classes || null,
     // Without a collection count, garbage cannot be distinguished from live data.
     heap: typeof heap === 'number' && collections !== undefined ? heap : null,
+    ...(typeof heap === 'number' && reported.has('g1') && { g1Old: heap }),
     ...(typeof collections === 'number' && { collections }),
     ...(typeof sinceS === 'number' && { sinceS }),
   };
+};
+
+/** Whether the member's metrics have recently given a usable level of the pool. */
+export const isMetered = (trend: MemoryTrend, pool: 'classes' | 'heap', nowMs: number): boolean =>
+  nowMs / 1000 - (trend[`${pool}MeteredAtS`] ?? -Infinity) <= STALE_S;
+
+/**
+ * Adds this tick's readings to the history of one process. Each pool is read from the metrics if they report it, and
+ * otherwise from the host: the two measure at different moments, so their readings must not be mixed.
+ */
+export const memoryHistoryFrom = (
+  before: MemoryTrend,
+  { metrics, host }: Readonly<Record<'metrics' | 'host', Levels | null>>,
+  nowMs: number,
+): MemoryTrend => {
+  const atS = Math.round(nowMs / 1000);
+  const { classes, heap } = metrics ?? NO_LEVELS;
+  const trend = {
+    ...memoryHistoryAfter(before, metrics, nowMs),
+    ...(classes !== null && { classesMeteredAtS: atS }),
+    ...(heap !== null && { heapMeteredAtS: atS }),
+  };
+  if (host === null) return trend;
+  const rest = {
+    ...(isMetered(trend, 'heap', nowMs) ? NO_LEVELS : host),
+    classes: isMetered(trend, 'classes', nowMs) ? null : host.classes,
+  };
+  return memoryHistoryAfter(trend, rest, nowMs);
 };
 
 /** Adds a reading to the memory usage history of one process. */
@@ -132,7 +180,7 @@ export const memoryHistoryAfter = (
   reported: Levels | null,
   nowMs: number,
 ): MemoryTrend => {
-  const { classes, heap, collections, sinceS } = reported ?? NO_LEVELS;
+  const { classes, heap, g1Old, collections, sinceS } = reported ?? NO_LEVELS;
   const isFree = classes === null ? wasFree === true : classes === 'free';
   // Between collections the heap fills with garbage, so only the level after a collection counts.
   const isCollected =
@@ -143,6 +191,9 @@ export const memoryHistoryAfter = (
     ...before,
     classes: withReading(before.classes, classes === 'free' ? null : classes, nowMs),
     heap: withReading(before.heap, isCollected ? heap : null, nowMs),
+    ...(g1Old !== undefined && {
+      g1Old: g1Old < G1_FLOOR.kept ? [] : withReading(before.g1Old ?? [], g1Old, nowMs),
+    }),
     ...(isFree && { isFree }),
     ...(collections !== undefined && { collections }),
     ...(sinceS !== undefined && { collectedAtS: Math.max(0, Math.round(nowMs / 1000) - sinceS) }),
@@ -208,6 +259,8 @@ export const msUntilFull = (
   const [now] = readings;
   if (now === undefined || readings.length < MIN_READINGS) return null;
   if (pool === 'heap' && !wasForecast && now.full < HEAP_FLOOR.told) return null;
+  const newest = readings.slice(0, G1_FLOOR.readings);
+  if (pool === 'g1Old' && newest.some(({ full }) => full < G1_FLOOR.told)) return null;
   const forecasts = readings.slice(1).map((middle) => {
     const spanS = now.atS - middle.atS;
     const first = readings.find(({ atS }) => middle.atS - atS >= MIN_EARLIER_SPAN_RATIO * spanS);
@@ -285,16 +338,14 @@ export const shortageOf = (
   wasForecast = condition === 'Impaired' || condition === 'Retiring',
 ): Shortage | null => {
   if (filling === undefined) return null;
-  const [first] = (['classes', 'heap'] as const)
-    .flatMap((pool): readonly Shortage[] => {
-      const readings = filling[pool];
-      const newestS = readings[0]?.atS ?? 0;
-      const agedMs = nowMs - 1000 * newestS;
-      const freshS = Math.max(STALE_S, STALE_SPAN_RATIO * (newestS - (readings.at(-1)?.atS ?? 0)));
-      const leftMs = agedMs > 1000 * freshS ? null : msUntilFull(readings, wasForecast, pool);
-      return leftMs === null ? [] : [{ of: POOL_LABELS[pool], inMs: Math.max(0, leftMs - agedMs) }];
-    })
-    .toSorted((a, b) => a.inMs - b.inMs);
+  const [first] = MEMORY_POOLS.flatMap((pool): readonly Shortage[] => {
+    const readings = filling[pool] ?? [];
+    const newestS = readings[0]?.atS ?? 0;
+    const agedMs = nowMs - 1000 * newestS;
+    const freshS = Math.max(STALE_S, STALE_SPAN_RATIO * (newestS - (readings.at(-1)?.atS ?? 0)));
+    const leftMs = agedMs > 1000 * freshS ? null : msUntilFull(readings, wasForecast, pool);
+    return leftMs === null ? [] : [{ of: POOL_LABELS[pool], inMs: Math.max(0, leftMs - agedMs) }];
+  }).toSorted((a, b) => a.inMs - b.inMs);
   return first ?? null;
 };
 
@@ -306,8 +357,8 @@ export const mayBeLoad = (
   { filling = EMPTY_MEMORY_HISTORY, condition }: Member,
   nowMs: number,
 ): boolean =>
-  (filling.heap[0]?.full ?? 0) < HEAP_FLOOR.shared &&
-  shortageOf({ filling: { ...filling, heap: [] }, condition }, nowMs) === null;
+  (filling.heap[0]?.full ?? filling.g1Old?.[0]?.full ?? 0) < HEAP_FLOOR.shared &&
+  shortageOf({ filling: { ...filling, heap: [], g1Old: [] }, condition }, nowMs) === null;
 
 /** Whether more than half of the members, and at least two, are forecast to run out of memory. */
 export const areMostRunningOutOfMemory = (

@@ -138,7 +138,7 @@ describe('a member whose Metaspace fills', () => {
       fullMs,
     );
     expect([free.plan, free.told]).toEqual([null, []]);
-    expect(free.state && activeGroupState(free.state).nodes['i-3']?.filling).toEqual({
+    expect(free.state && activeGroupState(free.state).nodes['i-3']?.filling).toMatchObject({
       classes: [],
       heap: [],
       isFree: true,

@@ -123,7 +123,7 @@ describe('a member that works, and whose memory no metrics tell', () => {
 
   it('has its host asked every five minutes', () => {
     const { askedS, state } = watch(() => 'running classes=5000', 16);
-    expect(askedS).toEqual([280, 585, 890]);
+    expect(askedS).toEqual([280, 580, 880]);
     expect(activeGroupState(state).nodes['i-3']?.filling?.classes.map(({ full }) => full)).toEqual([
       5_000, 5_000, 5_000,
     ]);
@@ -139,14 +139,16 @@ describe('a member that works, and whose memory no metrics tell', () => {
     expect(watch(() => 'exhausted', 30).plan).toBeNull();
   });
 
-  it('is not asked about in shadow mode, nor where metrics tell it', () => {
+  it('is not asked about in shadow mode, nor where metrics tell its heap', () => {
     const policy = { ...POLICY, mode: 'shadow' } as const;
     expect(watch(() => 'running', 16, { policy }).askedS).toEqual([]);
     const pool = { usedBytes: 5, maxBytes: null };
-    const value = { metaspace: pool, heapAfterGc: null };
-    const told = { ...w.works(1, 2, 3), memory: { answer: 'ok', value, tookMs: 1 } } as const;
-    expect(watch(() => 'running', 16, { sights: { 1: told, 2: told, 3: told } }).askedS).toEqual(
-      [],
-    );
+    const askedWith = (heapAfterGc: { usedBytes: number; maxBytes: number } | null) => {
+      const value = { metaspace: pool, heapAfterGc };
+      const told = { ...w.works(1, 2, 3), memory: { answer: 'ok', value, tookMs: 1 } } as const;
+      return watch(() => 'running', 16, { sights: { 1: told, 2: told, 3: told } }).askedS;
+    };
+    expect(askedWith({ usedBytes: 5, maxBytes: 10 })).toEqual([]);
+    expect(askedWith(null)).toHaveLength(3);
   });
 });

@@ -7,6 +7,7 @@ import type {
   MemberProbeHistory,
   Round,
 } from '../../../core/observation.ts';
+import { needsLogin } from '../login-backoff.ts';
 import { judge, noListWords } from './judge.ts';
 import { latencyFailure, latencyOf } from './latency.ts';
 import type { Names, Sight, SightedRound, Sights } from './sight.ts';
@@ -138,9 +139,13 @@ const hidesState = (sight: Sight): boolean => {
 const HIDDEN =
   "but does not tell the cluster state, so FROZEN goes unseen: add the probers' subnets to management-center.trusted-interfaces, or switch the REST API on";
 
+const BEHIND_LOGIN =
+  'but application.path asks for a login, so failing requests go unseen: name a path that needs none';
+
 const remarkOn = (sight: Sight, { says }: Judgement): string | null => {
   if (says !== 'works') return null;
   if (hidesState(sight)) return HIDDEN;
+  if (needsLogin(sight.application)) return BEHIND_LOGIN;
   if (sight.port !== undefined) return `on port ${sight.port}: that of the fleets file was taken`;
   return healthOf(sight).answer === 'ok'
     ? null

@@ -139,7 +139,11 @@ const Pool = v.object({
   maxBytes: v.nullable(Count),
   hasGarbage: v.exactOptional(v.literal(true)),
 });
-export const Memory = v.object({ metaspace: v.nullable(Pool), heapAfterGc: v.nullable(Pool) });
+export const Memory = v.object({
+  metaspace: v.nullable(Pool),
+  heapAfterGc: v.nullable(Pool),
+  g1Old: v.exactOptional(Pool),
+});
 
 /** What one observer saw of one node in one round. */
 export const Sight = v.object({

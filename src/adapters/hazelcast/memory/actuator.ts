@@ -22,7 +22,7 @@ export const GAUGES = {
   liveData: '/jvm.gc.live.data.size',
   liveDataMax: '/jvm.gc.max.data.size',
   /** Only G1 has it. */
-  g1Max: `/jvm.memory.max?tag=area:heap&tag=id:${encodeURIComponent(G1_OLD)}`,
+  g1Used: `/jvm.memory.used?tag=area:heap&tag=id:${encodeURIComponent(G1_OLD)}`,
 } as const;
 
 /** Bytes; `null` for a gauge that says that there is no limit. */

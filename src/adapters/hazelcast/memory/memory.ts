@@ -3,7 +3,8 @@ import type { Fleet } from '../../../config/fleet.ts';
 import type { Address, Memory, Probe } from '../../../core/observation.ts';
 import type { Bounds, Verdict } from '../attempt.ts';
 import { wrong } from '../failure.ts';
-import { ask, type Question } from '../http-probe.ts';
+import type { Question } from '../http-probe.ts';
+import { askSparingLogins } from '../login-backoff.ts';
 import { GAUGES, readGauge } from './actuator.ts';
 import { CLASSES, POOLS, readClasses, readJolokia } from './jolokia.ts';
 import { poolOf, withClasses } from './pools.ts';
@@ -31,7 +32,7 @@ export const askMemory = async (
   const endpoint = { address, port: source.port };
   switch (source.format) {
     case 'prometheus':
-      return await ask(endpoint, bounds, question(source.path, readPrometheus));
+      return await askSparingLogins(endpoint, bounds, question(source.path, readPrometheus));
     case 'jolokia':
       return await askJolokia(source, address, bounds);
     case 'actuator':
@@ -45,7 +46,7 @@ const asker = ({ port, path }: Source, address: Address, bounds: Bounds) => {
   const tookMs = (): number => Math.round(performance.now() - begunMs);
   const next = async <T>(name: string, read: (body: string) => Verdict<T>): Promise<Probe<T>> => {
     const deadlineMs = Math.max(1, bounds.deadlineMs - (performance.now() - begunMs));
-    return await ask(
+    return await askSparingLogins(
       { address, port },
       { ...bounds, deadlineMs },
       question(`${path}${name}`, read),
@@ -83,14 +84,18 @@ const askActuator = async (
   const loaded = amountOf(await gauge(GAUGES.loaded)) ?? 0;
   // 0 until the first collection.
   const live = amountOf(await gauge(GAUGES.liveData)) || null;
-  const liveMax = live === null ? null : amountOf(await gauge(GAUGES.liveDataMax));
-  const isG1 = live !== null && (await gauge(GAUGES.g1Max)).answer === 'ok';
+  const g1Used = amountOf(await gauge(GAUGES.g1Used));
+  const liveMax = (live ?? g1Used) === null ? null : amountOf(await gauge(GAUGES.liveDataMax));
+  const g1Old = poolOf(g1Used, liveMax);
   const metaspace = poolOf(used.value, max);
   const heap = poolOf(live, liveMax);
   if (metaspace === null)
     return { ...wrong('garbage', 'a gauge without an amount'), tookMs: tookMs() };
-  const heapAfterGc = heap && isG1 ? { ...heap, hasGarbage: true as const } : heap;
-  const value = withClasses({ metaspace, heapAfterGc }, { loaded, unloaded });
+  const heapAfterGc = heap && g1Old ? { ...heap, hasGarbage: true as const } : heap;
+  const value = withClasses(
+    { metaspace, heapAfterGc, ...(g1Old && { g1Old }) },
+    { loaded, unloaded },
+  );
   return { answer: 'ok', value, tookMs: tookMs() };
 };
 

@@ -33,9 +33,11 @@ export const memoryOf = (pools: readonly PoolUsage[]): Memory | null => {
   const classes = pools.find(({ name, used }) => CLASSES.test(name) && used !== null);
   const kept = pools.find(({ name, used }) => KEPT.test(name) && used !== null);
   if (classes === undefined && kept === undefined) return null;
+  const g1Old = kept?.name === G1_OLD ? poolOf(kept.used, kept.max) : null;
   return {
     metaspace: classes === undefined ? null : poolOf(classes.used, classes.max),
     heapAfterGc: kept === undefined ? null : keptOf(kept),
+    ...(g1Old !== null && { g1Old }),
   };
 };
 

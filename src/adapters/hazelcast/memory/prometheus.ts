@@ -1,5 +1,5 @@
 /**
- * A page in Prometheus' text format, as Micrometer and the JMX exporter write it.
+ * A page in Prometheus' text format, as Micrometer, the JMX exporter and OpenTelemetry write it.
  *
  * Totals of an area (`jvm_memory_bytes_used{area="nonheap"}`) are left alone: they add the code cache to
  * the classes and garbage to the heap, so neither can be told from them.
@@ -11,7 +11,7 @@ import { bytesOf, G1_OLD, memoryOf, type PoolUsage, withClasses } from './pools.
 
 type Told = 'used' | 'max' | 'usedAfterGc';
 
-/** Micrometer (label `id`), JMX exporter before 1.0 and since (label `pool`). */
+/** Micrometer (label `id`), JMX exporter before 1.0 and since (label `pool`), OpenTelemetry (label `jvm_memory_pool_name`). */
 const SAMPLES: ReadonlyMap<string, Told> = new Map([
   ['jvm_memory_used_bytes', 'used'],
   ['jvm_memory_max_bytes', 'max'],
@@ -20,13 +20,15 @@ const SAMPLES: ReadonlyMap<string, Told> = new Map([
   ['jvm_memory_pool_used_bytes', 'used'],
   ['jvm_memory_pool_max_bytes', 'max'],
   ['jvm_memory_pool_collection_used_bytes', 'usedAfterGc'],
+  ['jvm_memory_limit_bytes', 'max'],
+  ['jvm_memory_used_after_last_gc_bytes', 'usedAfterGc'],
 ]);
 /** Micrometer's own word for the heap after a collection, without a pool's name; 0 until there was one. For G1 see `pools.ts`. */
 const LIVE_DATA = 'jvm_gc_live_data_size_bytes';
 const LIVE_DATA_MAX = 'jvm_gc_max_data_size_bytes';
-/** Classes that are there now, and those that have gone: Micrometer, and both lines of the JMX exporter. */
-const LOADED = /^jvm_classes_(?:loaded_classes|currently_loaded|loaded)$/;
-const UNLOADED = /^jvm_classes_unloaded(?:_classes)?_total$/;
+/** Classes that are there now, and those that have gone: Micrometer, both lines of the JMX exporter, and OpenTelemetry. */
+const LOADED = /^jvm_(?:classes_(?:loaded_classes|currently_loaded|loaded)|class_count)$/;
+const UNLOADED = /^jvm_class(?:es)?_unloaded(?:_classes)?_total$/;
 
 /** `name{label="value",...} 1.2E8`, perhaps with a comma too many (old Micrometer) and a time after it. */
 const SAMPLE = /^(\w+)(?:\{((?:\w+="(?:[^"\\]|\\.)*",? *)*)\})? +(\S+)/;
@@ -37,6 +39,8 @@ export const readPrometheus = (page: string): Verdict<Memory> => {
   const live = { used: null as number | null, max: null as number | null };
   const classes = { loaded: 0, unloaded: 0 };
   for (const line of page.split('\n')) {
+    // Nearly all lines of a large page are about other things.
+    if (!line.startsWith('jvm_')) continue;
     const [, name = '', labels = '', number = ''] = SAMPLE.exec(line) ?? [];
     const value = bytesOf(Number(number));
     if (name === LIVE_DATA) live.used = value;
@@ -59,7 +63,7 @@ export const readPrometheus = (page: string): Verdict<Memory> => {
 
 const poolNameOf = (labels: string): string | null => {
   for (const [, label, value = ''] of labels.matchAll(LABEL)) {
-    if (label === 'id' || label === 'pool') return value;
+    if (label === 'id' || label === 'pool' || label === 'jvm_memory_pool_name') return value;
   }
   return null;
 };
