@@ -32,7 +32,8 @@ export interface HostResult {
 
 export const evaluateHost = (fleet: Fleet, reply: HostReply): HostResult => {
   const { instanceId, output, status, sentAtMs } = reply;
-  const { settings, failure } = readHostText(instanceId, output);
+  // The line break marks the last line as whole: this short output has no closing `done`.
+  const { settings, failure } = readHostText(instanceId, `${output}\n`);
   if (settings['now'] === undefined) {
     const problem =
       output === ''
