@@ -33,7 +33,7 @@ export type LookReply =
   | { readonly failed: string };
 
 /** How a call of the side in preview ended. */
-export type PreviewReply = Pick<Preview, 'answer' | 'detail'>;
+export type PreviewReply = Pick<Preview, 'answer' | 'detail' | 'status'>;
 
 export const Instance = v.pipe(v.string(), v.regex(/^i-[0-9A-Za-z]{1,40}$/));
 /** Enough to ask each of a few suspects' peers; a round must not become a mesh. */
@@ -112,7 +112,11 @@ const Reply = v.union([
   }),
 ]);
 
-const PreviewSchema = v.object({ answer: v.picklist(['ok', 'wrong', 'silent']), detail: Words });
+const PreviewSchema = v.object({
+  answer: v.picklist(['ok', 'wrong', 'silent']),
+  detail: Words,
+  status: v.exactOptional(Count),
+});
 
 /** How a prober begins when it does not understand a request: an older one does not know what a newer controller asks. */
 export const REFUSED = 'it refused the request';

@@ -18,6 +18,12 @@ export type FleetRouting =
       /** The listener's port, where calls for verifying go, and whether it wants TLS. */
       readonly port: number;
       readonly isSecure: boolean;
+      /** The verification request. The defaults are the application's path, the load balancer's address and any 2xx status. */
+      readonly verify?: {
+        readonly path?: string;
+        readonly host?: string;
+        readonly status?: number;
+      };
     }
   /** A listener of a Network Load Balancer. */
   | { readonly kind: 'network'; readonly arn: string }

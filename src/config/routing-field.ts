@@ -1,7 +1,7 @@
 /** What leads a fleet's users to one of its two groups, as it stands in a fleets file: one of four kinds. */
 import * as v from 'valibot';
 import { BALANCER_ARNS, balancerProblem } from './balancer-arn.ts';
-import { block, port, text, words } from './schema-parts.ts';
+import { block, port, text, wholeNumber, words } from './schema-parts.ts';
 import { allowed } from './wording.ts';
 
 const balancerArn = (kind: keyof typeof BALANCER_ARNS) =>
@@ -28,6 +28,28 @@ const record = block({
   type: v.pipe(
     v.optional(words(['A', 'AAAA', 'CNAME']), 'A'),
     v.description('Record type. Default A.'),
+  ),
+});
+
+const verify = block({
+  path: v.pipe(
+    v.exactOptional(text(/^\/[!-~]{0,511}$/, 'a path that begins with / and has no spaces')),
+    v.description(
+      'A page on the port that the load balancer forwards to. Default application.path.',
+    ),
+  ),
+  host: v.pipe(
+    v.exactOptional(
+      text(
+        /^([a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?\.)*[a-z]([a-z0-9-]{0,61}[a-z0-9])?$/,
+        'a host name in lower case such as shop.example.com',
+      ),
+    ),
+    v.description("The Host header and TLS server name. Default the load balancer's address."),
+  ),
+  status: v.pipe(
+    v.exactOptional(wholeNumber(200, 499, 'an HTTP status from 200 to 499')),
+    v.description('The expected HTTP status. Default any 2xx.'),
   ),
 });
 
@@ -69,6 +91,12 @@ export const routingField = v.pipe(
         v.optional(port),
         v.description(
           "Port of the Application Load Balancer's listener. Default 80, or 443 for https.",
+        ),
+      ),
+      verify: v.pipe(
+        v.optional(verify),
+        v.description(
+          'The request that verifies a new group through the Application Load Balancer.',
         ),
       ),
     }),

@@ -23,7 +23,7 @@ export const routingRules = ({ routing, policy }: FleetEntry): readonly Rule[] =
       ['routing'],
       `found ${named.length === 0 ? 'none' : named.join(' and ')} of ${KINDS.join(', ')}; required: one of them`,
     ],
-    ...(['protocol', 'port'] as const).map(
+    ...(['protocol', 'port', 'verify'] as const).map(
       (name): Rule => [
         named.length === 1 && !isApplication(routing) && routing[name] !== undefined,
         ['routing', name],

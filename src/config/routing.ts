@@ -6,14 +6,15 @@ import type { RoutingEntry } from './routing-field.ts';
 
 export const toRouting = (entry: RoutingEntry | undefined): FleetRouting | null => {
   if (entry === undefined) return null;
-  const { listener, rule, classic, record } = entry;
+  const { listener, rule, classic, record, verify } = entry;
   if (classic !== undefined) return { kind: 'classic', balancer: classic };
   if (record !== undefined) return { kind: 'record', ...record };
   const arn = listener ?? rule;
   if (arn === undefined) return null;
   if (isNetworkListener(arn)) return { kind: 'network', arn };
   const isSecure = entry.protocol === 'https';
-  return { kind: 'application', arn, port: entry.port ?? (isSecure ? 443 : 80), isSecure };
+  const port = entry.port ?? (isSecure ? 443 : 80);
+  return { kind: 'application', arn, port, isSecure, ...(verify && { verify }) };
 };
 
 /** Only an Application Load Balancer can lead single calls to the new side before users go there. */

@@ -16,8 +16,8 @@ export interface HostQuery {
 export type MemberAction =
   /** Removes the member from the load balancer. Skipped if it is the last healthy target. */
   | { readonly kind: 'deregister'; readonly target: Target }
-  /** Reverts `deregister` when the member has recovered. */
-  | { readonly kind: 'register'; readonly target: Target }
+  /** Reverts `deregister` when the member has recovered. `side` names its group if that is not the active one. */
+  | { readonly kind: 'register'; readonly target: Target; readonly side?: GroupColor }
   /** Asks the victim's host to kill the member's process. */
   | {
       readonly kind: 'kill';
@@ -121,6 +121,10 @@ export type GroupAction =
   | { readonly kind: 'keep'; readonly side: GroupColor; readonly nodes: readonly Target[] }
   /** Tells the replication job to finish its work in progress and end. */
   | { readonly kind: 'endCarry'; readonly side: GroupColor; readonly job: number };
+
+/** The group that an action applies to. */
+export const groupOfAction = (act: Act, active: GroupColor): GroupColor =>
+  ('side' in act ? act.side : undefined) ?? active;
 
 /** The result of one action. */
 export interface Performed {

@@ -465,6 +465,18 @@ export interface Routing {
   readonly isHalf?: true;
   /** Other routes to this group that Quorate may not change. After a failover they would point to an empty group. */
   readonly stranded?: readonly string[];
+  readonly obstacle?: VerificationObstacle;
+}
+
+/** What keeps Quorate's own verification request from passing the load balancer. */
+export interface VerificationObstacle {
+  /**
+   * `rule`: no verification rule may be created. `request`: the rule may be created, but the request does not reach it.
+   * `path`: the request's path may not exist on the port that the load balancer forwards to.
+   */
+  readonly cause: 'rule' | 'request' | 'path';
+  /** For display, with the remedy if there is one. */
+  readonly reason: string;
 }
 
 /** The result of one prober's verification request through the load balancer to the new group. */
@@ -473,6 +485,8 @@ export interface Preview {
   readonly answer: 'ok' | 'wrong' | 'silent';
   /** The HTTP status or the error, for display. */
   readonly detail: string;
+  /** The HTTP status, if it was not the expected one. */
+  readonly status?: number;
 }
 
 /** The progress report of one session replication job (the courier function). Phase `level` means caught up. */

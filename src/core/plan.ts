@@ -161,7 +161,8 @@ const planFailover = (tick: Tick, failover: Failover): Planned => {
   const next = planned.state.failover;
   // This tick's diagnosis describes the group that was active when the tick began.
   const hasSwapped = planned.state.active !== tick.state.active;
-  if (next === null || hasSwapped || !PHASES_ALLOWING_EVICTION.includes(next.phase)) return planned;
+  if (next === null || hasSwapped) return planned;
+  if (!PHASES_ALLOWING_EVICTION.includes(next.phase)) return withRecoveredMembers(tick, planned);
   const node = planMembers({ ...tick, state: planned.state });
   if (planned.plan.kind === 'watch') return node;
   if (node.plan.kind !== 'act')
@@ -172,6 +173,15 @@ const planFailover = (tick: Tick, failover: Failover): Planned => {
   // The failover's actions for this tick are dropped, so the state must not record a newly started replication job.
   const { courier } = failover;
   return { ...node, state: { ...node.state, failover: { ...next, courier } } };
+};
+
+/** A deregistered member that recovers before the traffic switch gets requests again. */
+const withRecoveredMembers = (tick: Tick, planned: Planned): Planned => {
+  // A refusal that concerns such a member must not cancel the failover's own actions.
+  if (planned.plan.kind === 'act') return planned;
+  const { acts, reason } = updateRegistrations(tick, planned.state);
+  const registering = { acts: acts.filter(({ kind }) => kind === 'register'), reason };
+  return { ...planned, plan: withUpkeep(planned.plan, registering) };
 };
 
 const planMembers = (given: Tick): Planned => {

@@ -1,18 +1,27 @@
 /** Records the outcome of a plan's actions in the state. Actions that were planned but not attempted are dropped. */
 
-import type { Outcome } from './acts.ts';
+import type { ActionOutcome, Outcome } from './acts.ts';
 import { withScheduleOutcome } from './auto-scaling.ts';
 import { withOutcome } from './evict/fence.ts';
 import { withReplacementOutcome } from './evict/replacement.ts';
 import { isRegisterSettled, restartRecordsAfter } from './evict/restarts.ts';
 import { withActionOutcome } from './evict/steps.ts';
 import { inFlightOf, withEviction, withoutEviction } from './evictions.ts';
+import { withRoutingOutcome } from './failover/balancer-check.ts';
+import { withRegistrationOutcome } from './failover/deregistration.ts';
 import { withReplicationOutcome } from './failover/sessions.ts';
 import { runTimers, STOPPED_TIMERS } from './judge/timers.ts';
 import { isSame } from './observation.ts';
 import type { Policy } from './policy.ts';
 import { withKill } from './safety/rate-limit.ts';
-import { activeGroupState, asUnconfirmed, type Eviction, type State, withNode } from './state.ts';
+import {
+  activeGroupState,
+  asUnconfirmed,
+  type Eviction,
+  type Failover,
+  type State,
+  withNode,
+} from './state.ts';
 
 /** @param policy sets how long the kill history is kept for the rate limit */
 export const settle = (policy: Policy, state: State, outcome: Outcome, nowMs: number): State => {
@@ -68,7 +77,7 @@ const afterActions = (
 ): State => {
   const fences = state.fences.map((fence) => outcomes.reduce(withOutcome, fence));
   const retirement = state.retirement && outcomes.reduce(withReplacementOutcome, state.retirement);
-  const failover = state.failover && outcomes.reduce(withReplicationOutcome, state.failover);
+  const failover = state.failover && outcomes.reduce(withFailoverOutcome, state.failover);
   const aside = restartRecordsAfter(state.aside, outcomes);
   const still = state.still && outcomes.reduce(withScheduleOutcome, state.still);
   const evictions = state.evictions.flatMap((eviction) => {
@@ -86,6 +95,12 @@ const afterActions = (
     updated,
   );
 };
+
+const withFailoverOutcome = (failover: Failover, outcome: ActionOutcome): Failover =>
+  [withReplicationOutcome, withRoutingOutcome, withRegistrationOutcome].reduce(
+    (next, apply) => apply(next, outcome),
+    failover,
+  );
 
 /** A final check that finds the member healthy counts as a successful probe round. */
 const withGoodRound = (

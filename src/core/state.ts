@@ -299,6 +299,8 @@ const DeregisteredMember = v.looseObject({
   deregistrations: v.exactOptional(v.number()),
   /** Somebody else had already deregistered the member, so Quorate does not register it again. */
   wasOut: v.exactOptional(v.boolean()),
+  /** A failover has killed the member. */
+  isKilled: v.exactOptional(v.boolean()),
 });
 export type DeregisteredMember = DataOf<typeof DeregisteredMember>;
 
@@ -404,6 +406,12 @@ const inEveryPhase = {
   ),
   /** When the kill of the old group's unhealthy members was last requested; 0: never. */
   isolatedAtMs: v.optional(Ms, 0),
+  /** Why AWS refused to create the verification rule, or to switch the traffic. A refused change is not retried. */
+  refused: v.exactOptional(
+    v.looseObject({ preview: v.exactOptional(v.string()), switch: v.exactOptional(v.string()) }),
+  ),
+  /** Members that Quorate had deregistered when their group lost the traffic. A failback registers them again. */
+  deregistered: v.exactOptional(v.array(Target)),
 };
 
 /**

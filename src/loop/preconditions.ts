@@ -1,6 +1,14 @@
 /** Reads AWS again just before acting, and refuses the actions that the fresh data no longer supports. */
 
-import type { Act, GroupAction, HostQuery, MemberAction, Plan, SafetyBlock } from '../core/acts.ts';
+import {
+  type Act,
+  type GroupAction,
+  groupOfAction,
+  type HostQuery,
+  type MemberAction,
+  type Plan,
+  type SafetyBlock,
+} from '../core/acts.ts';
 import { reassignedAddresses } from '../core/evict/fence.ts';
 import {
   type GroupColor,
@@ -36,7 +44,9 @@ export const readAgain = async (
   { active, sides }: State,
   acts: readonly Act[],
 ): Promise<FreshReadings> => {
-  const needed = new Set(acts.flatMap((act) => ('target' in act ? [active] : sidesOf(act))));
+  const needed = new Set(
+    acts.flatMap((act) => ('target' in act ? [groupOfAction(act, active)] : sidesOf(act))),
+  );
   const side = async (name: GroupColor): Promise<Reading<Inventory>> =>
     needed.has(name)
       ? await context.cache.inventory(context, { side: name, nodes: sides[name].nodes }, 0)
@@ -60,7 +70,7 @@ export const refusalFor = (
   const [no] = acts.flatMap(
     (act) =>
       ('target' in act
-        ? refusalForNode(fresh.sides[state.active], state, act, isFirst)
+        ? refusalForNode(fresh.sides[groupOfAction(act, state.active)], state, act, isFirst)
         : refusalForSide(fresh, act)) ?? [],
   );
   return no ?? null;

@@ -1,6 +1,7 @@
 /** `failover --dry-run`: what an order would do now, step by step, and what would be lost. One look, of which nothing is stored. */
 
 import * as v from 'valibot';
+import { type BalancerCheck, judgeRequests } from '../core/failover/balancer-check.ts';
 import { chooseRecoveryPath } from '../core/failover/begin.ts';
 import { readableMembersOf } from '../core/failover/sessions.ts';
 import { diagnose } from '../core/judge/diagnose.ts';
@@ -69,6 +70,8 @@ export const failoverReport = (
   const isCopying = path === 'move' && readableMembersOf(stepped.state, before.active).length > 0;
   const { expected, obstacle } = isCopying ? forecast : NO_FORECAST;
   const answer = withObstacle(answerTo(look, kind), kind === 'move' ? obstacle : null);
+  const verification = path === 'move' ? predictVerification(look) : null;
+  const isDirect = policy.verifyBy === 'nodes' || verification?.result === 'direct';
   return {
     fleet,
     atMs: observation.nowMs,
@@ -86,7 +89,14 @@ export const failoverReport = (
     maps: forecast.maps,
     vault: describeVault(diagnosed.state.vault, observation.nowMs),
     steps:
-      path === 'move' ? moveSteps(policy, diagnosed.state, kind, maps.length > 0) : REBUILD_STEPS,
+      path === 'move'
+        ? moveSteps(
+            { ...policy, verifyBy: isDirect ? 'nodes' : 'balancer' },
+            diagnosed.state,
+            kind,
+            maps.length > 0,
+          )
+        : REBUILD_STEPS,
     notCarried: notCarried(path, maps),
     against: way.against,
     answer,
@@ -95,9 +105,27 @@ export const failoverReport = (
         ? [`by itself Quorate would repair it in place: ${byItself.because}`]
         : []),
       ...forecast.caveats,
+      ...verificationCaveats(verification),
       ...caveatsOf(look),
     ],
   };
+};
+
+/** Without a verification rule the request reaches the active group, so it predicts a failover only while that is healthy. */
+const predictVerification = (look: FleetEvaluation): BalancerCheck | null => {
+  const { routing, previews = [] } = look.observation.move ?? {};
+  if (look.policy.verifyBy === 'nodes' || routing?.ok !== true) return null;
+  const check = judgeRequests(routing.value, previews);
+  return check.result === 'failed' && look.stepped.cluster.condition !== 'Quorate' ? null : check;
+};
+
+const verificationCaveats = (check: BalancerCheck | null): readonly string[] => {
+  if (check === null || check.result === 'passed') return [];
+  return check.result === 'direct'
+    ? [`the new nodes will be verified directly, because ${check.reason}`]
+    : [
+        `the verification request fails on the active group, and a failover is rolled back if it fails on the new group too: ${check.reason}`,
+      ];
 };
 
 const VERDICTS: Readonly<Record<FailoverReport['answer']['status'], Verdict>> = {

@@ -70,7 +70,9 @@ const answer = async (query: Query, fleet: Watchable): Promise<QueryReply> => {
     case 'plan':
       return { ok: true, kind, report: planOf(await evaluateOnce(fleet)) };
     case 'failover': {
-      const look = await evaluateOnce(fleet, { move: true, preview: false });
+      const { standby, verifyBy } = fleet.policy;
+      const preview = standby && verifyBy === 'balancer';
+      const look = await evaluateOnce(fleet, { move: true, preview });
       const { state } = look.stepped;
       const members = readableMembersOf(state, state.active);
       const check = (await fleet.deps.checkReplication?.(state.active, members)) ?? null;

@@ -25,6 +25,12 @@ const fleetWith = (port: number, more: Partial<Fleet> = {}): Fleet =>
     ...more,
   });
 
+const verifying = (
+  port: number,
+  verify: { path?: string; host?: string; status?: number },
+): Fleet =>
+  fleetWith(port, { routing: { kind: 'application', arn: 'arn', port, isSecure: false, verify } });
+
 const call = async (fleet: Fleet, balancerAddresses: readonly string[] = ['127.0.0.1']) => {
   const request = { fleet: fleet.name, balancerAddresses, deadlineMs: 1_000 };
   return await preview(fleet, request, new AbortController().signal);
@@ -52,6 +58,40 @@ describe('a call of the side in preview', () => {
     const node = await balancer(502);
     const reply = await call(fleetWith(node.port));
     expect(reply).toMatchObject({ answer: 'wrong', detail: '127.0.0.1: HTTP 502' });
+  });
+
+  it('has a User-Agent, and the path and host of routing.verify', async () => {
+    const node = await balancer(200);
+    await call(verifying(node.port, { path: '/ping?deep=1', host: 'shop.example.com' }));
+    expect(node.requests).toEqual(['GET /ping?deep=1']);
+    expect(node.heads[0]).toMatch(/^user-agent: Quorate\r$/im);
+    expect(node.heads[0]?.match(/^host: .*/gim)).toEqual(['host: shop.example.com']);
+  });
+
+  it.each([
+    [302, { answer: 'ok' }],
+    [200, { answer: 'wrong', status: 200 }],
+    [403, { answer: 'wrong', status: 403 }],
+  ])('expects only the status of routing.verify: %i', async (status, reply) => {
+    const node = await balancer(status);
+    expect(await call(verifying(node.port, { status: 302 }))).toMatchObject(reply);
+  });
+
+  it('accepts a page of any size', async () => {
+    const page = 'x'.repeat(200_000);
+    const node = await nodes.start((socket) =>
+      socket.end(`HTTP/1.1 200 OK\r\ncontent-length: ${page.length}\r\n\r\n${page}`),
+    );
+    expect(await call(fleetWith(node.port))).toMatchObject({ answer: 'ok' });
+  });
+
+  it('reports a 5xx from one address rather than a 403 from another', async () => {
+    const statuses = [403, 503, 403];
+    const node = await nodes.start((socket) =>
+      socket.end(`HTTP/1.1 ${statuses.shift()} No\r\ncontent-length: 0\r\n\r\n`),
+    );
+    const addresses = ['127.0.0.1', '127.0.0.1', '127.0.0.1'];
+    expect(await call(fleetWith(node.port), addresses)).toMatchObject({ status: 503 });
   });
 
   it('is silent without an answer', async () => {
@@ -105,6 +145,11 @@ describe('by way of Lambda', () => {
         preview: { fleet: 'shop', balancerAddresses: ['10.0.9.1'], deadlineMs: 100 },
       },
     });
+  });
+
+  it('passes the status of a wrong response on', async () => {
+    const refused = { answer: 'wrong', detail: 'HTTP 403', status: 403 };
+    expect(await ask(({ returns }) => returns(refused))).toMatchObject(refused);
   });
 
   it.each<[string, Parameters<typeof lambdaEndpoint>[0]]>([

@@ -300,7 +300,7 @@ describe('preview', () => {
     answer({ DescribeRules: rulesXml({ actions: AUTHENTICATE }) });
     const performed = await perform(act);
     expect(performed.outcome).toBe('failed');
-    expect(performed.detail).toMatch(/cannot be verified/);
+    expect(performed.detail).toMatch(/a verification rule would bypass that/);
     expect(changes()).toEqual([]);
   });
 

@@ -156,6 +156,21 @@ describe('what does not fit together is told at its field', () => {
       'api.routing: found none of listener, rule, classic, record; required: one of them',
     ],
     [
+      'a verification request without an Application Load Balancer',
+      { routing: '{ classic: web, verify: { path: /ping } }' },
+      'api.routing.verify: found without an Application Load Balancer',
+    ],
+    [
+      'a server error as the expected status',
+      { routing: `{ listener: "${LISTENER}", verify: { status: 503 } }` },
+      'allowed: an HTTP status from 200 to 499',
+    ],
+    [
+      'a URL as the host to verify',
+      { routing: `{ listener: "${LISTENER}", verify: { host: "https://shop.example.com" } }` },
+      'allowed: a host name in lower case',
+    ],
+    [
       'sessions of an old line',
       { member: '{ service: api.service, cluster: api-blue, version: 3.x }' },
       'api.sessions: found member version 3.x; allowed: 4.x or 5.x',

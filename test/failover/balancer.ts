@@ -6,6 +6,8 @@ const FIRST_CHECKS_MS = 5_000;
 /** Who is unhealthy must pass five of them, by default 30 s apart. */
 const RECHECK_MS = 150_000;
 
+export const REFUSAL = 'AWS denied the change (AccessDenied)';
+
 export interface Checked {
   readonly side: GroupColor;
   readonly runsFromMs: number;
@@ -17,6 +19,12 @@ export class Balancer {
   routing: Routing = { side: 'blue', preview: null };
   /** It finds all targets healthy. */
   isBlind = false;
+  /** The group whose targets fail every health check, as behind a wrong security group. */
+  cutOff: GroupColor | null = null;
+  /** The status that every verification request gets; `null`: the group responds. */
+  status: number | null = null;
+  /** The change that AWS refuses with `REFUSAL`. */
+  refuses: 'preview' | 'switch' | null = null;
   /** Since when a rule leads to a side: only then are its targets checked. */
   readonly #usedSinceMs: Record<GroupColor, number> = { blue: -Infinity, green: Infinity };
 
@@ -34,6 +42,7 @@ export class Balancer {
     const checkedFromMs = Math.max(this.#usedSinceMs[side], runsFromMs);
     if (checkedFromMs > nowMs) return 'unused';
     if (this.isBlind) return 'healthy';
+    if (this.cutOff === side) return 'unhealthy';
     const wasLate = upAtMs > checkedFromMs + FIRST_CHECKS_MS;
     return isGood && (!wasLate || nowMs >= upAtMs + RECHECK_MS) ? 'healthy' : 'unhealthy';
   }

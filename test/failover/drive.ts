@@ -11,6 +11,7 @@ import { watch } from '../../src/loop/watch.ts';
 import { POLICY, T0 } from '../core/world.ts';
 import { MemoryStore } from '../fakes/memory-store.ts';
 import { inSimulatedTime } from '../fakes/simulated-time.ts';
+import { REFUSAL } from './balancer.ts';
 import type { Story } from './story.ts';
 import { TwoSides } from './two-sides.ts';
 
@@ -161,6 +162,9 @@ const depsOf = (world: TwoSides, store: MemoryStore, { tell, write }: Means): De
       return await Promise.resolve(world.round(name, ids));
     },
     preview: async () => {
+      const { status } = world.balancer;
+      if (status !== null)
+        return { observer: name, answer: 'wrong', detail: `HTTP ${status}`, status };
       const isAnswered = world.answersPreview();
       const [answer, detail] = isAnswered ? (['ok', '200'] as const) : (['wrong', '503'] as const);
       return await Promise.resolve({ observer: name, answer, detail });
@@ -183,7 +187,8 @@ const depsOf = (world: TwoSides, store: MemoryStore, { tell, write }: Means): De
       const outcome = await write(async () => await Promise.resolve(world.perform(act)));
       world.advance(startedAtMs + 100);
       const finishedAtMs = world.nowMs;
-      return { kind: act.kind, startedAtMs, finishedAtMs, outcome, detail: '', commandId: null };
+      const detail = act.kind === world.balancer.refuses ? REFUSAL : '';
+      return { kind: act.kind, startedAtMs, finishedAtMs, outcome, detail, commandId: null };
     },
     ask: async ({ kind, target }) => {
       const { nowMs } = world;

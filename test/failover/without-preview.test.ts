@@ -44,7 +44,7 @@ describe('a new side that is verified at its nodes', () => {
   it('does not get them when the nodes answer badly', async () => {
     const played = await planned({ isMute: true });
     expect(undoneFor(played)).toEqual([
-      'the nodes of the new group do not answer, or session replication is behind: 0 of 3 nodes answer well',
+      'only 0 of 3 nodes of the new group pass the application check',
     ]);
     expect(kindsOf(played)).not.toContain('switch');
     expect(ended(played)).toEqual({ active: 'blue', serving: 3, left: [] });
@@ -73,7 +73,9 @@ describe('a switch in two steps', () => {
         for (const member of world.staying('green')) member.process = 'hung';
       }),
     );
-    expect(undoneFor(played)).toEqual(['the load balancer did not apply the change']);
+    expect(undoneFor(played)).toEqual([
+      'only 0 of 3 nodes of the new group pass the application check',
+    ]);
     expect(played.world.acts.filter(({ act }) => act.kind === 'switch').at(-1)?.act).toEqual({
       kind: 'switch',
       side: 'blue',

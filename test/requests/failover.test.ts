@@ -137,6 +137,36 @@ describe('a dry run', () => {
     expect(report.notCarried[0]).toBe('every map but sessions, carts');
   });
 
+  it('says that the nodes will be verified directly, and why', async () => {
+    const obstacle = { cause: 'rule', reason: 'the listener authenticates users' } as const;
+    expect(await setUpSides({ side: 'blue', preview: null, obstacle }).ask(DRY_RUN)).toMatchObject({
+      report: {
+        verdict: 'fine',
+        steps: expect.arrayContaining([
+          'verify: requests succeed on most nodes of the green group',
+        ]),
+        caveats: expect.arrayContaining([
+          'the new nodes will be verified directly, because the listener authenticates users',
+        ]),
+      },
+    });
+  });
+
+  it('sends the verification request to the active group, and warns if it fails', async () => {
+    const set = setUpSides();
+    for (const observer of set.fleets[0]?.deps.observers ?? []) {
+      observer.preview = async () =>
+        await Promise.resolve({ observer: 'a', answer: 'wrong', detail: 'HTTP 404', status: 404 });
+    }
+    expect(await set.ask(DRY_RUN)).toMatchObject({
+      report: {
+        caveats: expect.arrayContaining([
+          expect.stringMatching(/fails on the active group.*HTTP 404: check .* routing.verify/),
+        ]),
+      },
+    });
+  });
+
   it('orders nothing and does nothing', async () => {
     const set = setUpSides();
     const before = set.fleet.store.row('api');

@@ -8,11 +8,13 @@ import { failureOf, wrong } from './failure.ts';
 export interface Question<T> {
   readonly method: 'HEAD' | 'GET';
   readonly path: string;
-  /** Beyond what HTTP needs. */
+  /** Beyond what HTTP needs. `host` replaces the address in the Host header, and is the TLS server name. */
   readonly headers?: Readonly<Record<string, string>>;
   /** Over TLS. The certificate is not checked: it is for a name, and an address was asked. */
   readonly isSecure?: boolean;
   readonly bodyBytesMax: number;
+  /** `false`: the probe ends with the headers, and `read` gets an empty body. */
+  readonly readsBody?: boolean;
   readonly isExpected: (status: number) => boolean;
   /** Judges a complete answer with the expected status. */
   readonly read: (answer: Answer) => Verdict<T>;
@@ -46,7 +48,9 @@ export const ask = <T>(
       headers,
       maxHeaderSize: HEADER_BYTES_MAX,
       createConnection: () =>
-        question.isSecure === true ? secure({ socket, rejectUnauthorized: false }) : socket,
+        question.isSecure === true
+          ? secure({ socket, rejectUnauthorized: false, servername: headers['host'] })
+          : socket,
     });
     asked.on('response', (response) => readAnswer(response, question, settle));
     asked.on('information', ({ statusCode }) => settle(wrong('status', `HTTP ${statusCode}`)));
@@ -65,6 +69,10 @@ const readAnswer = <T>(
   response.on('error', (error) => settle(failureOf(error, true)));
   if (!question.isExpected(status)) {
     settle(wrong('status', `HTTP ${status}`));
+    return;
+  }
+  if (question.readsBody === false) {
+    settle(question.read({ status, headers: response.headers, body: '' }));
     return;
   }
   const chunks: Buffer[] = [];

@@ -1,9 +1,10 @@
 /** The last proof before users are sent to another side: one call as theirs, through the load balancer, led there by a header. */
 import type { Fleet } from '../../config/fleet.ts';
+import type { Probe } from '../../core/observation.ts';
 import type { PreviewRequest } from '../../loop/ports.ts';
 import type { PreviewReply } from '../observation-wire.ts';
-import { PREVIEW_HEADER } from '../preview-header.ts';
-import { ask } from './http-probe.ts';
+import { verificationRequestOf } from '../verification-request.ts';
+import { type Answer, ask } from './http-probe.ts';
 import { clampDeadline } from './look.ts';
 import { balancersOf } from './networks.ts';
 import { applicationQuestion } from './sight.ts';
@@ -33,30 +34,39 @@ export const preview = async (
       `no address of the load balancer is private or inside the networks of fleet ${fleet.name}`,
     );
   }
+  const { path, headers } = verificationRequestOf(fleet, routing);
+  const usual = { ...applicationQuestion(path), headers, isSecure: routing.isSecure };
+  const expected = routing.verify?.status;
   const question = {
-    ...applicationQuestion(application.path),
-    headers: { [PREVIEW_HEADER]: fleet.name },
-    isSecure: routing.isSecure,
+    ...usual,
+    // The status decides, so a page of any size will do.
+    isExpected: () => true,
+    readsBody: false,
+    read: ({ status }: Answer) => ({ answer: 'ok', value: status }) as const,
   };
+  const isExpected = (status: number): boolean =>
+    expected === undefined ? usual.isExpected(status) : status === expected;
   const bounds = { deadlineMs: clampDeadline(deadlineMs), signal };
-  const answers = await Promise.all(
-    addresses.map(async (address) => {
-      const answer = await ask({ address, port: routing.port }, bounds, question);
-      return { address, answer };
-    }),
+  const replies = await Promise.all(
+    addresses.map(async (address) =>
+      replyOf(address, await ask({ address, port: routing.port }, bounds, question), isExpected),
+    ),
   );
-  return (
-    answers.map(({ address, answer }) => replyOf(address, answer)).toSorted(bestFirst)[0] ??
-    wrong('no address to ask')
-  );
+  return replies.toSorted(mostTellingFirst)[0] ?? wrong('no address to ask');
 };
 
 const wrong = (detail: string): PreviewReply => ({ answer: 'wrong', detail });
 
-const replyOf = (address: string, answer: Awaited<ReturnType<typeof ask<null>>>): PreviewReply => {
+const replyOf = (
+  address: string,
+  answer: Probe<number>,
+  isExpected: (status: number) => boolean,
+): PreviewReply => {
   switch (answer.answer) {
     case 'ok':
-      return { answer: 'ok', detail: `${address} answered well` };
+      return isExpected(answer.value)
+        ? { answer: 'ok', detail: `${address} answered well` }
+        : { ...wrong(`${address}: HTTP ${answer.value}`), status: answer.value };
     case 'wrong':
       return wrong(`${address}: ${answer.detail}`);
     case 'silent':
@@ -66,5 +76,6 @@ const replyOf = (address: string, answer: Awaited<ReturnType<typeof ask<null>>>)
 
 const ORDER: readonly PreviewReply['answer'][] = ['ok', 'wrong', 'silent'];
 
-const bestFirst = (a: PreviewReply, b: PreviewReply): number =>
-  ORDER.indexOf(a.answer) - ORDER.indexOf(b.answer);
+/** Of two wrong responses the higher status goes first, so that a 403 from one address cannot hide a 5xx from another. */
+const mostTellingFirst = (a: PreviewReply, b: PreviewReply): number =>
+  ORDER.indexOf(a.answer) - ORDER.indexOf(b.answer) || (b.status ?? 0) - (a.status ?? 0);

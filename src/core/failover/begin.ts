@@ -128,7 +128,8 @@ const STANDBY_READ_RETRY_MS = 30_000;
  * Whether a second source, EC2 or the load balancer, also reports one of the missing members as gone or unhealthy. An
  * empty member slot counts only while no new instance shows a sign of life: a deployment empties all slots, and its new
  * members may serve requests although the probers cannot read them. The effects of Quorate's own actions are not
- * evidence: neither a target that it deregistered, nor a slot that it emptied.
+ * evidence: neither a target that it deregistered, nor a slot that it emptied. The exception is a member that a
+ * failover has killed: that loss was confirmed before, and a rebuild must be able to follow a rollback.
  */
 const isConfirmedByAws = ({ nodes, state, cluster: { core }, observation }: Tick): boolean => {
   const { inventory } = observation;
@@ -151,6 +152,7 @@ const isConfirmedByAws = ({ nodes, state, cluster: { core }, observation }: Tick
     if ([...core, ...unread].includes(id)) return false;
     const instance = instances.find(({ instanceId }) => instanceId === id);
     if (instance?.ec2State !== 'running') return true;
+    if (state.aside.find(isSame(instance))?.isKilled === true) return true;
     return (
       UNHEALTHY_TARGET_STATES.includes(instance.target) && !deregistered.some(isSame(instance))
     );

@@ -32,6 +32,8 @@ import {
   type State,
   withGroupState,
 } from '../state.ts';
+import { addPreviewRule, fatalRefusal } from './balancer-check.ts';
+import { deregisterVictims, withDeregisteredMembers } from './deregistration.ts';
 import {
   beginFailback,
   beginUndo,
@@ -52,16 +54,14 @@ import {
 } from './sessions.ts';
 import { dropUnreachableUndo, suspendAgain, withChange } from './undo.ts';
 import {
-  addPreviewRule,
   areUp,
-  describeFailedVerification,
   escalateOnQuorumLoss,
   isAllGone,
-  isVerified,
   prepareForTraffic,
   reasonAgainstNewGroup,
   reasonToCancel,
   unknownMemberSuffix,
+  verifyNewGroup,
 } from './verify.ts';
 
 export const planMove = (given: Tick, known: Failover): Planned => {
@@ -153,8 +153,9 @@ const afterSwitch = (tick: Tick, failover: Failover): Failover | Planned => {
   return failover;
 };
 
-const completeSwitch = (tick: Tick, failover: Failover): Planned => {
+const completeSwitch = (tick: Tick, { refused: _over, ...switched }: Failover): Planned => {
   const { state } = tick;
+  const failover = withDeregisteredMembers(switched, state);
   // The new group has the traffic, so its size is no longer a change to roll back.
   const changed = failover.changed.filter(({ what }) => what !== 'size');
   const { retirement, retained } = state;
@@ -305,7 +306,7 @@ const isolate = (tick: Tick, failover: Failover): Planned => {
   const isolated = killUnhealthy(tick, failover);
   if (isolated.acts.length > 0) {
     return planFailoverActions(
-      tick,
+      isolated.tick,
       isolated.failover,
       isolated.acts,
       'killing the unhealthy members',
@@ -328,26 +329,34 @@ const killUnhealthyEarly = (
   const isUrgent = failover.begunBy === 'loss' && tick.policy.prefer === 'mitigation';
   if (!isUrgent) return [tick, failover, acts];
   const isolated = killUnhealthy(tick, failover);
-  return [tick, isolated.failover, [...acts, ...isolated.acts]];
+  return [isolated.tick, isolated.failover, [...acts, ...isolated.acts]];
 };
 
 /**
- * Kills the unhealthy members of the old group, as far as the gate allows. The healthy members then promote their
+ * Deregisters and kills the unhealthy members of the old group, as far as the gate allows. The healthy members then promote their
  * backups, and requests stop waiting.
  *
- * @returns the actions that are due, and the failover with the time of the request
+ * @returns the actions that are due, and the tick and the failover that record them
  */
 const killUnhealthy = (
   tick: Tick,
   failover: Failover,
-): { readonly failover: Failover; readonly acts: readonly Act[] } => {
+): { readonly tick: Tick; readonly failover: Failover; readonly acts: readonly Act[] } => {
   const { inventory, nowMs } = tick.observation;
-  if (!inventory.ok || nowMs - failover.isolatedAtMs < KILL_RETRY_MS) return { failover, acts: [] };
-  // The members stay registered: the load balancer checks them itself, and one that recovers gets requests again.
-  const acts = membersToKill(tick)
-    .filter((each) => harmProblems(inventory.value, each.instanceId).length === 0)
-    .map((each) => killActionFor(tick, each, failover));
-  return { failover: acts.length === 0 ? failover : { ...failover, isolatedAtMs: nowMs }, acts };
+  const isDue = inventory.ok && nowMs - failover.isolatedAtMs >= KILL_RETRY_MS;
+  const victims = isDue
+    ? membersToKill(tick).filter(
+        ({ instanceId }) => harmProblems(inventory.value, instanceId).length === 0,
+      )
+    : [];
+  if (victims.length === 0) return { tick, failover, acts: [] };
+  const deregistered = deregisterVictims(tick, victims);
+  // The kills go first, because the healthy members wait for them and their deadline is running.
+  const acts = [
+    ...victims.map((each) => killActionFor(tick, each, failover)),
+    ...deregistered.acts,
+  ];
+  return { tick: deregistered.tick, failover: { ...failover, isolatedAtMs: nowMs }, acts };
 };
 
 /** SSM dispatches and reports in 3 s, and two probe rounds then show whether members still list the killed one. */
@@ -403,23 +412,31 @@ const describeRestored = (report: ReplicationReport | null): string =>
     ? 'the snapshot was not restored in time: session replication did not report'
     : `snapshot: ${report.moved} sessions restored, ${report.detail}`;
 
-/** Proceeds to the switch once the new group passes `isVerified` and the load balancer still routes to the old group. */
+/** Proceeds to the switch once the new group is verified and the load balancer still routes to the old group. */
 const verify = (tick: Tick, failover: Failover): Planned => {
-  const { policy, observation } = tick;
-  const { routing } = observation.move ?? {};
+  const { policy } = tick;
   if (policy.sessions && canStartReplicationLate(tick, failover))
     return nextPhase(tick, failover, 'copy');
-  if (isVerified(tick, failover) && routing?.ok === true && routing.value.side === failover.from) {
-    return nextPhase(tick, failover, 'switch');
+  const { problem, directBecause } = verifyNewGroup(tick, failover);
+  const why = problem ?? problemWithRouting(tick, failover);
+  if (why === null) {
+    const note =
+      directBecause === null ? '' : `; nodes verified directly, because ${directBecause}`;
+    return nextPhase(tick, { ...failover, because: `${failover.because}${note}` }, 'switch');
   }
-  if (isLate(tick, failover, policy.verifyDeadlineMs)) {
-    return beginUndo(tick, failover, describeFailedVerification(tick, failover));
-  }
+  if (isLate(tick, failover, policy.verifyDeadlineMs)) return beginUndo(tick, failover, why);
   const carried = isReplicationRequested(failover) ? continueReplication(tick, failover) : null;
   return planFailoverActions(
     ...(carried ?? [tick, failover, prepareForTraffic(tick, failover)]),
     'verifying the new group',
   );
+};
+
+const problemWithRouting = ({ observation }: Tick, { from }: Failover): string | null => {
+  const { routing } = observation.move ?? {};
+  if (routing?.ok !== true)
+    return `the load balancer cannot be read: ${routing?.error ?? 'it was not asked'}`;
+  return routing.value.side === from ? null : 'the routing was changed from outside Quorate';
 };
 
 /** No member of the old group could be read before, and now one can. */
@@ -430,10 +447,12 @@ const canStartReplicationLate = (tick: Tick, failover: Failover): boolean => {
 
 /** The switch is requested only while the new group still passes verification. */
 const switchOver = (tick: Tick, failover: Failover): Planned => {
-  if (isLate(tick, failover, tick.policy.switchDeadlineMs)) {
-    return beginUndo(tick, failover, 'the load balancer did not apply the change');
-  }
-  const acts = isVerified(tick, failover) ? [{ kind: 'switch', side: failover.to } as const] : [];
+  const refusal = fatalRefusal(failover);
+  if (refusal !== null) return beginUndo(tick, failover, refusal);
+  const { problem } = verifyNewGroup(tick, failover);
+  if (isLate(tick, failover, tick.policy.switchDeadlineMs))
+    return beginUndo(tick, failover, problem ?? 'the load balancer did not apply the change');
+  const acts = problem === null ? [{ kind: 'switch', side: failover.to } as const] : [];
   return planFailoverActions(tick, failover, acts, 'routing all traffic to the new group');
 };
 

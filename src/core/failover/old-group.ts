@@ -1,8 +1,16 @@
 /**
  * The last phases of a failover, after the traffic switch: the old group's last writes are replicated, and then the group
- * is removed. A failback is possible until then, so the old group is kept while only it has quorum.
+ * is removed. A failback is possible until then, so the old group is kept while only it has quorum, and until the load
+ * balancer reports the new targets as healthy.
  */
-import { blockedBy, blockedPlan, type GroupAction, type Planned, type Tick } from '../acts.ts';
+import {
+  blockedBy,
+  blockedPlan,
+  type GroupAction,
+  type Planned,
+  type SafetyBlock,
+  type Tick,
+} from '../acts.ts';
 import {
   type GroupColor,
   type Instance,
@@ -10,12 +18,13 @@ import {
   inventoryOf,
   isLeaving,
   type Observation,
+  type TargetState,
   targetOf,
 } from '../observation.ts';
 import { mayRetireGroup } from '../safety/gate.ts';
 import { blocksKept } from '../safety/operator-intent.ts';
 import { harmProblems } from '../safety/ownership.ts';
-import { clusterHasQuorum, type Failover, type GroupDiagnosis } from '../state.ts';
+import { clusterHasQuorum, type Failover, type GroupDiagnosis, quorumOf } from '../state.ts';
 import { isLate, nextPhase, planFailoverActions, planUndo } from './failover.ts';
 import {
   ensureReplication,
@@ -34,6 +43,33 @@ const OLD_GROUP_KEPT_BLOCK = blockedBy(
 const hasOnlyOldGroupQuorum = ({ cluster }: Tick, seen: GroupDiagnosis | null): boolean =>
   seen !== null && clusterHasQuorum(seen.cluster) && !clusterHasQuorum(cluster);
 
+/**
+ * The states of the new targets while too few of them are healthy; `null`: the old group may go. Without a verification
+ * rule, their health checks began only with the switch. A new cluster that has lost quorum needs the next failover, so
+ * this one does not wait for it.
+ */
+const unhealthyNewTargets = (tick: Tick, { to, size }: Failover): readonly TargetState[] | null => {
+  const group = inventoryOf(tick, to);
+  if (!group.ok || !clusterHasQuorum(tick.cluster)) return null;
+  const states = group.value.instances
+    .filter((each) => !isLeaving(each))
+    .map(({ target }) => target);
+  // Behind a Classic Load Balancer or a DNS record, the group may have no target group that reports anything.
+  const isFit = (state: TargetState): boolean =>
+    tick.policy.verifyBy === 'balancer'
+      ? state === 'healthy'
+      : state !== 'unhealthy' && state !== 'initial';
+  // The group may have been scaled in since the switch.
+  const needed = quorumOf(Math.min(size, group.value.desired));
+  return states.filter(isFit).length >= needed ? null : states;
+};
+
+const unhealthyTargetsBlock = (states: readonly TargetState[]): SafetyBlock =>
+  blockedBy(
+    'I10',
+    `too few targets of the new group are healthy (${states.join(', ')}), so the old group is kept. Fix their health check, or abort to switch back: npx quorate abort --reason "..."`,
+  );
+
 /** The old group finishes its open requests and their writes are replicated. A replication worker that died is restarted. */
 export const drain = (tick: Tick, failover: Failover, seen: GroupDiagnosis | null): Planned => {
   const { policy, observation } = tick;
@@ -45,7 +81,13 @@ export const drain = (tick: Tick, failover: Failover, seen: GroupDiagnosis | nul
   if (isOver && hasOnlyOldGroupQuorum(tick, seen)) {
     return blockedPlan(tick, { ...tick.state, failover }, [OLD_GROUP_KEPT_BLOCK]);
   }
-  if (!isOver) {
+  const unhealthy = unhealthyNewTargets(tick, failover);
+  const needsOperator =
+    unhealthy?.includes('unhealthy') === true || isLate(tick, failover, policy.verifyDeadlineMs);
+  if (isOver && unhealthy !== null && needsOperator) {
+    return blockedPlan(tick, { ...tick.state, failover }, [unhealthyTargetsBlock(unhealthy)]);
+  }
+  if (!isOver || unhealthy !== null) {
     return isReplicationRequested(failover)
       ? planFailoverActions(
           ...ensureReplication(tick, failover),

@@ -1,14 +1,14 @@
 /** Verifies the new group before traffic is switched to it (I10): it serves requests, and its sessions are up to date. */
 
-import type { GroupAction, Situation, Tick } from '../acts.ts';
+import type { Act, GroupAction, Situation, Tick } from '../acts.ts';
 import { lostSinceMs } from '../judge/quorum-loss.ts';
 import {
   failingApplications,
-  type InstanceId,
   inventoryOf,
   isLeaving,
   type Probe,
   type Round,
+  type TargetState,
   targetOf,
 } from '../observation.ts';
 import { ownershipProblems } from '../safety/ownership.ts';
@@ -23,6 +23,13 @@ import {
   PREPARING_PHASES,
   quorumOf,
 } from '../state.ts';
+import {
+  addPreviewRule,
+  checkThroughBalancer,
+  fatalRefusal,
+  reasonForNoRule,
+} from './balancer-check.ts';
+import { registerForFailback } from './deregistration.ts';
 import { hasReplicationCaughtUp, isReplicationRequested } from './sessions.ts';
 
 const PHASES_BEFORE_SWITCH: readonly FailoverPhase[] = ['launch', ...PREPARING_PHASES];
@@ -43,14 +50,12 @@ export const escalateOnQuorumLoss = (tick: Tick, failover: Failover): Failover =
 };
 
 /** Why the failover should be cancelled before the switch, for a reason that is not the standby's fault. */
-export const reasonToCancel = (
-  tick: Tick,
-  { begunBy, isPlanned, phase }: Failover,
-): string | null => {
+export const reasonToCancel = (tick: Tick, failover: Failover): string | null => {
+  const { begunBy, isPlanned, phase } = failover;
   if (!PHASES_BEFORE_SWITCH.includes(phase)) return null;
   const { condition } = tick.cluster;
   if (begunBy === 'loss' && condition === 'Quorate') return 'the old cluster has recovered';
-  return isPlanned ? pendingEvictionReason(tick) : null;
+  return isPlanned ? (fatalRefusal(failover) ?? pendingEvictionReason(tick)) : null;
 };
 
 /** Why the new group must not get the traffic; `null` if no problem is known. */
@@ -144,21 +149,9 @@ const dismissIslands = (
     .map((each) => ({ kind: 'dismiss', side: to, node: targetOf(each) }));
 };
 
-/**
- * Adds the verification rule, which makes the load balancer check the new targets. Callers wait until the targets can
- * pass: a target that was never checked is healthy after one successful check, but one that failed while booting must
- * reach the healthy threshold, by default five checks 30 s apart.
- */
-export const addPreviewRule = (
-  { policy, observation: { move } }: Tick,
-  { to }: Failover,
-): readonly GroupAction[] =>
-  policy.verifyBy === 'balancer' && move?.routing.ok === true && move.routing.value.preview !== to
-    ? [{ kind: 'preview', side: to }]
-    : [];
-
 /** Prepares the new group for traffic: starts the load balancer's checks, and replaces members that have not joined. */
-export const prepareForTraffic = (tick: Tick, failover: Failover): readonly GroupAction[] => [
+export const prepareForTraffic = (tick: Tick, failover: Failover): readonly Act[] => [
+  ...registerForFailback(tick, failover),
   ...addPreviewRule(tick, failover),
   ...dismissIslands(tick, failover),
 ];
@@ -176,65 +169,68 @@ export const areUp = (
   return up.length >= size;
 };
 
+export interface Verification {
+  /** Why the new group must not get the traffic yet; `null`: it is verified. */
+  readonly problem: string | null;
+  /** Why the nodes are verified directly although the fleet has an Application Load Balancer; `null`: they are not. */
+  readonly directBecause: string | null;
+}
+
 /**
  * The new group responds, a majority of its members is healthy, all healthy members form one cluster, and its sessions
  * are up to date where required.
  */
-export const isVerified = (tick: Tick, failover: Failover): boolean => {
-  const { policy, state } = tick;
-  const isAnswering =
-    policy.verifyBy === 'balancer' ? respondsThroughBalancer(tick, failover) : true;
+export const verifyNewGroup = (tick: Tick, failover: Failover): Verification => {
+  const check = tick.policy.verifyBy === 'balancer' ? checkThroughBalancer(tick, failover) : null;
+  if (check?.result === 'failed') return { problem: check.reason, directBecause: null };
+  const problem =
+    problemWithMembers(tick, failover, check?.result !== 'passed') ??
+    problemWithSessions(tick, failover);
+  return { problem, directBecause: check?.result === 'direct' ? check.reason : null };
+};
+
+const problemWithSessions = (tick: Tick, failover: Failover): string | null => {
   // With `prefer: mitigation` after a loss of quorum, or with no readable member left, replication is not awaited.
-  const mayLag = (failover.begunBy === 'loss' && policy.prefer === 'mitigation') || isAllGone(tick);
+  const mayLag =
+    (failover.begunBy === 'loss' && tick.policy.prefer === 'mitigation') || isAllGone(tick);
   const isUpToDate =
     mayLag || !isReplicationRequested(failover) || hasReplicationCaughtUp(tick, failover);
-  const well = healthyNewMembers(tick, failover);
-  // Every healthy target gets traffic, so a healthy member outside the majority partition would be a second cluster.
-  const { core } = state.sides[failover.to];
-  const isOneCluster = well.every((id) => core.includes(id));
-  const isEnough = isOneCluster && well.length >= quorumOf(failover.size);
-  return isAnswering && isEnough && isUpToDate;
+  return isUpToDate ? null : 'session replication has not caught up';
 };
 
-/** Describes for operators why verification failed. */
-export const describeFailedVerification = (tick: Tick, failover: Failover): string => {
-  if (tick.policy.verifyBy === 'nodes') {
-    const count = `${healthyNewMembers(tick, failover).length} of ${failover.size} nodes answer well`;
-    return `the nodes of the new group do not answer, or session replication is behind: ${count}`;
+/** @param isDirect the probers' application checks stand in for the request through the load balancer */
+const problemWithMembers = (tick: Tick, failover: Failover, isDirect: boolean): string | null => {
+  const { to, size } = failover;
+  const standby = inventoryOf(tick, to);
+  if (!standby.ok) return `the new group cannot be read: ${standby.error}`;
+  const [unregistered] = registerForFailback(tick, failover);
+  if (unregistered !== undefined) return 'deregistered members could not be registered again';
+  const rounds = tick.observation.move?.other?.rounds ?? [];
+  const targets = standby.value.instances.filter(({ target }) => mayServe(tick, failover, target));
+  if (targets.length < quorumOf(size)) {
+    const states = standby.value.instances.map(({ target }) => target).join(', ');
+    return `too few targets of the new group are healthy (${states}; quorum: ${quorumOf(size)}): check the target group's health check and the nodes' security group`;
   }
-  const [bad] = (tick.observation.move?.previews ?? []).filter(({ answer }) => answer !== 'ok');
-  const why =
-    bad?.detail ??
-    'too few targets are healthy, a member has not joined, or session replication is behind';
-  return `the new group does not answer through the load balancer: ${why}`;
-};
-
-/** The new group responds through the load balancer. A prober that gets no response does not count. */
-const respondsThroughBalancer = ({ observation: { move } }: Tick, { to }: Failover): boolean => {
-  const { previews = [], routing } = move ?? {};
-  // Without the verification rule, the response came from the old group.
-  const hasVerificationRule = routing?.ok === true && routing.value.preview === to;
-  return (
-    hasVerificationRule &&
-    previews.some(({ answer }) => answer === 'ok') &&
-    previews.every(({ answer }) => answer !== 'wrong')
+  const answering = targets.filter(
+    ({ instanceId }) => !isDirect || passesApplicationCheck(rounds, instanceId),
   );
+  if (answering.length < quorumOf(size))
+    return `only ${answering.length} of ${size} nodes of the new group pass the application check`;
+  // Every healthy target gets traffic, so a healthy member outside the majority partition would be a second cluster.
+  const { core } = tick.state.sides[to];
+  const outsider = targets
+    .filter((each) => each.target === 'healthy' || answering.includes(each))
+    .find(({ instanceId }) => !core.includes(instanceId));
+  return outsider === undefined
+    ? null
+    : `${outsider.instanceId} would get requests, but has not joined the new cluster`;
 };
 
-/** The healthy members of the new group, according to the load balancer or to the probers' application checks. */
-const healthyNewMembers = (
-  { policy, state, observation }: Tick,
-  { to }: Failover,
-): readonly InstanceId[] => {
-  const standby = inventoryOf({ state, observation }, to);
-  const rounds = observation.move?.other?.rounds ?? [];
-  return (standby.ok ? standby.value.instances : [])
-    .filter(({ target, instanceId }) =>
-      policy.verifyBy === 'balancer'
-        ? target === 'healthy'
-        : passesApplicationCheck(rounds, instanceId),
-    )
-    .map(({ instanceId }) => instanceId);
+/** A target that no rule forwards to has no health checks before the switch. old-group.ts waits for them afterwards. */
+const mayServe = (tick: Tick, failover: Failover, target: TargetState): boolean => {
+  if (tick.policy.verifyBy === 'nodes') return true;
+  const isChecked = reasonForNoRule(tick, failover) === null;
+  return target === 'healthy' || (!isChecked && (target === 'unused' || target === 'initial'));
 };
 
 /** At least one application check succeeded, and none got a wrong response. */

@@ -1,6 +1,6 @@
-/** I10, each clause of `isVerified`: traffic is switched only to a group that answers, is one healthy cluster, and has the sessions. */
+/** I10, each clause of `verifyNewGroup`: traffic is switched only to a group that answers, is one healthy cluster, and has the sessions. */
 import { describe, expect, it } from 'vitest';
-import { isVerified } from '../../../src/core/failover/verify.ts';
+import { verifyNewGroup } from '../../../src/core/failover/verify.ts';
 import type {
   Preview,
   Probe,
@@ -86,7 +86,7 @@ const verified = (change: Change): boolean => {
     courier: { beat: 9, heardAtMs: nowMs },
     ...change.failover,
   });
-  return isVerified(tickOf({ ...situation, state, observation }), failover);
+  return verifyNewGroup(tickOf({ ...situation, state, observation }), failover).problem === null;
 };
 
 const BEHIND = { report: { lagMs: 5_000 } };

@@ -10,7 +10,14 @@ import {
 } from '@aws-sdk/client-auto-scaling';
 import { TerminateInstancesCommand } from '@aws-sdk/client-ec2';
 import { type Fleet, fleetOn, noSuchSide } from '../../../config/fleet.ts';
-import type { Act, GroupAction, HostQuery, MemberAction, Performed } from '../../../core/acts.ts';
+import {
+  type Act,
+  type GroupAction,
+  groupOfAction,
+  type HostQuery,
+  type MemberAction,
+  type Performed,
+} from '../../../core/acts.ts';
 import type { GroupColor, Target } from '../../../core/observation.ts';
 import type { Actuator, Clock } from '../../../loop/ports.ts';
 import { callCourier } from '../lambda/carry.ts';
@@ -40,7 +47,7 @@ export const createActuator = (given: ActuatorParts): Actuator => {
   const parts: Means = { ...given, router: createRouter(given) };
   const perform = async (act: Act, side: GroupColor, signal: AbortSignal): Promise<Performed> => {
     const startedAtMs = parts.clock.nowMs();
-    const where = 'target' in act ? side : act.side;
+    const where = groupOfAction(act, side);
     const fleet = fleetOn(parts.fleet, where);
     const deadline = within(ACT_DEADLINE_MS, signal);
     const result =

@@ -1,6 +1,7 @@
 /** All that a change of an Application Load Balancer rests on, and what of it a tick needs to know. */
 import type { Rule } from '@aws-sdk/client-elastic-load-balancing-v2';
 import type { GroupColor, Routing } from '../../../core/observation.ts';
+import { findObstacle } from './obstacles.ts';
 import { type OtherRule, readOtherRules } from './other-rules.ts';
 import {
   type ByRules,
@@ -39,6 +40,7 @@ export const readKnown = async (parts: ByRules, signal: AbortSignal): Promise<Kn
 export const readRouting = async (parts: ByRules, signal: AbortSignal): Promise<Routing> => {
   const { rules, targets, others } = await readKnown(parts, signal);
   const side = sideOf(rules.users, targets);
+  const obstacle = await findObstacle(parts, { rules, targets }, signal);
   const [preview] = rules.previews;
   const leadTo = (to: GroupColor | null, rule: OtherRule): boolean =>
     to !== null && forwardedTo(rule).some((arn) => targets[to].includes(arn));
@@ -49,6 +51,7 @@ export const readRouting = async (parts: ByRules, signal: AbortSignal): Promise<
     preview: preview === undefined ? null : sideOf(preview, targets),
     ...(stranded.length === 0 ? {} : { stranded: stranded.map(({ arn }) => arn) }),
     ...(isHalf ? { isHalf } : {}),
+    ...(obstacle === null ? {} : { obstacle }),
   };
 };
 

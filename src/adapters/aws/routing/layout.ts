@@ -5,6 +5,7 @@
 import {
   DescribeTagsCommand,
   type ElasticLoadBalancingV2Client,
+  type Listener,
   paginateDescribeListeners,
   type TagDescription,
   type TargetGroup,
@@ -22,11 +23,11 @@ export interface Layout {
     arns: readonly string[],
     signal: AbortSignal,
   ) => Promise<readonly TargetGroup[]>;
-  /** ARNs of all listeners of some load balancers. */
+  /** All listeners of some load balancers. */
   readonly listeners: (
     balancers: readonly string[],
     signal: AbortSignal,
-  ) => Promise<readonly string[]>;
+  ) => Promise<readonly Listener[]>;
   /** Those of some rules and listeners that carry the fleet's tag. */
   readonly tagged: (arns: readonly string[], signal: AbortSignal) => Promise<ReadonlySet<string>>;
 }
@@ -61,15 +62,13 @@ const readListeners = async (
   client: ElasticLoadBalancingV2Client,
   LoadBalancerArn: string,
   abortSignal: AbortSignal,
-): Promise<readonly string[]> => {
+): Promise<readonly Listener[]> => {
   try {
     const pages = await pagesOf(
       'elasticloadbalancing:DescribeListeners',
       paginateDescribeListeners({ client }, { LoadBalancerArn }, { abortSignal }),
     );
-    return pages.flatMap(({ Listeners = [] }) =>
-      Listeners.flatMap(({ ListenerArn }) => ListenerArn ?? []),
-    );
+    return pages.flatMap(({ Listeners = [] }) => Listeners);
   } catch (error) {
     if (error instanceof CallFailed && error.failure.kind === 'refused') return [];
     throw error;

@@ -41,6 +41,7 @@ export const readOtherRules = async (
   const all = await layout.listeners([...new Set([balancerOf(listener), ...balancers])], signal);
   const elsewhere = await Promise.all(
     all
+      .flatMap(({ ListenerArn }) => ListenerArn ?? [])
       .filter((arn) => arn !== listener)
       .map(async (arn) => await rulesBehind(balancing, arn, signal)),
   );

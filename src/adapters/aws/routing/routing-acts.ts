@@ -16,15 +16,9 @@ import { PREVIEW_HEADER } from '../../preview-header.ts';
 import { FLEET_TAG } from '../inventory/group.ts';
 import { done, failed, gone, knowing, mutate, type Result, worstOf } from '../sdk/act-result.ts';
 import { counterparts, type KnownRouting, readKnown } from './application-routing.ts';
+import { placeForRule } from './obstacles.ts';
 import type { OtherRule } from './other-rules.ts';
-import {
-  authenticates,
-  type ByRules,
-  forwardedTo,
-  forwardTo,
-  type KnownRules,
-  readRules,
-} from './routing.ts';
+import { type ByRules, forwardedTo, forwardTo, type KnownRules, readRules } from './routing.ts';
 
 type Parts = ByRules;
 
@@ -33,10 +27,16 @@ interface Known extends KnownRouting {
   readonly wanted: readonly string[];
 }
 
-/** ELBv2's range. */
-const PRIORITY_MAX = 50_000;
 /** Most target groups that one action may name. */
 const GROUPS_MAX = 5;
+/**
+ * AWS refuses a forward to several target groups without group stickiness if one of them is sticky (ALB guide, "Forward
+ * actions"). The probers keep no cookies, so the setting has no other effect. 1 s is the minimum.
+ */
+const STICKY: Action = {
+  Type: 'forward',
+  ForwardConfig: { TargetGroupStickinessConfig: { Enabled: true, DurationSeconds: 1 } },
+};
 
 /**
  * All users to one side; who else is asked on the way there (authentication) stays. What is led along goes first: when one of those
@@ -53,7 +53,11 @@ export const switchTo = async (
       .filter(({ isTagged }) => isTagged)
       .map((rule) => ({ rule, to: counterparts(rule, side, pairs) }))
       .filter(({ rule, to }) => !isSame(forwardedTo(rule), to))
-      .map(async ({ rule, to }) => await lead(parts, rule, to, signal));
+      .map(async ({ rule, to }) => {
+        // A refusal ends the failover, and a rule that a deploy tool has just deleted must not.
+        const code = rule.isDefault ? 'ListenerNotFound' : 'RuleNotFound';
+        return gone(await lead(parts, rule, to, signal), code, /./);
+      });
     const ledAlong = worstOf(await Promise.all(led));
     if (ledAlong.outcome !== 'done') return ledAlong;
     if (isSame(forwardedTo(users), wanted)) return done(`users go to the ${side} side already`);
@@ -96,31 +100,22 @@ export const preview = async (
 ): Promise<Result> =>
   await leading(parts, side, signal, async (known) => {
     const { rules, wanted } = known;
-    if (authenticates(rules.users)) {
-      return failed(
-        'the load balancer authenticates users, and a rule for verifying would let calls bypass that: a side cannot be verified there',
-      );
-    }
+    const place = placeForRule(known);
+    if ('refusal' in place) return failed(place.refusal);
     const others = rules.previews.filter((rule) => !isSame(forwardedTo(rule), wanted));
     const ended = await deleteAll(parts, others, signal);
     if (ended.outcome !== 'done') return ended;
     return rules.previews.length > others.length
       ? done(`calls with the header ${PREVIEW_HEADER} go to the ${side} side already`)
-      : await create(parts, side, known, signal);
+      : await create(parts, side, { ...known, ...place }, signal);
   });
 
 const create = async (
   { fleet, clients }: Parts,
   side: GroupColor,
-  { rules, others, pairs, wanted }: Known,
+  { rules, others, pairs, wanted, priority }: Known & { readonly priority: number },
   abortSignal: AbortSignal,
 ): Promise<Result> => {
-  const priority = freePriority(rules);
-  if (priority === null) {
-    return failed(
-      `no priority is free before the rule that leads users (${rules.users.Priority}): move that rule further back`,
-    );
-  }
   // Those that are led along later have their health checked from now on as well; AWS refuses what belongs to another load balancer.
   const idle = others
     .filter(({ isTagged, arn }) => isTagged && balancerOf(arn) === balancerOf(rules.listener))
@@ -136,23 +131,13 @@ const create = async (
         HttpHeaderConfig: { HttpHeaderName: PREVIEW_HEADER, Values: [fleet.name] },
       },
     ],
-    Actions: [forwardTo(wanted, undefined, idle)],
+    Actions: [forwardTo(wanted, wanted.length + idle.length > 1 ? STICKY : undefined, idle)],
     Tags: [{ Key: FLEET_TAG, Value: fleet.name }],
   });
   return await mutate('elasticloadbalancing:CreateRule', abortSignal, async () => {
     await clients.once.balancing.send(command, { abortSignal });
     return done(`calls with the header ${PREVIEW_HEADER} go to the ${side} side`);
   });
-};
-
-/** The first that is free: rules are tried in this order, and a broader one must not come before ours. */
-const freePriority = ({ all, users }: KnownRules): number | null => {
-  const priorities = new Set(all.map(({ Priority }) => Priority ?? ''));
-  const before = users.IsDefault === true ? PRIORITY_MAX + 1 : Number(users.Priority);
-  for (let priority = 1; priority < before; priority += 1) {
-    if (!priorities.has(`${priority}`)) return priority;
-  }
-  return null;
 };
 
 export const endPreview = async (parts: Parts, signal: AbortSignal): Promise<Result> =>

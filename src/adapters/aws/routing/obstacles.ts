@@ -1,0 +1,102 @@
+/** Finds what keeps the verification request from passing an Application Load Balancer. Quorate changes none of it. */
+import type { Rule } from '@aws-sdk/client-elastic-load-balancing-v2';
+import { balancerOf } from '../../../config/balancer-arn.ts';
+import type { VerificationObstacle } from '../../../core/observation.ts';
+import { verificationRequestOf } from '../../verification-request.ts';
+import { CallFailed } from '../sdk/call.ts';
+import { authenticates, type ByRules, forwardedTo, type KnownRules } from './routing.ts';
+import { mayMatch } from './rule-match.ts';
+import type { SideTargets } from './target-pairs.ts';
+
+interface Known {
+  readonly rules: KnownRules;
+  readonly targets: SideTargets;
+}
+
+/** ELBv2's highest priority. */
+const PRIORITY_MAX = 50_000;
+
+const priorityOf = ({ IsDefault, Priority }: Rule): number =>
+  IsDefault === true ? PRIORITY_MAX + 1 : Number(Priority);
+
+/**
+ * The priority for the verification rule, or why there must be no such rule. It is the first free one, because rules are
+ * evaluated in that order.
+ */
+export const placeForRule = ({
+  rules: { all, users, previews },
+  targets,
+}: Known): { readonly priority: number } | { readonly refusal: string } => {
+  // The verification rule matches every path, so it would also open the paths that another rule protects.
+  const ours = [...targets.blue, ...targets.green];
+  const isProtected = (rule: Rule): boolean =>
+    authenticates(rule) && forwardedTo(rule).some((arn) => ours.includes(arn));
+  if (all.some(isProtected))
+    return {
+      refusal: 'the listener authenticates users, and a verification rule would bypass that',
+    };
+  const taken = new Set(all.filter((rule) => !previews.includes(rule)).map(priorityOf));
+  for (let priority = 1; priority < priorityOf(users); priority += 1) {
+    if (!taken.has(priority)) return { priority };
+  }
+  return {
+    refusal: `no priority is free before the rule that routes traffic (priority ${users.Priority}): give that rule a higher number`,
+  };
+};
+
+/** @returns `null` if no obstacle is known. @throws CallFailed */
+export const findObstacle = async (
+  parts: ByRules,
+  known: Known,
+  signal: AbortSignal,
+): Promise<VerificationObstacle | null> => {
+  const place = placeForRule(known);
+  if ('refusal' in place) return { cause: 'rule', reason: place.refusal };
+  const [interception, otherPort] = await Promise.all([
+    findInterception(parts, known.rules, place.priority, signal),
+    findOtherPort(parts, known.rules, signal),
+  ]);
+  if (interception !== null) return { cause: 'request', reason: interception };
+  return otherPort === null ? null : { cause: 'path', reason: otherPort };
+};
+
+/** An earlier rule may forward the request to the old group, whose response would then pass for the new group's. */
+const findInterception = async (
+  { fleet, routing, layout }: ByRules,
+  { all, previews, listener }: KnownRules,
+  freePriority: number,
+  signal: AbortSignal,
+): Promise<string | null> => {
+  const request = verificationRequestOf(fleet, routing);
+  const own = previews[0] === undefined ? freePriority : priorityOf(previews[0]);
+  const earlier = all.find((rule) => priorityOf(rule) < own && mayMatch(rule, request));
+  if (earlier !== undefined) {
+    return `the rule with priority ${earlier.Priority} may match the verification request first: free a priority before it, or change routing.verify`;
+  }
+  if (!routing.isSecure) return null;
+  const listeners = await layout.listeners([balancerOf(listener)], signal);
+  const described = listeners.find(({ ListenerArn }) => ListenerArn === listener);
+  return described?.MutualAuthentication?.Mode === 'verify'
+    ? 'the listener requires a client certificate'
+    : null;
+};
+
+/** The default path of the request is `application.path`, which may exist only on a management port. */
+const findOtherPort = async (
+  { fleet: { application }, routing, layout }: ByRules,
+  { users }: KnownRules,
+  signal: AbortSignal,
+): Promise<string | null> => {
+  if (application === null || routing.verify?.path !== undefined) return null;
+  try {
+    const groups = await layout.targetGroups(forwardedTo(users), signal);
+    const other = groups.find(({ Port = application.port }) => Port !== application.port);
+    return other === undefined
+      ? null
+      : `${application.path} is served on port ${application.port}, but the load balancer forwards to port ${other.Port}: set routing.verify.path to a page on that port`;
+  } catch (error) {
+    // The port only explains a response. Without it the request is judged as usual, and the routing is still known.
+    if (error instanceof CallFailed) return null;
+    throw error;
+  }
+};
