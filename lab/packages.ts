@@ -1,4 +1,5 @@
 /** What is deployed for a run: Quorate's own package, or the function of a baseline. Made outside of the lab, once each. */
+import { hash } from 'node:crypto';
 import { copyFile, mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { build } from 'esbuild';
@@ -30,6 +31,8 @@ export interface Wanted {
   readonly hasPager?: boolean;
   /** The policy field `stallFailover`, in seconds; the default when absent. */
   readonly stallFailoverS?: number;
+  /** Fields of the fleet's entry that replace the usual ones. */
+  readonly fleetFields?: Readonly<Record<string, unknown>>;
 }
 
 export interface Packages {
@@ -61,7 +64,9 @@ const nameOf = (wanted: Omit<Wanted, 'controller'>): string => {
   const moved = [hasStandby ? 'standby' : [], hasVault ? 'vault' : []].flat();
   const pager = wanted.hasPager === true ? 'pager' : [];
   const stall = wanted.stallFailoverS ?? [];
-  return [profile, line, ...moved, prefer ?? [], restraint ?? [], pager, stall].flat().join('-');
+  const { fleetFields } = wanted;
+  const own = fleetFields ? hash('sha256', JSON.stringify(fleetFields)).slice(0, 8) : [];
+  return [profile, line, ...moved, prefer ?? [], restraint ?? [], pager, stall, own].flat().join('-');
 };
 
 /** @returns the folder with the package of Quorate as it is now. @throws Error with what packaging said. */
@@ -92,6 +97,7 @@ export const fleetsFor = async ({
   restraint,
   hasPager = false,
   stallFailoverS,
+  fleetFields = {},
 }: Omit<Wanted, 'controller'>): Promise<string> => {
   const file = join(PATHS.lab, `fleets.${profile}.yml`);
   const document = parseDocument(await readFile(file, 'utf8'));
@@ -99,7 +105,7 @@ export const fleetsFor = async ({
   document.setIn(['fleets', 'api', 'failover'], restraint === 'tell' ? 'tell' : 'act');
   if (restraint === 'shadow') document.setIn(['fleets', 'api', 'mode'], 'shadow');
   if (prefer !== undefined) document.setIn(['fleets', 'api', 'prefer'], prefer);
-  for (const [name, value] of hasStandby ? Object.entries(MOVING) : []) {
+  for (const [name, value] of Object.entries({ ...(hasStandby && MOVING), ...fleetFields })) {
     document.setIn(['fleets', 'api', name], document.createNode(value));
   }
   if (hasVault) {

@@ -45,6 +45,9 @@ export const PLAN = {
   /** A fleets file names it before the load balancer exists (cloud/elb/known-ids.ts). */
   listener:
     'arn:aws:elasticloadbalancing:eu-central-1:123456789012:listener/app/api/6d7e6a54f75328bf/9023cc38a42ad24d',
+  /** A rule of that listener with priority 1, if a scenario creates one. */
+  firstRule:
+    'arn:aws:elasticloadbalancing:eu-central-1:123456789012:listener-rule/app/api/6d7e6a54f75328bf/9023cc38a42ad24d/db3b026d94328e9c',
 } as const;
 
 const zoneNumber = (zone: Zone): number => ZONES.indexOf(zone) + 1;
@@ -144,11 +147,20 @@ export interface RuleSpec {
   /** Requests whose header has this value; `null` matches all. */
   readonly header: { readonly name: string; readonly value: string } | null;
   readonly forward: readonly { readonly targetGroupArn: string; readonly weight: number }[];
+  /** The identity provider that the rule sends unauthenticated requests to. Absent: the rule does not authenticate. */
+  readonly loginUrl?: string;
+}
+
+/** An AWS WAF web ACL with the core rule set. */
+export interface WebAclSpec {
+  /** The only client addresses that it admits. Absent: all. */
+  readonly allowedSources?: readonly string[];
 }
 
 export interface BalancerSpec {
   readonly targetGroups: readonly TargetGroupSpec[];
   readonly rules: readonly RuleSpec[];
+  readonly webAcl?: WebAclSpec;
 }
 
 export interface TargetHealth {

@@ -69,6 +69,7 @@ export const play = async (scenario: Scenario, options: PlayOptions): Promise<Sc
   try {
     await untilFormed(stage, size);
     if (standby) await leadByTwoRules(stage);
+    await scenario.arrange?.(stage);
     letGracePass(stage);
     story.cast(playersOf(stage));
     await stage.clients.logIn(LOGIN_PATIENCE_MS);

@@ -3,6 +3,9 @@ import type { Affinity } from './routing.ts';
 
 export const COOKIE_NAME = 'AWSALB';
 
+/** The lab has no identity provider. A client with this cookie counts as having logged in there. */
+export const LOGIN_COOKIE = 'AWSELBAuthSessionCookie-0=lab';
+
 /** @returns the affinity in a `Cookie` header; `null` when there is none, or it is forged, damaged or too old. */
 export const readAffinity = (header: string | undefined, nowMs: number): Affinity | null => {
   const pair = header

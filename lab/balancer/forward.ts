@@ -54,6 +54,7 @@ const requestHeaders = (incoming: IncomingMessage): OutgoingHttpHeaders => {
 
 const REASONS = {
   400: 'Bad Request',
+  403: 'Forbidden',
   502: 'Bad Gateway',
   503: 'Service Temporarily Unavailable',
   504: 'Gateway Time-out',

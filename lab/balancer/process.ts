@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import { followParent } from '../child.ts';
 import type { BalancerSpec } from '../parts.ts';
+import { rejectionOf } from './admission.ts';
 import { createChecker } from './checker.ts';
 import { readAffinity, writeAffinity } from './cookie.ts';
 import { answerError, type Connections, forward, openConnections } from './forward.ts';
@@ -54,6 +55,12 @@ const affinityCookie = ({ group, target }: Route, nowMs: number): Record<string,
 };
 
 const handle = (incoming: IncomingMessage, answer: ServerResponse): void => {
+  const rejection = rejectionOf(current.spec, incoming);
+  if (rejection !== null) {
+    if (rejection.status === 403) answerError(answer, 403);
+    else answer.writeHead(302, { server: 'awselb/2.0', location: rejection.location }).end();
+    return;
+  }
   const nowMs = Date.now();
   const affinity = readAffinity(incoming.headers.cookie, nowMs);
   const { headers, socket } = incoming;

@@ -36,7 +36,7 @@ export const headerMatches = (rule: RuleSpec, headers: Incoming['headers']): boo
 };
 
 /** A port that no rule names is the users': tests listen where there is room. */
-const matchingRule = (
+export const matchingRule = (
   { rules }: BalancerSpec,
   { headers, port }: Pick<Incoming, 'headers' | 'port'>,
 ): RuleSpec | null => {

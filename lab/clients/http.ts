@@ -1,5 +1,6 @@
 /** One HTTP call with a deadline for all of it, and a jar for its cookies. */
 import { type Agent, request } from 'node:http';
+import { LOGIN_COOKIE } from '../balancer/cookie.ts';
 
 export interface Endpoint {
   readonly address: string;
@@ -45,7 +46,7 @@ const retryAfterOf = (header: string | undefined): number => {
 /** Never rejects. The answer counts when it is complete. Cookies go into the jar. */
 export const call = (what: CallRequest): Promise<CallAnswer> =>
   new Promise((resolve) => {
-    const cookie = [...what.jar].map(([name, value]) => `${name}=${value}`).join('; ');
+    const kept = [...what.jar].map(([name, value]) => `${name}=${value}`);
     const outgoing = request({
       host: what.to.address,
       port: what.to.port,
@@ -53,7 +54,9 @@ export const call = (what: CallRequest): Promise<CallAnswer> =>
       path: what.path,
       agent: what.agent,
       headers: {
-        ...(cookie === '' ? {} : { cookie }),
+        // These two headers let users pass AWS WAF and a listener that authenticates.
+        'user-agent': 'Mozilla/5.0',
+        cookie: [...kept, LOGIN_COOKIE].join('; '),
         ...(what.body === undefined ? {} : { 'content-type': 'text/plain' }),
       },
     });

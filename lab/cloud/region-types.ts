@@ -1,5 +1,5 @@
 /** The options of the lab's AWS region, and what it offers to scenarios. */
-import type { Balancer, Doors, Hypervisor, RuleSpec } from '../parts.ts';
+import type { Balancer, Doors, Hypervisor, RuleSpec, WebAclSpec } from '../parts.ts';
 import type { Activities } from './autoscaling/activities.ts';
 import type { AutoScaling } from './autoscaling/auto-scaling.ts';
 import type { Alarms } from './cloudwatch/alarms.ts';
@@ -73,6 +73,8 @@ export interface Region {
   /** Room for launches. */
   readonly capacity: Capacity;
   readonly targets: Targets;
+  /** Puts AWS WAF in front of the load balancer; `null` removes it. */
+  readonly setWebAcl: (webAcl: WebAclSpec | null) => void;
   /** Of the listener, as the balancer has them. */
   rules: () => readonly RuleSpec[];
   /** ARNs of the target groups that users are sent to, those that only a header leads to left out. */

@@ -110,6 +110,7 @@ export const createServices = (
     targets,
     rules: world.balancing.rules,
     usersGo: world.balancing.usersGo,
+    setWebAcl: world.balancing.setWebAcl,
     scaling,
     activities,
     ssm,

@@ -2,6 +2,7 @@
 import type { Line } from '../lines.ts';
 import { NEWEST } from '../lines.ts';
 import type { Wanted } from '../packages.ts';
+import { BALANCERS } from './balancers.ts';
 import { BOUNDED_HARM } from './bounded-harm.ts';
 import { CUT_OFF } from './cut-off.ts';
 import { DISTURBED } from './disturbed.ts';
@@ -35,6 +36,7 @@ export const THEMES: readonly Theme[] = [
   { title: 'The schedule is down: alarms and operator commands', scenarios: DOORS },
   { title: 'Quorum loss and total loss', scenarios: [...QUORUM, totalLossVault] },
   { title: 'Failover and switchover', scenarios: MOVING },
+  { title: 'Failover behind common load balancer set-ups', scenarios: BALANCERS },
   { title: 'No member may be evicted', scenarios: SPARE },
   { title: 'Replacing members would lose data', scenarios: BOUNDED_HARM },
   { title: 'Notifications', scenarios: [...PAGED, databaseDown] },
@@ -66,9 +68,9 @@ export const packageOf = (
   name: string,
 ): Pick<
   Wanted,
-  'line' | 'hasStandby' | 'hasVault' | 'prefer' | 'restraint' | 'hasPager' | 'stallFailoverS'
+  'line' | 'hasStandby' | 'hasVault' | 'prefer' | 'restraint' | 'hasPager' | 'stallFailoverS' | 'fleetFields'
 > => {
-  const { standby, hasVault, prefer, restraint, hasPager, stallFailoverS } =
+  const { standby, hasVault, prefer, restraint, hasPager, stallFailoverS, fleetFields } =
     findScenario(name) ?? {};
   return {
     line: lineOf(name),
@@ -77,6 +79,7 @@ export const packageOf = (
     ...(prefer && { prefer }),
     ...(restraint && { restraint }),
     ...(hasPager && { hasPager }),
+    ...(fleetFields && { fleetFields }),
     ...(stallFailoverS !== undefined && { stallFailoverS }),
   };
 };

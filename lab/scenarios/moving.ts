@@ -197,7 +197,7 @@ const noCapacity: Scenario = {
 };
 
 /** A move of a cluster that works: the measure is that no user notices. */
-const plannedMove: Scenario = {
+export const plannedMove: Scenario = {
   name: 'planned-move',
   title: 'A planned switchover to a new cluster',
   story:

@@ -134,6 +134,10 @@ export interface Scenario {
   readonly logsOut?: true;
   /** The victim is on a wrong cluster, and so are its users: from the fault on its answers are counted as failures. */
   readonly misleads?: true;
+  /** Fields of the fleet's entry in the fleets file that replace the lab's usual ones. */
+  readonly fleetFields?: Readonly<Record<string, unknown>>;
+  /** Changes the world before the users log in and the controller starts. */
+  readonly arrange?: (stage: Stage) => Promise<void>;
   /** What is under way when the fault strikes; it may change who is who. */
   readonly prelude?: (stage: Stage) => Promise<void>;
   /** What else goes wrong, from before the fault on: the cloud, the hosts' agents, the controller itself. */

@@ -3,6 +3,7 @@ import type { Controller } from '../../lab/controllers.ts';
 import type { ScenarioResult } from '../../lab/measure/result.ts';
 import { OFF_CAP_S, refusalOf } from '../../lab/options.ts';
 import { findScenario, SCENARIOS } from '../../lab/scenarios/all.ts';
+import { BALANCERS } from '../../lab/scenarios/balancers.ts';
 import { DOORS } from '../../lab/scenarios/doors.ts';
 import { INCIDENT } from '../../lab/scenarios/incident.ts';
 import { MOVING } from '../../lab/scenarios/moving.ts';
@@ -50,7 +51,7 @@ const BASELINES: Readonly<Record<string, readonly Controller[]>> = {
 };
 export const BASELINE_SCENARIOS: readonly string[] = Object.keys(BASELINES);
 /** More than one member is gone, or all are to go elsewhere. */
-export const QUORUM_SCENARIOS: readonly string[] = [...QUORUM, totalLossVault, ...MOVING].map(
+export const QUORUM_SCENARIOS: readonly string[] = [...QUORUM, totalLossVault, ...MOVING, ...BALANCERS].map(
   ({ name }) => name,
 );
 export const SPARED_SCENARIOS: readonly string[] = namesOf(

@@ -9,7 +9,7 @@ import {
   type Rule,
   type TargetGroup,
 } from '@aws-sdk/client-elastic-load-balancing-v2';
-import type { Balancer, RuleSpec, TargetGroupSpec } from '../../parts.ts';
+import type { Balancer, RuleSpec, TargetGroupSpec, WebAclSpec } from '../../parts.ts';
 import type { Instances } from '../ec2/instances.ts';
 import type { Clients } from '../gateway/clients.ts';
 import { createQueue } from '../queue.ts';
@@ -31,6 +31,9 @@ export interface Balancing {
   /** The groups that users are sent to: those of their listener's rules without a condition, weight 0 left out. */
   usersGo: () => readonly string[];
   delayMs: (targetGroupArn: string) => number;
+  isSticky: (targetGroupArn: string) => boolean;
+  /** Puts AWS WAF in front of every listener; `null` removes it. Quorate never calls that service, so the lab has no API for it. */
+  setWebAcl: (webAcl: WebAclSpec | null) => void;
 }
 
 /** ELBv2's defaults. */
@@ -53,6 +56,7 @@ export const createBalancing = (parts: {
   const oneAtATime = createQueue();
   let groups: readonly GroupSettings[] = [];
   let listening: readonly Listening[] = [];
+  let webAcl: WebAclSpec | null = null;
   const delays = new Map<string, number>();
 
   const withTargets = (group: GroupSettings): TargetGroupSpec => {
@@ -68,7 +72,7 @@ export const createBalancing = (parts: {
   const rules = (): readonly RuleSpec[] =>
     listening.map(({ rule }) => rule).sort((a, b) => orderOf(a) - orderOf(b));
   const apply = (): void =>
-    balancer.configure({ targetGroups: groups.map(withTargets), rules: rules() });
+    balancer.configure({ targetGroups: groups.map(withTargets), rules: rules(), ...(webAcl && { webAcl }) });
   const read = async (): Promise<void> => {
     const described = await moto.elb.send(new DescribeTargetGroupsCommand({}));
     const found: GroupSettings[] = [];
@@ -98,6 +102,11 @@ export const createBalancing = (parts: {
         .filter(({ weight }) => weight > 0)
         .map(({ targetGroupArn }) => targetGroupArn),
     delayMs: (arn) => delays.get(arn) ?? DEREGISTRATION_DELAY_S * 1000,
+    isSticky: (arn) => groups.some((group) => group.arn === arn && group.stickinessMs !== null),
+    setWebAcl: (given) => {
+      webAcl = given;
+      apply();
+    },
   };
 };
 
@@ -165,10 +174,13 @@ const ruleOf = (rule: Rule): RuleSpec => {
   const header = rule.Conditions?.find((each) => each.Field === 'http-header')?.HttpHeaderConfig;
   const name = header?.HttpHeaderName;
   const value = header?.Values?.[0];
+  const login = rule.Actions?.find(({ Type }) => Type === 'authenticate-oidc');
+  const loginUrl = login?.AuthenticateOidcConfig?.AuthorizationEndpoint;
   return {
     priority: isDefault ? null : Number(rule.Priority),
     header: name !== undefined && value !== undefined ? { name, value } : null,
     forward: (rule.Actions ?? []).flatMap(forwardsOf),
+    ...(loginUrl !== undefined && { loginUrl }),
   };
 };
 

@@ -34,6 +34,7 @@ export const routingHandlers = (parts: RoutingApiParts): Handlers => {
       optionalText(parameters, 'ListenerArn') ??
       text(parameters, 'RuleArn');
     const actions = ['DefaultActions', 'Actions'].flatMap((name) => records(parameters, name));
+    for (const action of actions) checkAction(action, balancing);
     const foreign = actions
       .flatMap(groupsOf)
       .filter((arn) => balancing.leadingTo(arn).some((each) => nameOf(each) !== nameOf(from)));
@@ -96,13 +97,37 @@ export const routingHandlers = (parts: RoutingApiParts): Handlers => {
         return await withKnownId(name, async () => await lead(call));
       },
       ModifyListener: modifyListener,
-      CreateRule: lead,
+      // A fleets file may name a team's rule. Quorate's own rules have tags.
+      CreateRule: async (call) => {
+        const { parameters } = call;
+        if (records(parameters, 'Tags').length > 0) return await lead(call);
+        const name = `${text(parameters, 'ListenerArn')} ${text(parameters, 'Priority')}`;
+        return await withKnownId(name, async () => await lead(call));
+      },
       ModifyRule: lead,
       DeleteRule: deleteRule,
       DescribeTargetGroups: describeGroups,
       '*': store,
     },
   };
+};
+
+/** The checks of an action that moto lacks. @throws AwsError */
+const checkAction = (action: Parameters, balancing: Balancing): void => {
+  const groups = new Set(groupsOf(action));
+  const stickiness = record(record(action, 'ForwardConfig'), 'TargetGroupStickinessConfig');
+  const isGroupSticky = optionalText(stickiness, 'Enabled') === 'true';
+  if (groups.size > 1 && !isGroupSticky && [...groups].some(balancing.isSticky)) {
+    const message =
+      'You must enable group stickiness on a rule if a target group in the rule has target stickiness enabled';
+    throw new AwsError('InvalidConfigurationRequest', message);
+  }
+  const oidc = record(action, 'AuthenticateOidcConfig');
+  const hasSecret =
+    optionalText(oidc, 'ClientSecret') !== undefined ||
+    optionalText(oidc, 'UseExistingClientSecret') === 'true';
+  if (optionalText(action, 'Type') === 'authenticate-oidc' && !hasSecret)
+    throw new AwsError('ValidationError', 'A client secret must be specified');
 };
 
 /** What ARNs of a load balancer, its listeners and their rules have in common. */

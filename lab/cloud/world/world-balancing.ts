@@ -9,6 +9,7 @@ import {
   type CreateTargetGroupCommandInput,
   DeleteTargetGroupCommand,
   ModifyTargetGroupAttributesCommand,
+  type TargetGroupAttribute,
 } from '@aws-sdk/client-elastic-load-balancing-v2';
 import { PLAN, ZONES } from '../../parts.ts';
 import type { Clients } from '../gateway/clients.ts';
@@ -62,7 +63,7 @@ export const attachDeleted = async (
   await clients.elb.send(new DeleteTargetGroupCommand({ TargetGroupArn }));
 };
 
-const createTargetGroup = async (
+export const createTargetGroup = async (
   { elb }: Clients,
   { net, options }: Means,
   own: Pick<CreateTargetGroupCommandInput, 'Name' | 'Port' | 'HealthCheckPath' | 'HealthCheckPort'>,
@@ -127,11 +128,12 @@ export const createOtherRule = async (
   { elb }: Clients,
   ListenerArn: string,
   TargetGroupArn: string,
+  Priority = 100,
 ): Promise<void> => {
   await elb.send(
     new CreateRuleCommand({
       ListenerArn,
-      Priority: 100,
+      Priority,
       Conditions: [
         {
           Field: 'http-header',
@@ -144,7 +146,7 @@ export const createOtherRule = async (
   );
 };
 
-const attributesOf = ({ deregistrationDelayS, stickinessS }: WorldOptions) => {
+export const attributesOf = ({ deregistrationDelayS, stickinessS }: WorldOptions): TargetGroupAttribute[] => {
   const Key = 'deregistration_delay.timeout_seconds';
   const draining =
     deregistrationDelayS === undefined ? [] : [{ Key, Value: String(deregistrationDelayS) }];

@@ -56,7 +56,7 @@ export const createSecurityGroups = async (
   return { nodes, balancer, observers };
 };
 
-const tcp = (GroupId: string, ...ports: readonly number[]): IpPermission[] =>
+export const tcp = (GroupId: string, ...ports: readonly number[]): IpPermission[] =>
   ports.map((port) => ({
     IpProtocol: 'tcp',
     FromPort: port,
