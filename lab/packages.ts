@@ -66,7 +66,9 @@ const nameOf = (wanted: Omit<Wanted, 'controller'>): string => {
   const stall = wanted.stallFailoverS ?? [];
   const { fleetFields } = wanted;
   const own = fleetFields ? hash('sha256', JSON.stringify(fleetFields)).slice(0, 8) : [];
-  return [profile, line, ...moved, prefer ?? [], restraint ?? [], pager, stall, own].flat().join('-');
+  return [profile, line, ...moved, prefer ?? [], restraint ?? [], pager, stall, own]
+    .flat()
+    .join('-');
 };
 
 /** @returns the folder with the package of Quorate as it is now. @throws Error with what packaging said. */

@@ -68,7 +68,14 @@ export const packageOf = (
   name: string,
 ): Pick<
   Wanted,
-  'line' | 'hasStandby' | 'hasVault' | 'prefer' | 'restraint' | 'hasPager' | 'stallFailoverS' | 'fleetFields'
+  | 'line'
+  | 'hasStandby'
+  | 'hasVault'
+  | 'prefer'
+  | 'restraint'
+  | 'hasPager'
+  | 'stallFailoverS'
+  | 'fleetFields'
 > => {
   const { standby, hasVault, prefer, restraint, hasPager, stallFailoverS, fleetFields } =
     findScenario(name) ?? {};

@@ -220,6 +220,8 @@ const heldBy = (
   const needsPerson =
     isLost ||
     protectsData(first) ||
+    // After a traffic switch, only an operator can fail back.
+    first.rail === 'I10' ||
     nodes.some(
       ({ condition, isLeftToPeople = false }) => isLeftToPeople || HURTS.includes(condition),
     );

@@ -223,7 +223,10 @@ describe.skipIf(skipWithoutMoto)('verifying the green group', () => {
 
     const forward = bench.rules()[0]?.forward ?? [];
     expect(forward.map(({ weight }) => weight)).toEqual([1, 0]);
-    const TargetGroups = forward.map((each) => ({ TargetGroupArn: each.targetGroupArn, Weight: 1 }));
+    const TargetGroups = forward.map((each) => ({
+      TargetGroupArn: each.targetGroupArn,
+      Weight: 1,
+    }));
     const unsticky = new ModifyListenerCommand({
       ListenerArn: world.listenerArn,
       DefaultActions: [{ Type: 'forward', ForwardConfig: { TargetGroups } }],

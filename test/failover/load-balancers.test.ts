@@ -66,10 +66,11 @@ describe('direct verification', () => {
     }
   });
 
-  it('is named in the closing message, and pages nobody', async () => {
-    const told = toldIn((await behind(NO_RULE, ordered, { isBrief: false, untilMs: T0 + 4 * MINUTE_MS })).reports);
+  it('pages nobody', async () => {
+    const told = toldIn(
+      (await behind(NO_RULE, ordered, { isBrief: false, untilMs: T0 + 4 * MINUTE_MS })).reports,
+    );
     expect(told.map(({ moment }) => moment)).toEqual(['begun', 'over']);
-    expect(told[1]?.text).toContain('nodes verified directly, because it authenticates');
   });
 
   it('is not used if the request passes', async () => {

@@ -51,9 +51,12 @@ const BASELINES: Readonly<Record<string, readonly Controller[]>> = {
 };
 export const BASELINE_SCENARIOS: readonly string[] = Object.keys(BASELINES);
 /** More than one member is gone, or all are to go elsewhere. */
-export const QUORUM_SCENARIOS: readonly string[] = [...QUORUM, totalLossVault, ...MOVING, ...BALANCERS].map(
-  ({ name }) => name,
-);
+export const QUORUM_SCENARIOS: readonly string[] = [
+  ...QUORUM,
+  totalLossVault,
+  ...MOVING,
+  ...BALANCERS,
+].map(({ name }) => name);
 export const SPARED_SCENARIOS: readonly string[] = namesOf(
   ({ name, mustSpare, mustNotFail }) =>
     (mustSpare === true || mustNotFail === true) && !QUORUM_SCENARIOS.includes(name),

@@ -72,7 +72,11 @@ export const createBalancing = (parts: {
   const rules = (): readonly RuleSpec[] =>
     listening.map(({ rule }) => rule).sort((a, b) => orderOf(a) - orderOf(b));
   const apply = (): void =>
-    balancer.configure({ targetGroups: groups.map(withTargets), rules: rules(), ...(webAcl && { webAcl }) });
+    balancer.configure({
+      targetGroups: groups.map(withTargets),
+      rules: rules(),
+      ...(webAcl && { webAcl }),
+    });
   const read = async (): Promise<void> => {
     const described = await moto.elb.send(new DescribeTargetGroupsCommand({}));
     const found: GroupSettings[] = [];

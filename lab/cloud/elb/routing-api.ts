@@ -97,13 +97,7 @@ export const routingHandlers = (parts: RoutingApiParts): Handlers => {
         return await withKnownId(name, async () => await lead(call));
       },
       ModifyListener: modifyListener,
-      // A fleets file may name a team's rule. Quorate's own rules have tags.
-      CreateRule: async (call) => {
-        const { parameters } = call;
-        if (records(parameters, 'Tags').length > 0) return await lead(call);
-        const name = `${text(parameters, 'ListenerArn')} ${text(parameters, 'Priority')}`;
-        return await withKnownId(name, async () => await lead(call));
-      },
+      CreateRule: withKnownRuleId(lead, withKnownId),
       ModifyRule: lead,
       DeleteRule: deleteRule,
       DescribeTargetGroups: describeGroups,
@@ -111,6 +105,16 @@ export const routingHandlers = (parts: RoutingApiParts): Handlers => {
     },
   };
 };
+
+/** A fleets file may name a team's rule, so its id is the same in every run. Quorate's own rules have tags. */
+const withKnownRuleId =
+  (create: Handler, withKnownId: WithKnownId): Handler =>
+  async (call) => {
+    const { parameters } = call;
+    if (records(parameters, 'Tags').length > 0) return await create(call);
+    const name = `${text(parameters, 'ListenerArn')} ${text(parameters, 'Priority')}`;
+    return await withKnownId(name, async () => await create(call));
+  };
 
 /** The checks of an action that moto lacks. @throws AwsError */
 const checkAction = (action: Parameters, balancing: Balancing): void => {

@@ -146,7 +146,10 @@ export const createOtherRule = async (
   );
 };
 
-export const attributesOf = ({ deregistrationDelayS, stickinessS }: WorldOptions): TargetGroupAttribute[] => {
+export const attributesOf = ({
+  deregistrationDelayS,
+  stickinessS,
+}: WorldOptions): TargetGroupAttribute[] => {
   const Key = 'deregistration_delay.timeout_seconds';
   const draining =
     deregistrationDelayS === undefined ? [] : [{ Key, Value: String(deregistrationDelayS) }];
