@@ -70,7 +70,7 @@ export const createServices = (
   const { deliver, carry } = eventTargets;
   const withKnownId = createKnownIds(send);
   const world = createWorldParts(options, dispatch, { sleep, withKnownId, carry, onFailure });
-  const { instances, targets, ec2Status, capacity, emit } = world;
+  const { instances, targets, ec2Status, capacity, emit, security } = world;
   const { scaling, activities, hooks } = createScalingParts(dispatch, world);
   const lookup = createLookup(dispatch.moto, () => [...scaling.groups.values()]);
   const authority = createAuthority(lookup);
@@ -88,7 +88,6 @@ export const createServices = (
   const sources = { moto: dispatch.moto, raw, targets: eventTargets };
   const stores = createStores({ ...sources, webhooks, machines });
   const zoneOfSubnet = createZoneOfSubnet(dispatch.moto);
-  const { security } = world;
   const functionParts = { lambda, authority, zoneOfSubnet, security };
   const deployParts = { ...functionParts, schedules, ssm, stores, alarms };
   serveFormation(options, front, deployParts);
