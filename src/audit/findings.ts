@@ -242,7 +242,7 @@ export const RULES: readonly Rule[] = [
     },
     remedy:
       'run the member as a systemd unit, and name that unit in member.service (systemctl status PID shows it)',
-    source: 'docs/deploy.md, "What it needs"',
+    source: 'docs/deploy.md, "Hosts"',
   },
   {
     name: 'no way to refuse a peer',
