@@ -8,6 +8,7 @@ params:
   default:
     # Placeholders, which deploying refuses. Where the observers run: two subnets in different zones that reach the
     # nodes, and a security group that may leave towards them. No NAT gateway: observers call the nodes alone.
+    # With `deploy.vpc` the stack creates the security group instead (infra/plumbing.cjs).
     subnetA: ${file(dist/fleets.json):deploy.subnets.0, 'subnet-0000000a'}
     subnetB: ${file(dist/fleets.json):deploy.subnets.1, 'subnet-0000000b'}
     securityGroup: ${file(dist/fleets.json):deploy.securityGroup, 'sg-00000000'}
@@ -19,7 +20,7 @@ params:
     # MB of the function that watches: more for a fleet of more than 20 nodes.
     watcherMemory: 192
 
-plugins: [./infra/refuse.cjs]
+plugins: [./infra/refuse.cjs, ./infra/plumbing.cjs]
 custom:
   # What it looks at before a deploy.
   network:

@@ -69,14 +69,24 @@ const seldom = (fleets) =>
 
 const ROLES = ['ScheduleRole', 'AlarmRole', 'CommandRole', 'DoctorRole'];
 
+/**
+ * `aws sts get-caller-identity` prints a session's ARN, but `aws:PrincipalArn` is the role's. The session's ARN omits the role's
+ * path, so any path matches; role names are unique in an account.
+ */
+const principalsOf = (arn) => {
+  const [, partition, account, role] =
+    /^arn:([^:]+):sts::(\d+):assumed-role\/([^/]+)/.exec(arn) ?? [];
+  if (role === undefined) return [arn];
+  return [role, `*/${role}`].map((name) => `arn:${partition}:iam::${account}:role/${name}`);
+};
+
 /** Who may tell on the bus: the functions that watch, and roles that run `quorate watch`, by the fleets file or with commas between them. */
 const watchersOf = (known, others) => [
   ...ROLES.map(arnOf),
-  ...known,
-  ...others
-    .split(',')
+  ...[...known, ...others.split(',')]
     .map((arn) => arn.trim())
-    .filter((arn) => arn !== ''),
+    .filter((arn) => arn !== '')
+    .flatMap(principalsOf),
 ];
 
 module.exports = async ({ resolveVariable }) => {

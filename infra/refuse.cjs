@@ -37,7 +37,7 @@ const PLACEHOLDERS = {
 
 /** What is wrong with deploying this, or `null`. */
 const deployProblem = (built, { provider, custom }) => {
-  const { source, fleets } = built;
+  const { source, fleets, deploy = {} } = built;
   if (source === 'fleets.example.yml') {
     return 'deploying needs a fleets.yml: copy fleets.example.yml, change it, npm run package';
   }
@@ -56,12 +56,16 @@ const deployProblem = (built, { provider, custom }) => {
   if (accounts.length > 1) {
     return `${source} names what is in the accounts ${accounts.join(' and ')}: a deployment reaches one`;
   }
-  const missing = Object.keys(PLACEHOLDERS).filter(
-    (name) => custom.network[name] === PLACEHOLDERS[name],
-  );
+  const createsGroup = deploy.vpc !== undefined;
+  if (createsGroup && custom.network.securityGroup !== PLACEHOLDERS.securityGroup) {
+    return `${source} has deploy.vpc, so the stack creates the security group: leave out --param securityGroup`;
+  }
+  const missing = Object.keys(PLACEHOLDERS)
+    .filter((name) => !(createsGroup && name === 'securityGroup'))
+    .filter((name) => custom.network[name] === PLACEHOLDERS[name]);
   return missing.length === 0
     ? null
-    : `deploying needs your own subnets and securityGroup: write them under deploy: in ${source} (or give ${missing.map((name) => `--param ${name}=...`).join(' ')})`;
+    : `deploying needs your own subnets, and vpc or securityGroup: write them under deploy: in ${source} (or give ${missing.map((name) => `--param ${name}=...`).join(' ')})`;
 };
 
 /** Only when something is about to change are there credentials, whose account can be asked for. */

@@ -67,7 +67,7 @@ const main = async (): Promise<number> => {
     list();
     return 0;
   }
-  if (options.scenario === 'cloud') return await serve(options.port, options.untuned === true);
+  if (options.scenario === 'cloud') return await serve(options);
   const names = chosen(options.scenario);
   if (names.length === 0) {
     console.error(unknownScenario(options.scenario));

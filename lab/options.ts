@@ -25,6 +25,7 @@ export interface LabOptions {
   /** Of `cloud`. */
   readonly port: number;
   readonly untuned?: boolean;
+  readonly unprepared?: boolean;
 }
 
 /** How long a run without Quorate continues after the fault: what AWS does takes minutes, and the incident's took five. */
@@ -86,6 +87,7 @@ export const readLabOptions = (argv: readonly string[]): LabOptions => {
     .option('--json <file>', 'write the result as JSON (an array for several runs)')
     .option('--port <n>', 'for "cloud": the endpoint port on 127.0.0.1', count, PLAN.endpointPort)
     .option('--untuned', 'for "cloud": use untuned settings, to try quorate audit')
+    .option('--unprepared', 'for "cloud": no tags and closed security groups, to try quorate init')
     .exitOverride((error) => process.exit(error.exitCode === 0 ? 0 : 2));
   program.parse([...argv], { from: 'user' });
   const [scenario = ''] = program.args;

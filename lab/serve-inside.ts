@@ -10,10 +10,14 @@ import { openStage, type Stage, untilFormed } from './stage/stage.ts';
 const SIZE = 3;
 
 // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- written by serve.ts, the same program
-const { logs, socket, endpoint, isUntuned } = JSON.parse(process.argv[2] ?? '{}') as Served;
+const served = JSON.parse(process.argv[2] ?? '{}') as Served;
+const { logs, socket, endpoint, isUntuned, isUnprepared } = served;
 
 /** A JVM as it comes, and Auto Scaling that believes a load balancer which asks the whole cluster. */
 const UNTUNED = { controller: 'aws-only-deep', javaOptions: '' } as const;
+
+/** With AWS's default deregistration delay, a first rehearsal would wait five minutes for the replacement. */
+const UNPREPARED = { isUnprepared: true, drainS: 5 } as const;
 
 /** People shrink it at night. */
 const letShrink = async ({ region }: Stage): Promise<void> => {
@@ -32,19 +36,21 @@ try {
     seed: 1,
     logs,
     onCalls: () => {},
+    ...(isUnprepared && UNPREPARED),
     ...(isUntuned && UNTUNED),
   });
   await untilFormed(stage, SIZE);
   if (isUntuned) await letShrink(stage);
   await startRelay({ path: socket }, { host: PLAN.endpoint, port: PLAN.endpointPort });
   const { subnets, securityGroups } = stage.world;
+  const network = `subnetA=${subnets.a} subnetB=${subnets.b} securityGroup=${securityGroups.observers}`;
   console.log(`
 The region answers. Its Auto Scaling group is ${GROUP}, the members' cluster lab, their service api-server.service.
 Logs: ${logs}. To use it, in another terminal:
 
   export AWS_ENDPOINT_URL=${endpoint} AWS_REGION=${PLAN.region} AWS_ACCESS_KEY_ID=${PERSON_KEY} AWS_SECRET_ACCESS_KEY=lab
-  npx serverless deploy --param=subnetA=${subnets.a} --param=subnetB=${subnets.b} --param=securityGroup=${securityGroups.observers}
-
+  npx quorate init --staging    # in a folder of your own; then follow docs/getting-started.md
+${isUnprepared ? '' : `\nFor a fleets file of your own: ${network}\n`}
 Ctrl+C ends it, with everything in it.`);
 } catch (error) {
   console.error(error);

@@ -3,6 +3,7 @@ import { mkdir, mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { enter } from './enter.ts';
+import type { LabOptions } from './options.ts';
 import { PATHS } from './paths.ts';
 import { prepare } from './prepare.ts';
 import { canRehearse } from './rehearse.ts';
@@ -17,13 +18,16 @@ export interface Served {
   readonly endpoint: string;
   /** A fleet whose settings nobody has looked at. */
   readonly isUntuned: boolean;
+  /** A fleet without tags, whose security groups do not admit the probers. */
+  readonly isUnprepared: boolean;
 }
 
 /** By number: the SDK then names buckets in the path. */
 const HOST = '127.0.0.1';
 
 /** @returns the exit code. @throws Error when the port is taken. */
-export const serve = async (port: number, isUntuned: boolean): Promise<number> => {
+export const serve = async (options: LabOptions): Promise<number> => {
+  const { port, untuned: isUntuned = false, unprepared: isUnprepared = false } = options;
   if (!canRehearse()) return 2;
   await prepare();
   await mkdir(PATHS.logs, { recursive: true });
@@ -34,7 +38,8 @@ export const serve = async (port: number, isUntuned: boolean): Promise<number> =
   process.once('SIGINT', () => {});
   try {
     await startRelay({ host: HOST, port }, { path: socket });
-    const told: Served = { logs, socket, endpoint: `http://${HOST}:${port}`, isUntuned };
+    const endpoint = `http://${HOST}:${port}`;
+    const told: Served = { logs, socket, endpoint, isUntuned, isUnprepared };
     return await enter(join(PATHS.lab, 'serve-inside.ts'), [JSON.stringify(told)]);
   } finally {
     await rm(folder, { recursive: true, force: true });

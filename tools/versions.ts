@@ -44,7 +44,9 @@ if (unknown === undefined) {
     }),
   ];
   if (isWhole) {
-    const rare = ['installed', 'hosts', 'move', 'audit'].map((name) => `test/lab/${name}.test.ts`);
+    const rare = ['installed', 'getting-started', 'hosts', 'move', 'audit'].map(
+      (name) => `test/lab/${name}.test.ts`,
+    );
     codes.push(await play(['--project', 'lab', ...rare], { VERSIONS, INSTALL_FROM: 'git' }));
   }
   process.exitCode = Math.max(...codes);

@@ -88,7 +88,7 @@ export const createServices = (
   const sources = { moto: dispatch.moto, raw, targets: eventTargets };
   const stores = createStores({ ...sources, webhooks, machines });
   const zoneOfSubnet = createZoneOfSubnet(dispatch.moto);
-  const functionParts = { lambda, authority, zoneOfSubnet, security };
+  const functionParts = { lambda, authority, zoneOfSubnet, security, clients: dispatch.clients };
   const deployParts = { ...functionParts, schedules, ssm, stores, alarms };
   serveFormation(options, front, deployParts);
   const tick = (): void => {

@@ -55,6 +55,8 @@ export interface StageOptions {
   readonly hasElbChecks?: boolean;
   /** Deregistration delay; AWS's when absent. */
   readonly drainS?: number;
+  /** No tags, and no security group that admits the probers. */
+  readonly isUnprepared?: boolean;
   /** A bucket for the sessions; there is none when absent. */
   readonly hasVault?: boolean;
   /** How many users call how often; the lab's usual ones when absent. */
@@ -127,6 +129,7 @@ export const openStage = async (options: StageOptions): Promise<Stage> => {
     ...(hasElbChecks && ELB_CHECKS),
     ...WATCHES[options.controller].world,
     ...(standby && { standby }),
+    ...(options.isUnprepared && { isUnprepared: true }),
     ...(drainS !== undefined && { deregistrationDelayS: drainS }),
     hasVault,
   });

@@ -1,7 +1,6 @@
 /** The command line: names and options here, what they do in a file each. */
 import { existsSync } from 'node:fs';
 import { Argument, Command, CommanderError } from 'commander';
-import { followAwsCli } from '../config/settings.ts';
 import { HOME, versionOf } from '../deploy/home.ts';
 import { ConfigInvalid, QuorateError, StateUnreadable, StoreUnavailable } from '../loop/errors.ts';
 import { type Refusal, refusal } from '../requests/reply.ts';
@@ -15,6 +14,7 @@ import { addKeep, addPauses } from './operate/pause-commands.ts';
 import { check } from './setup/check.ts';
 import { type CostOptions, cost } from './setup/cost.ts';
 import { addDeploying } from './setup/deploy-commands.ts';
+import { addInit } from './setup/init/command.ts';
 import { guarded } from './shared/answer.ts';
 import type { BackendOptions } from './shared/backend.ts';
 import { DEFAULT_FLEETS, type GlobalOptions, WrongUsage } from './shared/options.ts';
@@ -80,7 +80,8 @@ export const createProgram = (about: Omit<Run, 'optionsOf'>): Command => {
   const optionsOf = (): GlobalOptions => resolveOptions(program.opts<GivenOptions>());
   const running = { ...about, optionsOf };
   program.commandsGroup('Set up:');
-  addBeginning(program, running);
+  addInit(program, running);
+  addCheck(program, running);
   addDeploying(program, running);
   program
     .command('doctor')
@@ -125,20 +126,8 @@ export const createProgram = (about: Omit<Run, 'optionsOf'>): Command => {
   return program;
 };
 
-/** Commands for a first fleets file. */
-const addBeginning = (program: Command, { terminal, setExit }: Run): void => {
+const addCheck = (program: Command, { terminal, setExit }: Run): void => {
   // Sub-commands inherit exitOverride and output when they are made by `command`.
-  program
-    .command('init')
-    .description('create a first fleets file in your own repository')
-    .argument('[folder]', 'target folder, created if missing', '.')
-    .option('--no-aws', 'do not look up groups, subnets and load balancers in AWS')
-    .action(async (folder: string, { aws }: { aws: boolean }) => {
-      const { init } = await import('./setup/init.ts');
-      const { profile, region } = program.opts<GivenOptions>();
-      followAwsCli(profile, undefined, region);
-      setExit(await init(folder, { aws }, terminal));
-    });
   program
     .command('check')
     .description('validate a fleets file and list every problem')

@@ -1,10 +1,12 @@
 /** `deploy` of a fleets file: where Quorate itself runs, so that the whole deployment is in one reviewed file. */
 import * as v from 'valibot';
-import { block, secretName, text, words } from './schema-parts.ts';
+import { block, secretName, securityGroupId, text, words } from './schema-parts.ts';
 import { allowed } from './wording.ts';
 
 const subnet = text(/^subnet-[0-9a-z]{8,17}$/, 'a subnet such as subnet-0a1b2c3d4e5f60718');
 const ARN = /^arn:aws[a-z-]*:(iam|sts)::\d{12}:[!-~]{1,512}$/;
+const POLICY = /^arn:aws[a-z-]*:iam::(\d{12}|aws):policy\/[\w+=,.@/-]{1,640}$/;
+const EMAIL = /^[!-?A-~]{1,64}@[A-Za-z0-9.-]{1,253}$/;
 
 const TWO = 'two subnets in different zones';
 
@@ -35,10 +37,24 @@ export const deployField = v.pipe(
         v.description('Two subnets, in different zones, from which the nodes are reached.'),
       ),
       securityGroup: v.pipe(
-        v.exactOptional(
-          text(/^sg-[0-9a-z]{8,17}$/, 'a security group such as sg-0a1b2c3d4e5f60718'),
+        v.exactOptional(securityGroupId),
+        v.description('Your own security group for the probers. The nodes let it in.'),
+      ),
+      vpc: v.pipe(
+        v.exactOptional(text(/^vpc-[0-9a-z]{8,17}$/, 'a VPC such as vpc-0a1b2c3d4e5f60718')),
+        v.description(
+          "Instead of securityGroup: the VPC in which the stack creates the probers' security group.",
         ),
-        v.description('Security group of the probers. The nodes let it in.'),
+      ),
+      permissionsBoundary: v.pipe(
+        v.exactOptional(text(POLICY, 'the ARN of a managed IAM policy')),
+        v.description('Permissions boundary of every IAM role that the stack creates.'),
+      ),
+      email: v.pipe(
+        v.exactOptional(
+          v.array(text(EMAIL, 'an email address'), allowed('a list of email addresses')),
+        ),
+        v.description('Addresses that get notifications. AWS asks each one to confirm.'),
       ),
       watchers: v.pipe(
         v.exactOptional(v.array(text(ARN, 'the ARN of a role or user'), allowed('a list of ARNs'))),

@@ -92,6 +92,8 @@ export interface Fleet {
   readonly announce: { readonly webhook: string; readonly secret: string } | null;
   /** CIDR blocks that observers may connect to. */
   readonly networks: readonly string[];
+  /** Security groups to which the stack adds rules for the probers. Absent: the team adds them. */
+  readonly ingress?: { readonly nodes: string; readonly balancer?: string };
   readonly policy: Policy;
 }
 

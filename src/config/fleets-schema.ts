@@ -4,6 +4,7 @@ import { DEFAULT_POLICY } from '../core/policy.ts';
 import { canaryField } from './canary-field.ts';
 import { deployField } from './deploy-field.ts';
 import { durationField, durationOr } from './duration-field.ts';
+import { ingressField } from './ingress-field.ts';
 import { NETWORK_ALLOWED, networkProblem } from './network.ts';
 import { POLICY_FIELDS, type PolicyField } from './policy-fields.ts';
 import { routingField } from './routing-field.ts';
@@ -110,6 +111,7 @@ export const fleetSchema = block({
       'IPv4 CIDR blocks of the instances. Probers connect only to these and to the load balancer.',
     ),
   ),
+  ingress: ingressField,
   member: v.pipe(
     block({
       port: v.pipe(v.optional(port, 5701), v.description("Hazelcast's port, REST included.")),

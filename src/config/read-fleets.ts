@@ -10,6 +10,7 @@ import { field } from './field.ts';
 import type { Fleet } from './fleet.ts';
 import { type FleetEntry, fleetSchema, fleetsSchema } from './fleets-schema.ts';
 import { readFleetsText } from './fleets-text.ts';
+import { ingressProblems } from './ingress-field.ts';
 import { nameInFile, POLICY_FIELDS } from './policy-fields.ts';
 import { policyProblems } from './policy-problems.ts';
 import { toRouting, verifiedBy } from './routing.ts';
@@ -82,6 +83,7 @@ const check = (
     ...sound.flatMap(({ fleet, entry }) => sideProblems(fleet.name, entry)),
     ...entries.flatMap(([name, raw]) => foreignArns(name, raw)),
     ...arnsElsewhere(value),
+    ...ingressProblems(value),
     ...sharedParts(entries),
   ]);
   return { fleets: sound.map(({ fleet }) => fleet), problems };
@@ -162,6 +164,7 @@ const toFleet = (name: string, entry: FleetEntry): Fleet => ({
   sessions: toSessions(entry),
   announce: entry.announce ?? null,
   networks: entry.networks,
+  ...(entry.ingress !== undefined && { ingress: entry.ingress }),
   policy: toPolicy(entry),
 });
 

@@ -27,4 +27,9 @@ export const secretName = text(
   'the name of a secret of Secrets Manager',
 );
 
+export const securityGroupId = text(
+  /^sg-[0-9a-z]{8,17}$/,
+  'a security group such as sg-0a1b2c3d4e5f60718',
+);
+
 export const port = wholeNumber(1, 65_535, 'a port from 1 to 65535');

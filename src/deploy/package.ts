@@ -1,13 +1,15 @@
 /** Packages for deployment, offline and without credentials. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { cp, mkdir, readdir, rename, rm } from 'node:fs/promises';
+import { cp, mkdir, readdir, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { QuorateError } from '../loop/errors.ts';
+import { DEPLOYER_POLICY, deployerPolicy } from './deployer-policy.ts';
 import { framework, type Running } from './framework.ts';
 import { HOME, IS_CHECKOUT } from './home.ts';
 import { writePlainTemplate } from './plain-template.ts';
 import { checkRoles } from './role-sizes.ts';
+import { readResources } from './template.ts';
 import { putFleets, type WatchedFleets } from './watched-fleets.ts';
 
 export interface Packaging extends Running {
@@ -37,10 +39,13 @@ export const packageService = async (
   const signal = running.signal ?? AbortSignal.timeout(PACKAGE_TIMEOUT_MS);
   await framework(['package', ...options], { ...running, signal });
   const made = join(folder, '.serverless');
-  await checkRoles(join(made, TEMPLATE));
+  const resources = await readResources(join(made, TEMPLATE));
+  checkRoles(resources, watched.deploy.region);
   if (folder === HOME) return;
   await lift(made, folder);
   await writePlainTemplate(folder, watched.deploy);
+  const policy = JSON.stringify(deployerPolicy(resources, watched.deploy), null, 2);
+  await writeFile(join(folder, DEPLOYER_POLICY), `${policy}\n`);
 };
 
 /** Functions that are built already, with what they watch. */

@@ -22,7 +22,7 @@ type Template = v.InferOutput<typeof Template>;
 
 const Code = v.object({ S3Key: v.string() });
 const Network = v.object({
-  SecurityGroupIds: v.tuple([v.string()]),
+  SecurityGroupIds: v.tuple([v.unknown()]),
   SubnetIds: v.array(v.string()),
 });
 
@@ -35,7 +35,7 @@ const without = <T>(entries: Readonly<Record<string, T>>): Record<string, T> =>
 /** @param folder of a package: its template and its zips */
 export const writePlainTemplate = async (
   folder: string,
-  { subnets = [], securityGroup }: Deployment,
+  { subnets = [], securityGroup, vpc }: Deployment,
 ): Promise<void> => {
   const text = await readFile(join(folder, 'cloudformation-template-update-stack.json'), 'utf8');
   const template = v.parse(Template, JSON.parse(text));
@@ -54,11 +54,13 @@ export const writePlainTemplate = async (
       },
       SubnetA: subnet('one zone', subnets[0]),
       SubnetB: subnet('another zone', subnets[1]),
-      SecurityGroup: {
-        Type: 'AWS::EC2::SecurityGroup::Id',
-        Description: 'Of the probers; the nodes let it in',
-        ...(securityGroup === undefined ? {} : { Default: securityGroup }),
-      },
+      ...(vpc === undefined && {
+        SecurityGroup: {
+          Type: 'AWS::EC2::SecurityGroup::Id',
+          Description: 'Of the probers; the nodes let it in',
+          ...(securityGroup === undefined ? {} : { Default: securityGroup }),
+        },
+      }),
     },
     Resources: Object.fromEntries(
       Object.entries(without(template.Resources)).map(([id, resource]) => [
@@ -120,7 +122,10 @@ const withParameters = (
       Code: { S3Bucket: { Ref: 'CodeBucket' }, S3Key: { 'Fn::Sub': `\${CodePrefix}${name}` } },
       ...(network.success && {
         VpcConfig: {
-          SecurityGroupIds: [{ Ref: 'SecurityGroup' }],
+          // A group that the stack creates is a reference already.
+          SecurityGroupIds: network.output.SecurityGroupIds.map((group) =>
+            typeof group === 'string' ? { Ref: 'SecurityGroup' } : group,
+          ),
           SubnetIds: subnets === 2 ? both : both.slice(isSecond ? 1 : 0).slice(0, 1),
         },
       }),

@@ -1,51 +1,79 @@
-/** Whether IAM takes the roles of a template: what one may do is refused whole when it is too long, in the middle of a deployment. */
-import { readFile } from 'node:fs/promises';
+/** Checks that IAM will accept the roles of a template. It refuses a role that is too long, in the middle of a deployment. */
 import * as v from 'valibot';
+import { QuorateError } from '../loop/errors.ts';
+import { type Resources, stackNameOf } from './template.ts';
 
 /** Of all inline policies of a role together, without white space (IAM quotas). */
 const ROLE_CHARS_MAX = 10_240;
 
-const Template = v.object({
-  Resources: v.record(
-    v.string(),
-    v.object({
-      Type: v.string(),
-      Properties: v.optional(
-        v.object({ Policies: v.optional(v.array(v.object({ PolicyDocument: v.unknown() }))) }),
-      ),
-    }),
-  ),
-});
+const Policies = v.optional(v.array(v.object({ PolicyDocument: v.unknown() })), []);
 
-/** An ARN that CloudFormation fills in is at least this long. */
-const ARN = 'arn:aws:lambda:eu-west-1:123456789012:function:quorate';
-const VARIABLES: Readonly<Record<string, string>> = {
-  'AWS::Partition': 'aws',
-  'AWS::Region': 'eu-west-1',
-  'AWS::AccountId': '123456789012',
+const ACCOUNT = '123456789012';
+/** No region has a longer name. It is assumed where the fleets file names none. */
+const LONGEST_REGION = 'ap-southeast-2';
+/** CloudFormation ends a name that it generates with 12 or 13 random characters. */
+const RANDOM_SUFFIX = 'x'.repeat(13);
+
+/** By resource type: the property that names a resource, and the shape of its ARN after `arn:aws:`. */
+const SHAPES: Readonly<Record<string, readonly [property: string, arn: string]>> = {
+  'AWS::DynamoDB::Table': ['TableName', 'dynamodb:PLACE:table/NAME'],
+  'AWS::Events::EventBus': ['Name', 'events:PLACE:event-bus/NAME'],
+  'AWS::IAM::Role': ['RoleName', `iam::${ACCOUNT}:role/NAME`],
+  'AWS::Lambda::Function': ['FunctionName', 'lambda:PLACE:function:NAME'],
+  'AWS::Logs::LogGroup': ['LogGroupName', 'logs:PLACE:log-group:NAME:*'],
+  'AWS::S3::Bucket': ['BucketName', 's3:::NAME'],
+  'AWS::SQS::Queue': ['QueueName', 'sqs:PLACE:NAME'],
+};
+const OTHER_SHAPE = ['Name', 'states:PLACE:stateMachine:NAME'] as const;
+
+/** @returns a replacer for `JSON.stringify` that fills in references with values as long as the real ones */
+const createFiller = (resources: Resources, region: string) => {
+  const pseudo: Readonly<Record<string, string>> = {
+    'AWS::Partition': 'aws',
+    'AWS::Region': region,
+    'AWS::AccountId': ACCOUNT,
+  };
+  const resolved = (reference: string): string => {
+    const [id = '', attribute] = reference.split('.');
+    const { Type = '', Properties = {} } = resources[id] ?? {};
+    const [property, arn] = SHAPES[Type] ?? OTHER_SHAPE;
+    const own = Properties[property];
+    const name = typeof own === 'string' ? own : `${stackNameOf(resources)}-${id}-${RANDOM_SUFFIX}`;
+    if (attribute === undefined && Type !== 'AWS::SNS::Topic') return pseudo[id] ?? name;
+    return `arn:aws:${arn.replace('PLACE', `${region}:${ACCOUNT}`).replace('NAME', name)}`;
+  };
+  return (_key: string, value: unknown): unknown => {
+    if (typeof value !== 'object' || value === null) return value;
+    if ('Ref' in value) return resolved(String(value.Ref));
+    if ('Fn::GetAtt' in value) return resolved([value['Fn::GetAtt']].flat().join('.'));
+    if (!('Fn::Sub' in value)) return value;
+    return String(value['Fn::Sub']).replaceAll(/\$\{([^}]+)\}/g, (_, name) => resolved(name));
+  };
 };
 
-const filledIn = (_key: string, value: unknown): unknown => {
-  if (typeof value !== 'object' || value === null) return value;
-  if ('Fn::GetAtt' in value || 'Ref' in value) return ARN;
-  if (!('Fn::Sub' in value)) return value;
-  return String(value['Fn::Sub']).replaceAll(/\$\{([^}]+)\}/g, (_, name) => VARIABLES[name] ?? '');
+/** @returns the characters that IAM counts for each role, by logical id */
+export const roleSizes = (
+  resources: Resources,
+  region = LONGEST_REGION,
+): ReadonlyMap<string, number> => {
+  const filledIn = createFiller(resources, region);
+  const roles = Object.entries(resources).filter(([, { Type }]) => Type === 'AWS::IAM::Role');
+  return new Map(
+    roles.map(([id, { Properties }]) => [
+      id,
+      v
+        .parse(Policies, Properties['Policies'])
+        .reduce((sum, each) => sum + JSON.stringify(each.PolicyDocument, filledIn).length, 0),
+    ]),
+  );
 };
 
-/** @throws when a role is too long, with what helps. */
-export const checkRoles = async (templateFile: string): Promise<void> => {
-  const { Resources } = v.parse(Template, JSON.parse(await readFile(templateFile, 'utf8')));
-  for (const [name, { Type, Properties }] of Object.entries(Resources)) {
-    if (Type !== 'AWS::IAM::Role') continue;
-    const policies = Properties?.Policies ?? [];
-    const chars = policies.reduce(
-      (sum, { PolicyDocument }) => sum + JSON.stringify(PolicyDocument, filledIn).length,
-      0,
+/** @throws QuorateError when a role is too long, with what helps. */
+export const checkRoles = (resources: Resources, region: string | undefined): void => {
+  for (const [name, chars] of roleSizes(resources, region)) {
+    if (chars <= ROLE_CHARS_MAX) continue;
+    throw new QuorateError(
+      `too many fleets for one deployment: ${name} would have ${chars} characters of IAM permissions, and the limit is ${ROLE_CHARS_MAX}. Give some fleets a file and a deployment of their own`,
     );
-    if (chars > ROLE_CHARS_MAX) {
-      throw new Error(
-        `too many fleets for one deployment: ${name} would have ${chars} characters of IAM permissions, and the limit is ${ROLE_CHARS_MAX}. Give some fleets a file and a deployment of their own`,
-      );
-    }
   }
 };

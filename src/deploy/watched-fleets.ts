@@ -6,6 +6,7 @@ import { dirname, join, relative, resolve } from 'node:path';
 import type { Deployment } from '../config/deploy-field.ts';
 import type { Fleet } from '../config/fleet.ts';
 import { readDeployment, readFleetsFile } from '../config/read-fleets.ts';
+import { ingressRules } from './ingress.ts';
 
 export interface WatchedFleets {
   /** Name of the file, for people. */
@@ -39,6 +40,7 @@ export const putFleets = async (
     if (each.isDirectory()) await writeFile(join(dir, each.name, 'fleets.js'), module);
   }
   // Deploying looks whether the file is still the same: from the service's folder, on whichever machine that is.
-  const built = { ...watched, path: relative(dirname(dir), watched.path) };
+  const path = relative(dirname(dir), watched.path);
+  const built = { ...watched, path, ingress: ingressRules(watched.fleets) };
   await writeFile(join(dir, 'fleets.json'), `${JSON.stringify(built, null, 2)}\n`);
 };

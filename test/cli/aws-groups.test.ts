@@ -2,13 +2,14 @@
 import { mkdtempSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, inject, it } from 'vitest';
+import { createClients } from '../../src/adapters/aws/sdk/clients.ts';
 import { run } from '../../src/cli/program.ts';
-import { knownAws } from '../../src/cli/setup/aws-groups.ts';
+import { readAccount, readSurroundings } from '../../src/cli/setup/init/aws-groups.ts';
 import { readDeployment } from '../../src/config/read-fleets.ts';
 import { useWire } from '../adapters/use-wire.ts';
 import { BLUE, FLEET, GREEN, groupXml } from '../adapters/wire-fleet.ts';
 import { ec2Error, ec2Xml, xmlError } from '../adapters/wire-server.ts';
-import { LISTENER, networkListenerXml, targetGroupXml } from '../adapters/wire-sides.ts';
+import { LISTENER, networkListenerXml, rulesXml, targetGroupXml } from '../adapters/wire-sides.ts';
 import { NOW_MS } from './cli.ts';
 
 const BALANCER = LISTENER.replace(':listener/', ':loadbalancer/').replace(/\/[^/]+$/, '');
@@ -23,14 +24,15 @@ const { answer } = useWire(() => ({
   ),
   DescribeInstances: ec2Error('UnauthorizedOperation', 'no', 403),
   DescribeListeners: networkListenerXml(LISTENER, BLUE),
+  DescribeRules: rulesXml(),
 }));
 
 const around = async () => {
-  const known = await knownAws();
-  if (!known.ok) throw new Error(known.error);
-  const found = await known.value.around(FLEET.group);
-  known.value.close();
-  return found;
+  const clients = createClients();
+  const notes: string[] = [];
+  const found = await readSurroundings(await readAccount(clients), FLEET.group, notes);
+  clients.destroy();
+  return { ...found, listener: found?.routes[0]?.arn, notes };
 };
 
 it('leaves out a right that is missing, and a target group that was deleted', async () => {
@@ -43,7 +45,7 @@ it('leaves out a right that is missing, and a target group that was deleted', as
   expect(await around()).toMatchObject({
     networks: ['10.0.1.0/24'],
     subnets: ['subnet-1'],
-    securityGroup: '',
+    hosts: [],
     listener: LISTENER,
   });
 });
@@ -53,7 +55,12 @@ it('offers the rest when subnets may not be read', async () => {
     DescribeSubnets: ec2Error('UnauthorizedOperation', 'no', 403),
     DescribeTargetGroups: targetGroupXml(BLUE, 8080, BALANCER),
   });
-  expect(await around()).toMatchObject({ networks: [], subnets: [], listener: LISTENER });
+  expect(await around()).toMatchObject({
+    networks: [],
+    subnets: [],
+    listener: LISTENER,
+    notes: expect.arrayContaining([expect.stringContaining('ec2:DescribeSubnets')]),
+  });
 });
 
 it('offers the network of a group without a load balancer', async () => {

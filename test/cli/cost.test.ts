@@ -91,6 +91,8 @@ describe('quorate check --cost', () => {
         '  together                   0.10',
         '',
         'in all                       9.51',
+        '',
+        'Not included: a watchful fleet causes about a million CloudTrail management events a month. The first trail is free; GuardDuty and further trails charge for them.',
       ].join('\n'),
     );
   });

@@ -1,8 +1,10 @@
 /** A repository of one's own, as `quorate init` writes it. */
-import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { describe, expect, inject, it } from 'vitest';
 import { run } from '../../src/cli/program.ts';
+import { healthCheckOf, proposeHealth } from '../../src/cli/setup/init/endpoints.ts';
+import { discoveryScript, parseHostReport } from '../../src/cli/setup/init/host.ts';
 import { readFleetsFile } from '../../src/config/read-fleets.ts';
 import { LISTENER } from '../package/fleets.ts';
 import { NOW_MS } from './cli.ts';
@@ -37,7 +39,7 @@ const STANDBY = {
   'standby group': 'shop-green',
   'cluster name there': 'green',
   'ARN of the listener': LISTENER,
-  'Session maps': 'sessions, carts',
+  'Session maps': '_web_My Shop, carts',
 };
 
 describe('quorate init', () => {
@@ -76,7 +78,7 @@ describe('quorate init', () => {
         member: { cluster: 'blue' },
         standby: { group: 'shop-green', cluster: 'green' },
         routing: { arn: LISTENER },
-        sessions: { maps: ['sessions', 'carts'] },
+        sessions: { maps: ['_web_My Shop', 'carts'] },
         policy: { failover: 'act' },
       },
     ]);
@@ -135,5 +137,63 @@ describe('quorate init', () => {
     expect(readFileSync(join(folder, '.gitignore'), 'utf8')).toBe(
       'dist/\n.quorate/\nnode_modules/\n.quorate-recordings/\n',
     );
+  });
+});
+
+it('copies a tarball from outside into the repository, so that a clone installs', async () => {
+  const base = newFolder();
+  const folder = join(base, 'ours');
+  const spec = 'file:../quorate-0.2.0.tgz';
+  mkdirSync(folder);
+  writeFileSync(join(base, 'quorate-0.2.0.tgz'), 'tarball');
+  writeFileSync(
+    join(folder, 'package.json'),
+    JSON.stringify({ devDependencies: { quorate: spec } }),
+  );
+  writeFileSync(join(folder, 'package-lock.json'), JSON.stringify({ resolved: spec }));
+
+  await init(folder);
+
+  const read = (file: string): string => readFileSync(join(folder, file), 'utf8');
+  expect(read('vendor/quorate-0.2.0.tgz')).toBe('tarball');
+  expect(read('package.json')).toContain('"file:vendor/quorate-0.2.0.tgz"');
+  expect(read('package-lock.json')).toContain('"file:vendor/quorate-0.2.0.tgz"');
+});
+
+describe('the proposed health endpoint', () => {
+  const group = { Protocol: 'HTTP', Port: 8080, HealthCheckPath: '/up' } as const;
+  const redirects = { Matcher: { HttpCode: '200,302' } };
+
+  it.each([
+    [{ HealthCheckPort: 'traffic-port' }, undefined, 'http:8080/up', 0],
+    [{ HealthCheckPort: '8081', HealthCheckProtocol: 'HTTPS' }, 'none', 'https:8081/up', 0],
+    [redirects, 'http:8080/actuator/health', 'http:8080/actuator/health', 0],
+    [redirects, 'none', 'none', 1],
+    [redirects, undefined, 'http:8080/up', 1],
+    [{ HealthCheckPort: '5701', HealthCheckPath: '/hazelcast/health' }, undefined, 'none', 1],
+  ] as const)('for %j, where the host found %s, is %s', (own, answering, proposal, noted) => {
+    const notes: string[] = [];
+
+    expect(proposeHealth(healthCheckOf({ ...group, ...own }), answering, notes)).toBe(proposal);
+    expect(notes).toHaveLength(noted);
+  });
+});
+
+describe('the command on a host', () => {
+  it('gets no value that could be code', () => {
+    const script = discoveryScript(['10.0.0.1'], { endpoints: ['http:80'], path: "/it's" });
+
+    expect(script.split('\n').slice(1, 4)).toEqual([
+      "peers='10.0.0.1'",
+      "endpoints='http:80'",
+      "path=''",
+    ]);
+    expect(script).not.toContain('{{');
+  });
+
+  it('proposes no map whose name SSM has cut', () => {
+    const output = `port=5701\n${'map=spring:session:sessions\n'.repeat(100)}`.slice(0, 2_500);
+
+    expect(new Set(parseHostReport(output).maps)).toEqual(new Set(['spring:session:sessions']));
   });
 });

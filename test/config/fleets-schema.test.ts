@@ -9,8 +9,8 @@ it('the schema for editors is up to date (node tools/fleets-schema.ts)', () => {
 it('the schema for editors refuses unknown fields in every block', () => {
   const blocks = fleetsJsonSchema().match(/"additionalProperties": (false|\{)/g);
 
-  // The file, deploy, a fleet, member, application, memory, standby, routing, verify, sessions and policy are closed; `fleets` is a map.
-  expect(blocks?.filter((found) => found.endsWith('false'))).toHaveLength(14);
+  // The file, deploy, a fleet, ingress, member, application, memory, standby, routing, verify, sessions and policy are closed; `fleets` is a map.
+  expect(blocks?.filter((found) => found.endsWith('false'))).toHaveLength(15);
   expect(blocks?.filter((found) => found.endsWith('{'))).toHaveLength(1);
 });
 

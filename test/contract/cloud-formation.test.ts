@@ -13,7 +13,7 @@ import { InvokeCommand } from '@aws-sdk/client-lambda';
 import { CreateBucketCommand, PutObjectCommand } from '@aws-sdk/client-s3';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { asRecord, record, records } from '../../lab/cloud/gateway/parameters.ts';
-import { createRawCalls, type RawCalls } from '../../lab/cloud/gateway/raw-calls.ts';
+import type { RawCalls } from '../../lab/cloud/gateway/raw-calls.ts';
 import { run } from '../../lab/command.ts';
 import { openBuckets } from '../../src/adapters/aws/recording/bucket.ts';
 import { PLAIN_FOLDER } from '../../src/deploy/plain-template.ts';
@@ -21,6 +21,7 @@ import { awsEnvironment } from '../adapters/listen.ts';
 import { FLEETS } from '../package/fleets.ts';
 import { packageInto } from '../package/template.ts';
 import { type Bench, clientsOf, skipWithoutMoto, startBench, until } from './cloud-bench.ts';
+import { rawCallsTo } from './stacks.ts';
 
 const OSLS = resolve('node_modules/serverless/bin/serverless.js');
 const StackName = 'quorate-test';
@@ -68,12 +69,7 @@ describe.skipIf(skipWithoutMoto)('a stack in the lab', () => {
     bench = await startBench();
     bench.schedules.setPaused(true);
     aws = clientsOf(bench);
-    raw = createRawCalls(async ({ path, headers: all, body }) => {
-      const { host: _, ...headers } = all;
-      const answer = await fetch(`${bench.endpoint}${path}`, { method: 'POST', headers, body });
-      const content = Buffer.from(await answer.arrayBuffer());
-      return { status: answer.status, headers: Object.fromEntries(answer.headers), body: content };
-    });
+    raw = rawCallsTo(bench.endpoint);
     network = await createNetwork(aws);
   });
   afterAll(async () => {

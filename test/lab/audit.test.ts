@@ -96,9 +96,8 @@ describe.skipIf(!isThorough || missingTools().length > 0)('an audit in a real re
   };
 
   it('leads to no finding by its own remedies', async () => {
-    expect(await quorate('init')).toMatchObject({ exitCode: 0 });
-    write(/cluster: dev/, 'cluster: lab');
-    write(/securityGroup: .*/, `securityGroup: ${told['securityGroup']}`);
+    const ownGroup = ['--security-group', told['securityGroup'] ?? ''];
+    expect(await quorate('init', '--cluster', 'lab', ...ownGroup)).toMatchObject({ exitCode: 0 });
 
     const rounds: (readonly string[])[] = [];
     do {

@@ -165,20 +165,14 @@ describe.skipIf(missingTools().length > 0)('Quorate in a repository of its own',
       expect(readdirSync(join(folder, 'node_modules/.bin'))).not.toContain('node');
 
       expect((await quorate('demo')).output).toContain('The JVM ran out of Metaspace');
-      expect(await quorate('init')).toEqual(fine);
+      expect(await quorate('init', '--yes')).toEqual(fine);
       const fleets = join(folder, 'fleets.yml');
       const first = readFileSync(fleets, 'utf8');
-      // What AWS knows is in it.
+      // What AWS and the host know is in it.
       expect(first).toContain('group: api-servers');
       expect(first).toContain(told['subnetA']);
-      writeFileSync(
-        fleets,
-        first
-          .replace('mode: shadow', 'mode: act')
-          .replace('cluster: dev', 'cluster: lab')
-          // The lab's instances have none that could be offered.
-          .replace(/securityGroup: .*/, `securityGroup: ${told['securityGroup']}`),
-      );
+      expect(first).toContain('cluster: lab');
+      writeFileSync(fleets, first.replace('mode: shadow', 'mode: act'));
       expect(await quorate('check')).toEqual(fine);
       expect(await quorate('package')).toEqual(fine);
       expect(await quorate('deploy')).toEqual(fine);

@@ -48,6 +48,35 @@ fleets:
     member: { service: slow.service }
 ${FRUGAL_POLICY}`;
 
+export const BOUNDARY = 'arn:aws:iam::123456789012:policy/boundary';
+
+/** Everything that the stack can create. The two fleets share a security group and a port. */
+const PLUMBED = `
+deploy:
+  region: eu-central-1
+  account: "123456789012"
+  subnets: [subnet-11111111, subnet-22222222]
+  vpc: vpc-11111111
+  permissionsBoundary: ${BOUNDARY}
+  email: [ops@example.com]
+  watchers: ["arn:aws:sts::123456789012:assumed-role/ops/alice"]
+  slack: slack-hook
+  dashboard: true
+fleets:
+  api:
+    mode: act
+    group: api
+    networks: [10.77.0.0/16]
+    ingress: { nodes: sg-11111111, balancer: sg-22222222 }
+    member: { service: api.service, cluster: blue }
+    application: { port: 8080, path: /health }
+    memory: { port: 9404 }
+    standby: { group: api-green, cluster: green }
+    routing: { listener: "${LISTENER}", protocol: https }
+    sessions: { maps: [sessions] }
+  web: { group: web, networks: [10.77.0.0/16], ingress: { nodes: sg-11111111 }, member: { service: web.service } }
+`;
+
 const EXAMPLE_FILE = 'fleets.example.yml';
 const EXAMPLE = readFileSync(EXAMPLE_FILE, 'utf8');
 
@@ -71,6 +100,7 @@ export const FLEETS = {
   /** The example, looked at once a minute. */
   frugal: { text: EXAMPLE.replace(/ {4}policy:\n(?: {6}.*\n)*/, FRUGAL_POLICY), options: DRAWN },
   one: { text: ONE },
+  plumbed: { text: PLUMBED },
   two: {
     text: TWO,
     options: ['--stage', 'test', '--param', `watchers=${WATCHER}`, ...DRAWN],

@@ -29,7 +29,7 @@ const step = async (
   try {
     const kind = kinds[resource.type];
     await (kind && act(kind))?.(resource, resolver.propertiesOf(resource));
-    note(stack, resource, physicalId, { status: `${verb}_COMPLETE` });
+    note(stack, resource, resolver.idOf(resource), { status: `${verb}_COMPLETE` });
     return true;
   } catch (error) {
     note(stack, resource, physicalId, { status: `${verb}_FAILED`, reason: sentenceOf(error) });

@@ -26,6 +26,8 @@ export interface Resolver {
   arnOf: (resource: Resource) => string;
   /** What `Ref` gives, which CloudFormation calls the physical id. */
   idOf: (resource: Resource) => string;
+  /** Records the id that a service gave a resource; from then on `Ref` and `GetAtt` give it. */
+  assign: (resource: Resource, id: string) => void;
   /** Resolved, by their keys; those whose condition does not hold are left out. */
   outputs: () => Readonly<Record<string, Parameters>>;
 }
@@ -33,15 +35,19 @@ export interface Resolver {
 export interface StackName {
   readonly name: string;
   readonly arn: string;
+  /** Ids that services assigned, by logical id. All versions of the stack share them. */
+  readonly assigned: Map<string, string>;
 }
 
 export const stackName = (name: string, id: string): StackName => ({
   name,
   arn: arn('cloudformation', `stack/${name}/${id}`),
+  assigned: new Map(),
 });
 
 /** Property that names a resource, by type; without it the name is made of stack and logical id. */
 const NAME_PROPERTY: Readonly<Record<string, string>> = {
+  'AWS::AutoScaling::AutoScalingGroup': 'AutoScalingGroupName',
   'AWS::DynamoDB::Table': 'TableName',
   'AWS::Events::ApiDestination': 'Name',
   'AWS::Events::Connection': 'Name',
@@ -115,6 +121,8 @@ export const createResolver = (
     return { id, type: String(found['Type']), properties: record(found, 'Properties') };
   };
   const nameOf = (resource: Resource): string => {
+    const assigned = stack.assigned.get(resource.id);
+    if (assigned !== undefined) return assigned;
     const given = resource.properties[NAME_PROPERTY[resource.type] ?? ''];
     if (given !== undefined) return String(resolve(given));
     const name = `${stack.name}-${resource.id}`;
@@ -152,6 +160,7 @@ export const createResolver = (
     nameOf,
     arnOf,
     idOf: (resource) => String(ref(resource.id)),
+    assign: ({ id }, given) => void stack.assigned.set(id, given),
     outputs: () => {
       const entries = Object.entries(template.Outputs ?? {}).filter(isDeclared);
       return Object.fromEntries(entries.map(([key, each]) => [key, asRecord(resolve(each))]));

@@ -3,17 +3,20 @@ import type { Zone } from '../../parts.ts';
 import type { Alarms } from '../cloudwatch/alarms.ts';
 import type { Security } from '../ec2/security-groups.ts';
 import { parseRate, type Schedules } from '../eventbridge/schedule.ts';
+import type { Clients } from '../gateway/clients.ts';
 import { optionalText, type Parameters, record, text } from '../gateway/parameters.ts';
 import type { Authority } from '../iam/authority.ts';
 import { type Lambda, lambdaArn } from '../lambda/lambda.ts';
 import type { Ssm } from '../ssm/ssm.ts';
 import { parseDocument } from '../ssm/ssm-document.ts';
+import { fleetKinds } from './fleet-kinds.ts';
 import { createFunctions, type Install } from './function-kind.ts';
 import type { Resolver } from './intrinsics.ts';
 import type { Kind, Kinds } from './kind.ts';
 import type { Stores } from './stores.ts';
 
 export interface KindParts {
+  readonly clients: Clients;
   readonly lambda: Lambda;
   readonly schedules: Schedules;
   readonly ssm: Ssm;
@@ -43,6 +46,7 @@ export const createKinds = (resolver: Resolver, options: KindOptions, parts: Kin
   const alarm = alarms(parts, resolver);
   return {
     ...parts.stores.kinds(resolver),
+    ...fleetKinds(parts.clients, resolver),
     'AWS::CloudWatch::Alarm': alarm,
     'AWS::CloudWatch::CompositeAlarm': alarm,
     'AWS::IAM::Role': {

@@ -1,5 +1,6 @@
 /** A stack of CloudFormation: what was deployed, what became of each resource, and all that happened. */
 import { randomUUID } from 'node:crypto';
+import { parse } from 'yaml';
 import { PLAN } from '../../parts.ts';
 import { AwsError } from '../gateway/aws-error.ts';
 import { asRecord, optionalText, type Parameters } from '../gateway/parameters.ts';
@@ -128,11 +129,11 @@ export const readVersion = (
   return { body, template, parameters, resolver, resources, kinds: kindsOf(resolver) };
 };
 
-/** JSON, which is what osls sends. @throws AwsError */
+/** JSON, or YAML without short forms such as `!Ref`. @throws AwsError */
 export const parseTemplate = (body: string): Template => {
   let template: Template;
   try {
-    template = asRecord(JSON.parse(body));
+    template = asRecord(body.trimStart().startsWith('{') ? JSON.parse(body) : parse(body));
   } catch {
     throw new AwsError('ValidationError', 'Template format error: JSON not well-formed.');
   }

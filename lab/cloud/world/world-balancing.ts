@@ -77,7 +77,7 @@ export const createTargetGroup = async (
       HealthCheckTimeoutSeconds: 2,
       HealthyThresholdCount: 2,
       UnhealthyThresholdCount: 2,
-      Tags,
+      ...(!options.isUnprepared && { Tags }),
     }),
   );
   const TargetGroupArn = TargetGroups?.[0]?.TargetGroupArn ?? '';

@@ -1,7 +1,6 @@
 /** What a scenario asks of its world, and the network that the world's parts share. */
 import type { UserData } from '../../host/user-data.ts';
 import type { Zone } from '../../parts.ts';
-import type { SecurityGroups } from './world-security.ts';
 
 export interface WorldOptions {
   /** Desired, minimum; the maximum is twice that. Default 3. */
@@ -15,6 +14,8 @@ export interface WorldOptions {
   readonly healthCheck?: { readonly port: number; readonly path: string };
   /** Cookie stickiness of the target groups; default off. */
   readonly stickinessS?: number;
+  /** Nothing is prepared for Quorate: no tags, and no security group that admits its probers. */
+  readonly isUnprepared?: boolean;
   /** A bucket for the sessions; default none. */
   readonly hasVault?: boolean;
   /** An empty second group, which no listener leads to; absent: there is none. */
@@ -22,6 +23,13 @@ export interface WorldOptions {
     /** Beside its own cluster's name and its own instances, or in their place (lab/member, Settings.java). */
     readonly userData?: UserData;
   };
+}
+
+export interface SecurityGroups {
+  readonly nodes: string;
+  readonly balancer: string;
+  /** Of the functions in the VPC: probers and courier. */
+  readonly observers: string;
 }
 
 export interface Net {

@@ -9,22 +9,16 @@ import {
 } from '@aws-sdk/client-ec2';
 import { PLAN } from '../../parts.ts';
 import type { Clients } from '../gateway/clients.ts';
-
-export interface SecurityGroups {
-  readonly nodes: string;
-  readonly balancer: string;
-  /** Of the functions in the VPC: probers and courier. */
-  readonly observers: string;
-}
+import type { SecurityGroups, WorldOptions } from './world-options.ts';
 
 const EVERYTHING: IpPermission = { IpProtocol: '-1', IpRanges: [{ CidrIp: '0.0.0.0/0' }] };
 
 export const createSecurityGroups = async (
   { ec2 }: Clients,
   VpcId: string,
-  /** What load balancers check, where it is no port of the users. */
-  ...checked: readonly number[]
+  { healthCheck, isUnprepared = false }: Pick<WorldOptions, 'healthCheck' | 'isUnprepared'>,
 ): Promise<SecurityGroups> => {
+  const checked = healthCheck === undefined ? [] : [healthCheck.port];
   const create = async (GroupName: string, Description: string): Promise<string> => {
     const group = new CreateSecurityGroupCommand({ VpcId, GroupName, Description });
     return (await ec2.send(group)).GroupId ?? '';
@@ -38,8 +32,9 @@ export const createSecurityGroups = async (
   await letIn(nodes, [
     ...tcp(nodes, PLAN.memberPort),
     ...tcp(balancer, PLAN.applicationPort, PLAN.adminPort, ...checked),
-    ...tcp(observers, PLAN.memberPort, PLAN.applicationPort),
   ]);
+  if (isUnprepared) return { nodes, balancer, observers };
+  await letIn(nodes, tcp(observers, PLAN.memberPort, PLAN.applicationPort));
   await letIn(balancer, tcp(observers, 80));
   // A new group may leave to everywhere.
   const all = { GroupId: observers, IpPermissions: [EVERYTHING] };

@@ -145,12 +145,14 @@ const createGroup = async (
       TargetGroupARNs: [targetGroupArn, adminGroupArn ?? []].flat(),
       HealthCheckType: options.healthCheckType ?? 'EC2',
       HealthCheckGracePeriod: options.gracePeriodS ?? 0,
-      Tags: [{ Key: 'quorate:fleet', Value: FLEET, PropagateAtLaunch: true }],
+      ...(!options.isUnprepared && {
+        Tags: [{ Key: 'quorate:fleet', Value: FLEET, PropagateAtLaunch: true }],
+      }),
     }),
   );
 };
 
-const createNetwork = async (clients: Clients, { healthCheck }: WorldOptions): Promise<Net> => {
+const createNetwork = async (clients: Clients, options: WorldOptions): Promise<Net> => {
   const { Vpc } = await clients.ec2.send(new CreateVpcCommand({ CidrBlock: PLAN.vpc }));
   const vpcId = Vpc?.VpcId ?? '';
   const createSubnets = async (blockOf: (zone: Zone) => string): Promise<Net['subnets']> => {
@@ -168,10 +170,6 @@ const createNetwork = async (clients: Clients, { healthCheck }: WorldOptions): P
     vpcId,
     subnets: await createSubnets(PLAN.subnet),
     balancerSubnets: await createSubnets(PLAN.balancerSubnet),
-    securityGroups: await createSecurityGroups(
-      clients,
-      vpcId,
-      ...(healthCheck ? [healthCheck.port] : []),
-    ),
+    securityGroups: await createSecurityGroups(clients, vpcId, options),
   };
 };

@@ -5,6 +5,7 @@ import { formatDuration } from '../../config/duration.ts';
 import type { Fleet, FleetRouting } from '../../config/fleet.ts';
 import { readDeployment, readFleetsFile } from '../../config/read-fleets.ts';
 import type { Policy } from '../../core/policy.ts';
+import { describeRule, ingressRules } from '../../deploy/ingress.ts';
 import { ConfigInvalid } from '../../loop/errors.ts';
 import { tellAnswer } from '../shared/answer.ts';
 import { tellInvalid } from '../shared/refusal.ts';
@@ -16,7 +17,7 @@ export const check = (file: string, terminal: Terminal): Exit => {
     const deploy = readDeployment(file);
     tellAnswer({ ok: true, fleets, deploy }, terminal, (shown) => [
       ...fleetsLines(file, shown.fleets, terminal),
-      ...deployLines(shown.deploy, terminal),
+      ...deployLines(shown.deploy, shown.fleets, terminal),
     ]);
     return EXIT.fine;
   } catch (error) {
@@ -66,15 +67,22 @@ const fleetLines = (fleet: Fleet, terminal: Terminal): readonly string[] => {
 const PLACEHOLDER = /-0{7}/;
 
 /** Nothing where the file says nothing of it: Quorate may run on a machine, or be told by `--param`. */
-const deployLines = (deploy: Deployment, terminal: Terminal): readonly string[] => {
-  const { region, stage = 'prod', subnets, securityGroup } = deploy;
+const deployLines = (
+  deploy: Deployment,
+  fleets: readonly Fleet[],
+  terminal: Terminal,
+): readonly string[] => {
+  const { region, stage = 'prod', subnets = [], securityGroup, vpc, email = [] } = deploy;
   if (Object.keys(deploy).length === 0) return [];
-  const network = [...(subnets ?? []), ...(securityGroup === undefined ? [] : [securityGroup])];
+  const group = vpc === undefined ? securityGroup : `a new security group in ${vpc}`;
+  const network = [...subnets, ...(group === undefined ? [] : [group])];
   const isOwn = network.length === 3 && !network.some((id) => PLACEHOLDER.test(id));
   return [
     '',
     `${paint(terminal, 'bold', 'deploy')}  stage ${stage}, ${region ?? 'in the region of the AWS CLI'}`,
     `  network      ${isOwn ? network.join(', ') : 'missing: set subnets and securityGroup before you deploy'}`,
+    ...ingressRules(fleets).map((rule) => `  opens        ${describeRule(rule)}, for the probers`),
+    ...(email.length === 0 ? [] : [`  email        ${email.join(', ')}`]),
   ];
 };
 

@@ -79,6 +79,10 @@ interface Answer {
   readonly usd: number;
 }
 
+/** Six Describe calls every 15 s are 1.05 million a month. */
+const CLOUDTRAIL =
+  'Not included: a watchful fleet causes about a million CloudTrail management events a month. The first trail is free; GuardDuty and further trails charge for them.';
+
 const costLines = (answer: Answer, terminal: Terminal): readonly string[] => {
   const { region, pricesAsOf, nodes, fleets, deployment, usd } = answer;
   return [
@@ -93,6 +97,8 @@ const costLines = (answer: Answer, terminal: Terminal): readonly string[] => {
     ...sumLines(deployment.lines, deployment.usd),
     '',
     `${paint(terminal, 'bold', 'in all'.padEnd(WHAT_WIDTH + 2))} ${dollars(usd)}`,
+    '',
+    CLOUDTRAIL,
   ];
 };
 

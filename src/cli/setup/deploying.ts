@@ -7,11 +7,13 @@ import { deleteTable } from '../../adapters/aws/store/state-table.ts';
 import type { Deployment } from '../../config/deploy-field.ts';
 import { readDeployment, readFleetsFile } from '../../config/read-fleets.ts';
 import { evictionsOf } from '../../core/state.ts';
+import { DEPLOYER_POLICY } from '../../deploy/deployer-policy.ts';
 import { framework, type Running } from '../../deploy/framework.ts';
 import { packageService } from '../../deploy/package.ts';
 import { PLAIN_FOLDER } from '../../deploy/plain-template.ts';
 import { type WatchedFleets, watchedFleets } from '../../deploy/watched-fleets.ts';
 import { QuorateError } from '../../loop/errors.ts';
+import { statusOf } from '../../report/status.ts';
 import { refusal } from '../../requests/reply.ts';
 import { examineFleets } from '../inspect/doctor.ts';
 import { doctorLines } from '../inspect/doctor-lines.ts';
@@ -71,8 +73,10 @@ export const packageFleets = async (options: PackageOptions, terminal: Session):
   const fleets = fleetsOf(await packaged(options, terminal));
   const { out, stage } = options;
   const template = join(out, PLAIN_FOLDER, 'template.json');
-  tellAnswer({ ok: true, stage, fleets, folder: out, template }, terminal, () => [
+  const policy = join(out, DEPLOYER_POLICY);
+  tellAnswer({ ok: true, stage, fleets, folder: out, template, policy }, terminal, () => [
     `${paint(terminal, 'green', 'packaged')}  stage ${stage}, ${fleets.join(', ')}: ${out}`,
+    `policy    ${policy}: IAM permissions for the deployer (untested on AWS)`,
     `next      ${commandLine('deploy', options)}; or by other means with ${template} (docs/deploy.md)`,
   ]);
   return EXIT.fine;
@@ -89,7 +93,8 @@ export const deploy = async (options: PackageOptions, terminal: Session): Promis
   if (unable !== null) {
     return tellRefusal(refusal('unknown', `nothing was deployed: ${unable}`), terminal);
   }
-  const fleets = fleetsOf(await packaged(options, terminal));
+  const watched = await packaged(options, terminal);
+  const fleets = fleetsOf(watched);
   const { stage } = options;
   const deploying = framework(
     ['deploy', '--verbose', ...argumentsOf(options)],
@@ -103,11 +108,7 @@ export const deploy = async (options: PackageOptions, terminal: Session): Promis
   const doctor = await examineFleets(stage, fleets, 'deploy', terminal);
   tellAnswer({ ok: true, stage, fleets, topic, doctor }, terminal, (shown) => [
     `${paint(terminal, 'green', 'deployed')}  stage ${stage}, ${fleets.join(', ')}`,
-    ...(topic === null
-      ? []
-      : [
-          `people    aws sns subscribe --topic-arn ${topic} --protocol email --notification-endpoint YOU`,
-        ]),
+    ...subscriberLines(watched.deploy, topic),
     `next      ${commandLine('status', options)}, after a minute`,
     '',
     ...doctorLines(shown.doctor, terminal),
@@ -115,15 +116,20 @@ export const deploy = async (options: PackageOptions, terminal: Session): Promis
   return EXIT.fine;
 };
 
+const subscriberLines = ({ email = [] }: Deployment, topic: string | null): readonly string[] => {
+  if (email.length > 0) {
+    return [`people    ${email.join(', ')}: a new address must confirm the email from AWS`];
+  }
+  const subscribe = `aws sns subscribe --topic-arn ${topic} --protocol email --notification-endpoint YOU`;
+  return topic === null ? [] : [`people    set deploy.email, or: ${subscribe}`];
+};
+
 /** Never in the middle of an act: nobody would end it, or undo it. */
 export const remove = async (options: RemoveOptions, terminal: Session): Promise<Exit> => {
   const name = `quorate-${options.stage}`;
   assertSameRegion(options, readDeployment(options.fleets));
-  const underWay = await actsUnderWay(options);
-  if (underWay !== null) {
-    const remedy = `wait until ${commandLine('status', options)} shows none, then run ${commandLine('pause --all', options)}`;
-    return tellRefusal(refusal('refused', `${underWay}: ${remedy}`), terminal);
-  }
+  const underWay = await actsUnderWay(options, terminal.nowMs());
+  if (underWay !== null) return tellRefusal(refusal('refused', underWay), terminal);
   const means = `leaves its fleets unmonitored${options.state === true ? ', and deletes the state table' : ''}`;
   const where = inTarget(await identifyTarget(options));
   if (!(await confirm(`remove ${name}${where}`, means, { name, options, terminal }))) {
@@ -170,15 +176,20 @@ const deleteState = async (table: string): Promise<void> => {
   }
 };
 
-/** The first act that is under way, in words; `null`: none, or there is no table any more. */
-const actsUnderWay = async (options: RemoveOptions): Promise<string | null> => {
+/** The first act that is under way, and how to get past it; `null`: none, or there is no table any more. */
+const actsUnderWay = async (options: RemoveOptions, nowMs: number): Promise<string | null> => {
   const { store, close } = await openStore(options.store, false);
   try {
     for (const { name } of readFleetsFile(options.fleets)) {
-      const { state } = await store.load(name);
+      const { state, pause } = statusOf(name, await store.load(name), nowMs);
       if (state === null) continue;
-      if (evictionsOf(state).length > 0) return `an eviction of fleet ${name} is under way`;
-      if (state.failover !== null) return `a failover of fleet ${name} is under way`;
+      const isEvicting = evictionsOf(state).length > 0;
+      if (!isEvicting && state.failover === null) continue;
+      // A pause stops the action, so waiting alone would never end.
+      const resume =
+        pause === null ? '' : `run ${commandLine(`resume --fleet ${name}`, options)}, `;
+      const wait = `wait until ${commandLine('status', options)} shows none, then run ${commandLine('pause --all', options)}`;
+      return `${isEvicting ? 'an eviction' : 'a failover'} of fleet ${name} is under way: ${resume}${wait}`;
     }
     return null;
   } catch (error) {

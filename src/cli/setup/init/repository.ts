@@ -1,8 +1,8 @@
-/** What a team's repository has beside its fleets file. Nothing that is there is changed. */
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+/** What a team's repository has beside its fleets file. Existing files are kept, except for the path of a tarball. */
+import { copyFileSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, isAbsolute, join, relative, resolve } from 'node:path';
 import * as v from 'valibot';
-import { HOME, versionOf } from '../../deploy/home.ts';
+import { HOME, versionOf } from '../../../deploy/home.ts';
 
 const Installed = v.object({
   packages: v.object({ 'node_modules/quorate': v.object({ resolved: v.string() }) }),
@@ -28,6 +28,7 @@ const specFor = (folder: string): string => {
 /** @returns the files that it wrote */
 export const writeRepository = (folder: string): readonly string[] => [
   ...writePackage(folder),
+  ...vendorTarball(folder),
   ...writeReadme(folder),
   ...writeIgnored(folder),
 ];
@@ -41,6 +42,27 @@ const writePackage = (folder: string): readonly string[] =>
     };
     return `${JSON.stringify(content, null, 2)}\n`;
   });
+
+const Manifest = v.object({ devDependencies: v.object({ quorate: v.string() }) });
+
+/** A clone of the repository lacks a tarball that lies outside of it, so `npm ci` would fail there. It is copied to `vendor/`. */
+const vendorTarball = (folder: string): readonly string[] => {
+  const manifests = ['package.json', 'package-lock.json'].map((name) => join(folder, name));
+  const text = readFileSync(join(folder, 'package.json'), 'utf8');
+  const parsed = v.safeParse(v.pipe(v.string(), v.parseJson(), Manifest), text);
+  const spec = parsed.success ? parsed.output.devDependencies.quorate : '';
+  const [, path] = /^file:((?:\.\.)?\/.*\.tgz)$/.exec(spec) ?? [];
+  if (path === undefined || !existsSync(resolve(folder, path))) return [];
+  const copy = `vendor/${basename(path)}`;
+  mkdirSync(join(folder, 'vendor'), { recursive: true });
+  copyFileSync(resolve(folder, path), join(folder, copy));
+  const changed = manifests.filter((file) => existsSync(file));
+  for (const file of changed) {
+    const before = readFileSync(file, 'utf8');
+    writeFileSync(file, before.replaceAll(JSON.stringify(spec), JSON.stringify(`file:${copy}`)));
+  }
+  return [join(folder, copy), ...changed];
+};
 
 const README = `# What Quorate watches
 

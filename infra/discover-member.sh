@@ -1,0 +1,178 @@
+# Finds the Hazelcast member on this host for `quorate init`, prints one `name=value` a line, and changes nothing. It runs as root through
+# AWS-RunShellScript, because Quorate's own documents are not deployed yet. It connects only to ports of the member's JVM.
+#
+# The caller sets these variables above this text:
+#   peers      the addresses of the group's other instances
+#   endpoints  PROTOCOL:PORT of the load balancer's health check, and of its traffic
+#   path       the health check's path, or nothing
+#
+# Command lines, environments and logs may hold secrets. Only a cluster name and a version are printed from them.
+export LC_ALL=C
+
+# ------------------------------------------------------------------------------------------------- the process
+
+sockets_of() { ss -ltnp 2>/dev/null | grep "pid=$1," | awk '{ print $4 }'; }
+
+# Hazelcast's usual range comes first, then a port that connects this JVM with a peer, then Payara Micro's default.
+member_port_of() { # pid
+  ports=$(sockets_of "$1" | sed 's/.*://' | sort -un)
+  echo "$ports" | grep -m 1 -xE '57[0-9]{2}' && return
+  connections=$(ss -tnp state established 2>/dev/null | grep "pid=$1," | awk '{ print $3, $4 }' | sed 's/\[::ffff://g; s/\]//g')
+  for each in $ports; do
+    for peer in $peers; do
+      echo "$connections" | grep -qE ":$each $peer:| $peer:$each\$" && echo "$each" && return
+    done
+  done
+  echo "$ports" | grep -x 6900
+}
+
+# Fails unless the member's JVM listens on the port.
+address_of() { # port
+  socket=$(sockets_of "$jvm" | grep -m 1 ":$1\$") || return 1
+  bound=$(echo "$socket" | grep -oE '([0-9]+\.){3}[0-9]+')
+  case $bound in '' | 0.0.0.0) echo 127.0.0.1 ;; *) echo "$bound" ;; esac
+}
+
+unit_of() { # pid
+  timeout 3 systemctl status --no-pager "$1" 2>/dev/null | head -n 1 | grep -oE '[A-Za-z0-9:_.@-]+\.service' | head -n 1
+}
+
+options() { cat "/proc/$jvm/environ" "/proc/$jvm/cmdline" | tr '\0' '\n'; }
+
+# Hazelcast begins each log message with `[address]:port [cluster] [version]`. Prints the last such cluster and version.
+logged() {
+  {
+    [ -z "$unit" ] || timeout 3 journalctl -u "$unit" -n 2000 -o cat --no-pager
+    for file in /proc/"$jvm"/fd/*; do
+      case $file:$(readlink "$file") in */[12]:* | *.log | *.out) [ -f "$file" ] && tail -c 200000 "$file" ;; esac
+    done
+  } 2>/dev/null | sed -nE "s/.*\]:$port \[([!-Z^-~]+)\] \[([0-9]+\.[0-9.]+)[^]]*\].*/\1 \2/p" | tail -n 1
+}
+
+configured() {
+  {
+    file=$(options | sed -n 's/^-Dhazelcast\.config=//p' | tail -n 1)
+    jar=$(options | grep -m 1 -xE '[^:]+\.[jw]ar')
+    cd "/proc/$jvm/cwd" || return
+    for each in "$file" hazelcast.xml hazelcast.yaml hazelcast.yml; do [ -f "$each" ] && cat "$each"; done
+    [ -f "$jar" ] && timeout 3 unzip -p "$jar" '*hazelcast.xml' '*hazelcast.y*ml'
+  } 2>/dev/null | sed -nE "s/.*cluster-name(>|: *)[\"']?([A-Za-z0-9:_.@-]+).*/\2/p"
+}
+
+# -------------------------------------------------------------------------------------------------- the member
+
+# Hazelcast's Open Binary Client Protocol (4.0 and newer), as in documents/read-member.sh: a message is made of frames, each with a length
+# (4 bytes), flags (2) and content; numbers are little-endian.
+number() { # bytes, value
+  for ((byte = 0; byte < $1; byte++)); do printf "\\x$(printf %02x $(($2 >> (8 * byte) & 255)))"; done
+}
+
+frame() { number 4 $((${#2} + 6)); number 2 "$1"; printf %s "$2"; }
+
+request() { number 4 $(($2 + 6)); number 2 "$1"; number 4 "$3"; number 8 1; number 4 0xffffffff; }
+
+next_frame() {
+  set -- $(timeout 3 head -c 6 <&3 | od -An -v -tu1)
+  [ $# -eq 6 ] && size=$(($1 + ($2 << 8) + ($3 << 16) + ($4 << 24) - 6)) && is_last=$(($6 & 32))
+}
+
+content() { timeout 3 head -c "$size" <&3; }
+
+# Prints the remaining frames of a message, one a line. 1,000 frames describe 250 objects, more than SSM's output has room for.
+frames() {
+  for ((count = 0; count < 1000 && is_last == 0; count++)); do
+    next_frame || return
+    if ((size > 0)); then content | tr -c ' -~' '?' && echo; fi
+  done
+}
+
+# Fails unless the member admits a client with this cluster name.
+ask_member() { # cluster
+  exec 3<>"/dev/tcp/$(address_of "$port")/$port" || return 1
+  {
+    printf CP2
+    # Client.Authentication: a UUID, serialization version 1, the cluster name, no user and no password.
+    request 0xC000 34 0x000100
+    number 1 0
+    number 8 $((RANDOM << 15 | RANDOM))
+    number 8 $$
+    number 1 1
+    frame 0 "$1"
+    frame 0x0400 ''
+    frame 0x0400 ''
+    for word in quorate 5.0.0 quorate; do frame 0 "$word"; done
+    frame 0x1000 ''
+    frame 0x2800 ''
+  } >&3
+  next_frame && [ "$(content | od -An -v -tu1 -j13 -N1 | tr -d ' ')" = 0 ] || return 1
+  echo "cluster=$1"
+  frames | sed -nE 's/^([0-9]+\.[0-9]+(\.[0-9]+)?)(-[A-Z0-9-]+)?$/version=\1/p'
+  # Client.GetDistributedObjects lists a service and a name for each object.
+  request 0xE000 16 0x000800 >&3
+  next_frame && content >/dev/null || return 0
+  maps=$(frames | sed -n '/^hz:impl:mapService$/ { n; s/^/map=/p; }')
+  # SSM keeps 2,500 characters, so likely session maps come first.
+  echo "$maps" | grep -iE 'session|=_web_'
+  echo "$maps" | grep -viE 'session|=_web_'
+  return 0
+}
+
+tell_member() {
+  read -r logged_name logged_version <<<"$(logged)"
+  case $logged_version in [23].*) ;; *)
+    named=$(options | sed -nE 's/^[A-Za-z_.-]*cluster[_.-]?name=//Ip')
+    # The member logs a warning for each wrong name, so only a few are tried.
+    for name in $(printf '%s\n' "$logged_name" "$named" "$(configured)" | awk 'NF && !seen[$0]++' | head -n 4) dev; do
+      (ask_member "$name") 2>/dev/null && return
+    done
+    ;;
+  esac
+  [ -z "$logged_name" ] || printf 'cluster=%s\nversion=%s\n' "$logged_name" "$logged_version"
+}
+
+# --------------------------------------------------------------------------------------------- the application
+
+# Prints the body and, on the last line, the status.
+get() { # PROTOCOL:PORT, path
+  address=$(address_of "${1#*:}") || return 1
+  curl -sk --noproxy '*' --max-time 2 -w '\n%{http_code}' "${1%:*}://$address:${1#*:}$2"
+}
+
+tell_health() {
+  for endpoint in $endpoints; do
+    for each in $path /actuator/health /health; do
+      case $(get "$endpoint" "$each" | tail -n 1) in 2??) echo "health=$endpoint$each" && return ;; esac
+    done
+  done
+}
+
+# The probers read metrics over HTTP only. 9404 is the usual port of the JMX exporter, 9464 of OpenTelemetry, 8778 of Jolokia.
+tell_metrics() {
+  for endpoint in $endpoints http:9404 http:9464 http:8778; do
+    [ "${endpoint%:*}" = http ] || continue
+    while read -r format each sign; do
+      get "$endpoint" "$each" | grep -q "$sign" && echo "metrics=$format:${endpoint#*:}$each" && return
+    done <<'KNOWN'
+prometheus /actuator/prometheus ^jvm_memory_
+prometheus /metrics ^jvm_memory_
+actuator /actuator/metrics jvm.memory.used
+jolokia /jolokia "agent"
+KNOWN
+  done
+}
+
+for jvm in $(grep -l libjvm /proc/[0-9]*/maps 2>/dev/null | cut -d/ -f3); do
+  port=$(member_port_of "$jvm") || continue
+  unit=$(unit_of "$jvm")
+  echo "port=$port"
+  echo "service=$unit"
+  if command -v curl >/dev/null; then
+    echo http=asked
+    tell_health
+    tell_metrics
+  fi
+  tell_member
+  exit 0
+done
+echo 'failed: no JVM on this host listens on a Hazelcast port'
+exit 22

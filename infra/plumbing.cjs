@@ -1,0 +1,68 @@
+/**
+ * Adds what `deploy:` of the fleets file asks the stack for: the probers' security group with its ingress rules, email subscriptions, and a
+ * permissions boundary. It is a plugin that changes the finished template, so that no new role or function can be forgotten.
+ */
+const { createHash } = require('node:crypto');
+const { readBuilt } = require('./refuse.cjs');
+
+const GROUP = 'ProbersSecurityGroup';
+const GROUP_ID = { 'Fn::GetAtt': [GROUP, 'GroupId'] };
+
+const ofType = (resources, type) => Object.values(resources).filter(({ Type }) => Type === type);
+
+/** The logical id follows from the rule's content, so that a changed rule is created before the old one is deleted. */
+const ingressOf = ({ group, fromPort, toPort }) => [
+  `Ingress${group.replace('sg-', '')}From${fromPort}To${toPort}`,
+  {
+    Type: 'AWS::EC2::SecurityGroupIngress',
+    Properties: {
+      Description: 'Quorate probers',
+      GroupId: group,
+      IpProtocol: 'tcp',
+      FromPort: fromPort,
+      ToPort: toPort,
+      SourceSecurityGroupId: GROUP_ID,
+    },
+  },
+];
+
+const addSecurityGroup = (resources, vpc, ingress) => {
+  const rules = Object.fromEntries(ingress.map(ingressOf));
+  // The group admits nothing, and keeps EC2's default egress rule.
+  const Properties = { GroupDescription: 'Quorate probers and session replication', VpcId: vpc };
+  Object.assign(resources, { [GROUP]: { Type: 'AWS::EC2::SecurityGroup', Properties } }, rules);
+  for (const each of ofType(resources, 'AWS::Lambda::Function')) {
+    if (each.Properties.VpcConfig === undefined) continue;
+    each.Properties.VpcConfig.SecurityGroupIds = [GROUP_ID];
+    // A prober that runs without its rules, during an update or a removal, would see every member as unreachable.
+    each.DependsOn = [each.DependsOn ?? [], Object.keys(rules)].flat();
+  }
+};
+
+const subscriptionOf = (address) => [
+  `Email${createHash('sha256').update(address).digest('hex').slice(0, 12)}`,
+  {
+    Type: 'AWS::SNS::Subscription',
+    Properties: { TopicArn: { Ref: 'PeopleTopic' }, Protocol: 'email', Endpoint: address },
+  },
+];
+
+const addPlumbing = (resources, { deploy = {}, ingress = [] }) => {
+  const { vpc, email = [], permissionsBoundary } = deploy;
+  if (vpc !== undefined) addSecurityGroup(resources, vpc, ingress);
+  Object.assign(resources, Object.fromEntries(email.map(subscriptionOf)));
+  if (permissionsBoundary === undefined) return;
+  for (const role of ofType(resources, 'AWS::IAM::Role')) {
+    role.Properties.PermissionsBoundary = permissionsBoundary;
+  }
+};
+
+// oxlint-disable-next-line typescript/no-extraneous-class -- Serverless requires a plugin to be a class.
+module.exports = class {
+  constructor({ service }) {
+    this.hooks = {
+      'after:aws:package:finalize:mergeCustomProviderResources': () =>
+        addPlumbing(service.provider.compiledCloudFormationTemplate.Resources, readBuilt() ?? {}),
+    };
+  }
+};

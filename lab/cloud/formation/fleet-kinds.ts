@@ -1,0 +1,106 @@
+/** The parts of a template that touch a fleet: security groups, target groups and Auto Scaling groups. They are made through the region's own API. */
+import { randomUUID } from 'node:crypto';
+import {
+  CreateAutoScalingGroupCommand,
+  type CreateAutoScalingGroupCommandInput,
+  DeleteAutoScalingGroupCommand,
+} from '@aws-sdk/client-auto-scaling';
+import {
+  AuthorizeSecurityGroupIngressCommand,
+  CreateSecurityGroupCommand,
+  DeleteSecurityGroupCommand,
+  RevokeSecurityGroupIngressCommand,
+} from '@aws-sdk/client-ec2';
+import {
+  CreateTargetGroupCommand,
+  DeleteTargetGroupCommand,
+  ModifyTargetGroupAttributesCommand,
+} from '@aws-sdk/client-elastic-load-balancing-v2';
+import type { Clients } from '../gateway/clients.ts';
+import { type Parameters, record, records, text, texts } from '../gateway/parameters.ts';
+import type { Resolver } from './intrinsics.ts';
+import type { Act, Kind, Kinds } from './kind.ts';
+
+export const fleetKinds = (clients: Clients, resolver: Resolver): Kinds => ({
+  'AWS::EC2::SecurityGroup': securityGroups(clients, resolver),
+  'AWS::EC2::SecurityGroupIngress': ingressRules(clients),
+  'AWS::ElasticLoadBalancingV2::TargetGroup': targetGroups(clients, resolver),
+  'AWS::AutoScaling::AutoScalingGroup': scalingGroups(clients, resolver),
+});
+
+/** CloudFormation would change or replace the resource. The lab fails instead of pretending to. */
+const cannotUpdate: Act = async ({ type }) => {
+  throw new Error(`The lab cannot update a resource of type ${type}.`);
+};
+
+const securityGroups = ({ ec2 }: Clients, { idOf, assign }: Resolver): Kind => ({
+  create: async (resource, properties) => {
+    const request = new CreateSecurityGroupCommand({
+      GroupName: `${resource.id}-${randomUUID()}`,
+      Description: text(properties, 'GroupDescription'),
+      VpcId: text(properties, 'VpcId'),
+    });
+    assign(resource, (await ec2.send(request)).GroupId ?? '');
+  },
+  update: cannotUpdate,
+  remove: async (resource) =>
+    void (await ec2.send(new DeleteSecurityGroupCommand({ GroupId: idOf(resource) }))),
+});
+
+const ingressRules = ({ ec2 }: Clients): Kind => {
+  const ruleOf = (properties: Parameters) => ({
+    GroupId: text(properties, 'GroupId'),
+    IpPermissions: [
+      {
+        IpProtocol: text(properties, 'IpProtocol'),
+        FromPort: Number(properties['FromPort']),
+        ToPort: Number(properties['ToPort']),
+        UserIdGroupPairs: [{ GroupId: text(properties, 'SourceSecurityGroupId') }],
+      },
+    ],
+  });
+  return {
+    create: async (_, properties) =>
+      void (await ec2.send(new AuthorizeSecurityGroupIngressCommand(ruleOf(properties)))),
+    update: cannotUpdate,
+    remove: async (_, properties) =>
+      void (await ec2.send(new RevokeSecurityGroupIngressCommand(ruleOf(properties)))),
+  };
+};
+
+/** Apart from the attributes, the properties have the names of the API's parameters. */
+const targetGroups = ({ elb }: Clients, { idOf, assign }: Resolver): Kind => ({
+  create: async (resource, properties) => {
+    const request = { Name: `stack-${randomUUID().slice(0, 8)}`, ...properties };
+    const { TargetGroups = [] } = await elb.send(new CreateTargetGroupCommand(request));
+    const TargetGroupArn = TargetGroups[0]?.TargetGroupArn ?? '';
+    assign(resource, TargetGroupArn);
+    const Attributes = [...records(properties, 'TargetGroupAttributes')];
+    if (Attributes.length === 0) return;
+    await elb.send(new ModifyTargetGroupAttributesCommand({ TargetGroupArn, Attributes }));
+  },
+  update: cannotUpdate,
+  remove: async (resource) =>
+    void (await elb.send(new DeleteTargetGroupCommand({ TargetGroupArn: idOf(resource) }))),
+});
+
+const scalingGroups = ({ autoScaling }: Clients, { nameOf }: Resolver): Kind => ({
+  create: async (resource, properties) => {
+    if (String(record(properties, 'LaunchTemplate')['Version']).startsWith('$')) {
+      throw new Error('CloudFormation does not support $Latest or $Default as a version.');
+    }
+    const request: CreateAutoScalingGroupCommandInput = {
+      ...properties,
+      AutoScalingGroupName: nameOf(resource),
+      MinSize: Number(properties['MinSize']),
+      MaxSize: Number(properties['MaxSize']),
+      VPCZoneIdentifier: texts(properties, 'VPCZoneIdentifier').join(','),
+    };
+    await autoScaling.send(new CreateAutoScalingGroupCommand(request));
+  },
+  update: cannotUpdate,
+  remove: async (resource) => {
+    const group = { AutoScalingGroupName: nameOf(resource), ForceDelete: true };
+    await autoScaling.send(new DeleteAutoScalingGroupCommand(group));
+  },
+});

@@ -1,0 +1,154 @@
+/** Reads the Auto Scaling groups of an account and what surrounds one, so that `quorate init` can propose it. */
+import {
+  type AutoScalingGroup,
+  paginateDescribeAutoScalingGroups,
+} from '@aws-sdk/client-auto-scaling';
+import {
+  DescribeInstancesCommand,
+  DescribeSecurityGroupsCommand,
+  DescribeSubnetsCommand,
+} from '@aws-sdk/client-ec2';
+import type { TargetGroup } from '@aws-sdk/client-elastic-load-balancing-v2';
+import { targetGroupArnsOf } from '../../../adapters/aws/inventory/group.ts';
+import { readTargetGroups } from '../../../adapters/aws/inventory/target-groups.ts';
+import { call, pagesOf, readingOf, within } from '../../../adapters/aws/sdk/call.ts';
+import type { AwsClients } from '../../../adapters/aws/sdk/clients.ts';
+import { byHand } from '../../../adapters/aws/sdk/failure.ts';
+import { type Route, readRoutes } from './aws-routes.ts';
+
+export interface Account {
+  readonly clients: AwsClients;
+  readonly region: string;
+  /** Empty where there is no group whose ARN names it. */
+  readonly id: string;
+  readonly groups: readonly AutoScalingGroup[];
+}
+
+export interface Host {
+  readonly id: string;
+  readonly address: string;
+  readonly securityGroups: readonly string[];
+}
+
+/** Each part is empty where AWS has none or refuses to tell. */
+export interface Surroundings {
+  readonly clients: AwsClients;
+  readonly group: AutoScalingGroup;
+  readonly vpc: string;
+  /** IPv4 blocks of the group's subnets. */
+  readonly networks: readonly string[];
+  /** One in each of two zones. */
+  readonly subnets: readonly string[];
+  /** Instances that are in service. */
+  readonly hosts: readonly Host[];
+  readonly targetGroups: readonly TargetGroup[];
+  /** The one that most likely carries users' requests comes first. */
+  readonly routes: readonly Route[];
+}
+
+const DEADLINE_MS = 10_000;
+
+/** @throws CallFailed, whose message says what is missing: credentials, a region or a permission */
+export const readAccount = async (clients: AwsClients): Promise<Account> => {
+  const client = clients.retried.autoScaling;
+  const pages = await pagesOf(
+    'autoscaling:DescribeAutoScalingGroups',
+    paginateDescribeAutoScalingGroups({ client }, {}, { abortSignal: within(DEADLINE_MS) }),
+  );
+  const groups = pages.flatMap((page) => page.AutoScalingGroups ?? []);
+  const id = groups[0]?.AutoScalingGroupARN?.split(':')[4] ?? '';
+  return { clients, region: await client.config.region(), id, groups };
+};
+
+/** A call that fails costs only its own proposal, and leaves a note. */
+export const orElse = async <T>(part: Promise<T>, otherwise: T, notes: string[]): Promise<T> => {
+  const read = await readingOf(part);
+  if (read.ok) return read.value;
+  notes.push(`not read: ${byHand(read.error)}`);
+  return otherwise;
+};
+
+/** @returns `null` when the account has no such group */
+export const readSurroundings = async (
+  { clients, groups }: Account,
+  name: string,
+  notes: string[],
+): Promise<Surroundings | null> => {
+  const group = groups.find(({ AutoScalingGroupName }) => AutoScalingGroupName === name);
+  if (group === undefined) return null;
+  const { balancing } = clients.retried;
+  const arns = targetGroupArnsOf(group);
+  const [network, hosts, targetGroups] = await Promise.all([
+    orElse(readNetwork(group, clients), NO_NETWORK, notes),
+    orElse(readHosts(group, clients), [], notes),
+    orElse(readTargetGroups(balancing, arns, within(DEADLINE_MS)), [], notes),
+  ]);
+  const routes = await orElse(readRoutes(balancing, targetGroups, within(DEADLINE_MS)), [], notes);
+  return { clients, group, ...network, hosts, targetGroups, routes };
+};
+
+type Network = Pick<Surroundings, 'vpc' | 'networks' | 'subnets'>;
+const NO_NETWORK: Network = { vpc: '', networks: [], subnets: [] };
+
+const readNetwork = async (
+  { VPCZoneIdentifier = '' }: AutoScalingGroup,
+  { retried }: AwsClients,
+): Promise<Network> => {
+  const SubnetIds = VPCZoneIdentifier.split(',').filter((id) => id !== '');
+  if (SubnetIds.length === 0) return NO_NETWORK;
+  const { Subnets = [] } = await call(
+    'ec2:DescribeSubnets',
+    retried.ec2.send(new DescribeSubnetsCommand({ SubnetIds })),
+  );
+  const zones = Map.groupBy(Subnets, ({ AvailabilityZone }) => AvailabilityZone);
+  return {
+    vpc: Subnets[0]?.VpcId ?? '',
+    networks: Subnets.flatMap(({ CidrBlock }) => CidrBlock ?? []),
+    subnets: [...zones.values()].flatMap(([first]) => first?.SubnetId ?? []).slice(0, 2),
+  };
+};
+
+const readHosts = async (
+  { Instances = [] }: AutoScalingGroup,
+  { retried }: AwsClients,
+): Promise<readonly Host[]> => {
+  const serving = Instances.filter(({ LifecycleState }) => LifecycleState === 'InService');
+  const InstanceIds = serving.flatMap(({ InstanceId }) => InstanceId ?? []);
+  if (InstanceIds.length === 0) return [];
+  const { Reservations = [] } = await call(
+    'ec2:DescribeInstances',
+    retried.ec2.send(new DescribeInstancesCommand({ InstanceIds })),
+  );
+  return Reservations.flatMap((each) => each.Instances ?? []).map((instance) => ({
+    id: instance.InstanceId ?? '',
+    address: instance.PrivateIpAddress ?? '',
+    securityGroups: (instance.SecurityGroups ?? []).flatMap(({ GroupId }) => GroupId ?? []),
+  }));
+};
+
+/**
+ * Chooses the security group that already admits a port. The others, such as one for SSH, are often shared with unrelated hosts.
+ * @returns the first one if none admits it, and nothing for an empty list. @throws CallFailed
+ */
+export const groupAdmitting = async (
+  { retried }: AwsClients,
+  ids: readonly string[],
+  port: number,
+): Promise<string> => {
+  if (ids.length <= 1) return ids[0] ?? '';
+  const { SecurityGroups = [] } = await call(
+    'ec2:DescribeSecurityGroups',
+    retried.ec2.send(new DescribeSecurityGroupsCommand({ GroupIds: [...ids] })),
+  );
+  const admitting = SecurityGroups.flatMap(({ GroupId = '', IpPermissions = [] }) =>
+    IpPermissions.map(({ IpProtocol, FromPort = 0, ToPort = LAST_PORT }) =>
+      IpProtocol === '-1'
+        ? { GroupId, from: 0, to: LAST_PORT }
+        : { GroupId, from: FromPort, to: ToPort },
+    ),
+  ).filter(({ from, to }) => from <= port && port <= to);
+  const [narrowest] = admitting.toSorted((a, b) => a.to - a.from - (b.to - b.from));
+  return narrowest?.GroupId ?? ids[0] ?? '';
+};
+
+const LAST_PORT = 65_535;

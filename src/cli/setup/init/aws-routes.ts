@@ -1,0 +1,84 @@
+/** Finds the listeners and rules that forward to a group's target groups. */
+import {
+  DescribeListenersCommand,
+  DescribeLoadBalancersCommand,
+  type ElasticLoadBalancingV2Client,
+  type Listener,
+  type TargetGroup,
+} from '@aws-sdk/client-elastic-load-balancing-v2';
+import { forwardedTo, rulesOf } from '../../../adapters/aws/routing/routing.ts';
+import { call } from '../../../adapters/aws/sdk/call.ts';
+import { isNetworkListener } from '../../../config/balancer-arn.ts';
+
+export interface Route {
+  /** Of the rule, or of the listener whose default action it is. */
+  readonly arn: string;
+  readonly balancer: string;
+  /** The listener's, in lower case. */
+  readonly protocol: string;
+  readonly port: number;
+  readonly targetGroups: readonly string[];
+}
+
+/** @returns the route that most likely carries users' requests first. @throws CallFailed */
+export const readRoutes = async (
+  client: ElasticLoadBalancingV2Client,
+  targetGroups: readonly TargetGroup[],
+  abortSignal: AbortSignal,
+): Promise<readonly Route[]> => {
+  const ours = new Set(targetGroups.map(({ TargetGroupArn }) => TargetGroupArn));
+  const routes: Route[] = [];
+  for (const balancer of new Set(targetGroups.flatMap((each) => each.LoadBalancerArns ?? []))) {
+    const { Listeners = [] } = await call(
+      'elasticloadbalancing:DescribeListeners',
+      client.send(new DescribeListenersCommand({ LoadBalancerArn: balancer }), { abortSignal }),
+    );
+    for (const listener of Listeners) {
+      const { Protocol = 'HTTP', Port: port = 80 } = listener;
+      for (const { arn, Actions } of await rulesIn(client, listener, abortSignal)) {
+        const used = forwardedTo({ Actions }).filter((each) => ours.has(each));
+        if (used.length === 0) continue;
+        routes.push({ arn, balancer, protocol: Protocol.toLowerCase(), port, targetGroups: used });
+      }
+    }
+  }
+  return routes.toSorted((a, b) => rankOf(a) - rankOf(b));
+};
+
+const rankOf = ({ port }: Route): number => (port === 443 ? 0 : port === 80 ? 1 : 2);
+
+/** The default action comes first. A Network Load Balancer has no other. */
+const rulesIn = async (
+  client: ElasticLoadBalancingV2Client,
+  { ListenerArn = '', DefaultActions }: Listener,
+  signal: AbortSignal,
+) => {
+  const rules = isNetworkListener(ListenerArn) ? [] : await rulesOf(client, ListenerArn, signal);
+  return [
+    { arn: ListenerArn, Actions: DefaultActions },
+    ...rules
+      .filter(({ IsDefault }) => IsDefault !== true)
+      .map(({ RuleArn = '', Actions }) => ({ arn: RuleArn, Actions })),
+  ];
+};
+
+/** @throws CallFailed */
+export const readBalancerGroups = async (
+  client: ElasticLoadBalancingV2Client,
+  { balancer }: Route,
+): Promise<readonly string[]> => {
+  const { LoadBalancers = [] } = await call(
+    'elasticloadbalancing:DescribeLoadBalancers',
+    client.send(new DescribeLoadBalancersCommand({ LoadBalancerArns: [balancer] })),
+  );
+  return LoadBalancers[0]?.SecurityGroups ?? [];
+};
+
+/** `routing` of a fleets file. Protocol and port apply only to an Application Load Balancer. */
+export const routingEntry = (arn: string, routes: readonly Route[]): object => {
+  const { protocol, port } = routes.find((route) => route.arn === arn) ?? {};
+  return {
+    [arn.includes(':listener-rule/') ? 'rule' : 'listener']: arn,
+    ...((protocol === 'http' || protocol === 'https') && { protocol, port }),
+  };
+};

@@ -1,0 +1,58 @@
+/** The command line of `quorate init`. Each question has a flag, so that it can run without a terminal. */
+import { type Command, Option } from 'commander';
+import { followAwsCli } from '../../../config/settings.ts';
+import type { Run } from '../../operate/order-commands.ts';
+import type { GivenOptions } from '../../shared/target.ts';
+import type { InitFlags } from './options.ts';
+
+export const addInit = (program: Command, { terminal, setExit }: Run): void => {
+  program
+    .command('init')
+    .description('discover a fleet and write its fleets file in your own repository')
+    .argument('[folder]', 'target folder, created if missing', '.')
+    .option('--staging', 'a fleet to rehearse on: sets mode act and the rehearsal tag')
+    .addOption(
+      new Option(
+        '--standby',
+        'add a standby group to the fleets file, with its template',
+      ).conflicts(['staging', 'aws']),
+    )
+    .option('--terraform', 'print Terraform for tags and security groups instead of changing them')
+    .option('--yes', 'accept every proposal, including reading a host and setting tags')
+    .option('--no-aws', 'do not look up anything in AWS')
+    .optionsGroup('Answers (also --fleet, --region and --stage):')
+    .option('--group <name>', 'Auto Scaling group')
+    .option('--read-host', 'run a read-only SSM command on one instance')
+    .option('--no-read-host', 'run nothing on an instance')
+    .option('--tag', 'set the tags')
+    .option('--no-tag', 'only print how to set the tags')
+    .option('--networks <blocks>', 'IPv4 blocks of the instances, separated by commas')
+    .option('--service <unit>', 'systemd unit of the member')
+    .option('--member-port <port>', "Hazelcast's port")
+    .option('--hazelcast <line>', '2.x, 3.x, 4.x or 5.x')
+    .option('--cluster <name>', "Hazelcast's cluster name")
+    .option('--health <endpoint>', 'such as http:8080/health, or none')
+    .option('--metrics <endpoint>', 'such as prometheus:8080/metrics, or none')
+    .option('--subnets <ids>', 'two subnets for the probers, separated by a comma')
+    .option('--security-group <id>', 'for the probers: your own, or new')
+    .option('--nodes-security-group <id>', 'of the instances; gets ingress rules')
+    .option('--balancer-security-group <id>', 'of the load balancer; gets an ingress rule')
+    .option('--email <addresses>', 'for notifications, separated by commas')
+    .addOption(new Option('--failover <how>', 'when quorum is lost').choices(['tell', 'act']))
+    .option('--standby-group <name>', 'standby Auto Scaling group')
+    .option('--standby-cluster <name>', "Hazelcast's cluster name in the standby group")
+    .option('--launch-template <id>', "with --standby: its launch template (default: the fleet's)")
+    .option('--listener <arn>', 'listener or rule that routes traffic to the active group')
+    .option('--maps <names>', 'session maps, separated by commas')
+    .action(async (folder: string, own: InitFlags) => {
+      const options = { ...program.opts<GivenOptions>(), ...own };
+      if (options.standby === true) {
+        const { initStandby } = await import('./standby.ts');
+        setExit(await initStandby(folder, options, terminal));
+        return;
+      }
+      const { init } = await import('./init.ts');
+      followAwsCli(options.profile, undefined, options.region);
+      setExit(await init(folder, options, terminal));
+    });
+};

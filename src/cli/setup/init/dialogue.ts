@@ -1,0 +1,70 @@
+/** How `init` gets an answer: from its flag, else from the person, else the proposal stands. */
+import { WrongUsage } from '../../shared/options.ts';
+import type { Session } from '../../shared/terminal.ts';
+import type { InitOptions } from './options.ts';
+
+export interface Dialogue {
+  readonly options: InitOptions;
+  readonly terminal: Session;
+  /** A person answers; otherwise flags and proposals do. */
+  readonly isInteractive: boolean;
+  /** Problems and guesses that the person should know about. They are printed at the end. */
+  readonly notes: string[];
+  readonly ask: (given: string | undefined, question: string, proposal: string) => Promise<string>;
+  /** As `ask`, for an answer that is `none` or has a syntax. @throws WrongUsage */
+  readonly askFor: <T>(
+    syntax: Syntax<T>,
+    ...question: Parameters<Dialogue['ask']>
+  ) => Promise<T | null>;
+  /** For anything that touches the account. Without a person, a flag or `--yes`, the answer is no. */
+  readonly permits: (given: boolean | undefined, question: string) => Promise<boolean>;
+}
+
+export interface Syntax<T> {
+  readonly example: string;
+  /** @returns `null` for text that does not fit */
+  readonly parse: (text: string) => T | null;
+}
+
+export const NONE = 'none';
+const TRIES = 3;
+
+export const createDialogue = (options: InitOptions, terminal: Session): Dialogue => {
+  const isInteractive = terminal.ask !== null && options.yes !== true;
+  const ask: Dialogue['ask'] = async (given, question, proposal) => {
+    if (given !== undefined || !isInteractive) return given ?? proposal;
+    const shown = proposal === '' ? '' : ` [${proposal}]`;
+    const typed = await terminal.ask?.(`${question}${shown}: `, terminal.signal);
+    return typed?.trim() || proposal;
+  };
+  return {
+    options,
+    terminal,
+    isInteractive,
+    notes: [],
+    ask,
+    askFor: async ({ example, parse }, given, question, proposal) => {
+      for (let tries = 1; ; tries += 1) {
+        const text = await ask(given, question, proposal);
+        const value = parse(text);
+        if (value !== null || text === NONE) return value;
+        const problem = `found ${text}; allowed: such as ${example}, or ${NONE}`;
+        if (given !== undefined || tries === TRIES) throw new WrongUsage(problem);
+        terminal.error(problem);
+      }
+    },
+    permits: async (given, question) =>
+      given ??
+      (isInteractive ? /^y/i.test(await ask(undefined, question, 'yes')) : options.yes === true),
+  };
+};
+
+/** Only commas separate, because the name of a map may contain spaces. */
+export const namesIn = (text: string): readonly string[] =>
+  text
+    .split(',')
+    .map((name) => name.trim())
+    .filter((name) => name !== '');
+
+/** For ids and addresses, which spaces separate as well. */
+export const wordsIn = (text: string): readonly string[] => namesIn(text.replaceAll(/\s+/g, ','));

@@ -1,0 +1,84 @@
+/** The application's health and metrics endpoints: their syntax in answers, and what the load balancer says about them. */
+import type { TargetGroup } from '@aws-sdk/client-elastic-load-balancing-v2';
+import type { Surroundings } from './aws-groups.ts';
+import { NONE, type Syntax } from './dialogue.ts';
+
+export interface Application {
+  readonly port: number;
+  readonly path: string;
+  readonly https?: true;
+}
+
+export interface Metrics {
+  readonly format: string;
+  readonly port: number;
+  readonly path: string;
+}
+
+export const HEALTH: Syntax<Application> = {
+  example: 'http:8080/health',
+  parse: (text) => {
+    const [, secure, port, path] = /^http(s)?:(\d{1,5})(\/[!-~]*)$/i.exec(text) ?? [];
+    if (path === undefined) return null;
+    return { port: Number(port), path, ...(secure !== undefined && { https: true }) };
+  },
+};
+
+export const METRICS: Syntax<Metrics> = {
+  example: 'prometheus:8080/metrics',
+  parse: (text) => {
+    const [, format = '', port, path] =
+      /^(prometheus|actuator|jolokia):(\d{1,5})(\/[!-~]*)$/.exec(text) ?? [];
+    return path === undefined ? null : { format, port: Number(port), path };
+  },
+};
+
+/** The target group that carries users' requests. */
+export const mainTargetGroup = ({ routes, targetGroups }: Surroundings): TargetGroup | undefined =>
+  targetGroups.find(({ TargetGroupArn }) => TargetGroupArn === routes[0]?.targetGroups[0]) ??
+  targetGroups[0];
+
+export interface HealthCheck {
+  /** `PROTOCOL:PORT` of the health check, then of the traffic. */
+  readonly endpoints: readonly string[];
+  /** Empty where the check is of no use to Quorate. */
+  readonly path: string;
+  /** The statuses that the load balancer accepts. */
+  readonly matcher: string;
+}
+
+export const healthCheckOf = (group: TargetGroup | undefined): HealthCheck => {
+  if (group?.Port === undefined) return { endpoints: [], path: '', matcher: '' };
+  const { Port, Protocol, HealthCheckProtocol = Protocol, HealthCheckPath: path = '' } = group;
+  const endpoint = (protocol: string | undefined, port: number): string =>
+    `${protocol === 'HTTPS' || protocol === 'TLS' ? 'https' : 'http'}:${port}`;
+  const checked = endpoint(HealthCheckProtocol, Number(group.HealthCheckPort) || Port);
+  const traffic = endpoint(Protocol, Port);
+  // Hazelcast's own health path hangs on every member while one is unresponsive, so it says nothing about the application.
+  if (path.startsWith('/hazelcast/')) return { endpoints: [traffic], path: '', matcher: '' };
+  return {
+    endpoints: [...new Set([checked, traffic])],
+    path: group.ProtocolVersion === 'GRPC' ? '' : path,
+    matcher: group.Matcher?.HttpCode ?? '200',
+  };
+};
+
+/**
+ * Quorate accepts only 2xx, whereas a load balancer may also accept a redirect to the login page.
+ * @param answering an endpoint that returned 2xx on the host; `none` if no endpoint did, `undefined` if the host was not asked
+ */
+export const proposeHealth = (
+  { endpoints, path, matcher }: HealthCheck,
+  answering: string | undefined,
+  notes: string[],
+): string => {
+  const checked = path === '' ? NONE : `${endpoints[0]}${path}`;
+  if (checked !== NONE && /^2\d\d([,-]2\d\d)*$/.test(matcher)) return checked;
+  const proposal = answering ?? checked;
+  if (proposal === NONE) {
+    notes.push('no health endpoint that returns 2xx was found: set application in the fleets file');
+  } else if (answering === undefined) {
+    notes.push(`the load balancer accepts ${matcher} from ${path}: check that it returns 2xx`);
+  }
+  return proposal;
+};

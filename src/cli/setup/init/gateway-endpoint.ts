@@ -1,0 +1,54 @@
+/** Session replication reaches DynamoDB from the probers' subnets. An endpoint changes a team's routing, so `init` only prints it. */
+import { DescribeRouteTablesCommand, DescribeVpcEndpointsCommand } from '@aws-sdk/client-ec2';
+import { call } from '../../../adapters/aws/sdk/call.ts';
+import type { Surroundings } from './aws-groups.ts';
+
+interface Wanted {
+  readonly region: string;
+  readonly subnets: readonly string[];
+  readonly isTerraform: boolean;
+}
+
+/** @returns nothing if every subnet has an endpoint already. @throws CallFailed */
+export const endpointLines = async (
+  { clients, vpc }: Surroundings,
+  { region, subnets, isTerraform }: Wanted,
+): Promise<readonly string[]> => {
+  const { ec2 } = clients.retried;
+  const service = `com.amazonaws.${region}.dynamodb`;
+  const Filters = [{ Name: 'vpc-id', Values: [vpc] }];
+  const [{ RouteTables = [] }, { VpcEndpoints = [] }] = await Promise.all([
+    call('ec2:DescribeRouteTables', ec2.send(new DescribeRouteTablesCommand({ Filters }))),
+    call('ec2:DescribeVpcEndpoints', ec2.send(new DescribeVpcEndpointsCommand({ Filters }))),
+  ]);
+  const associations = RouteTables.flatMap(({ RouteTableId, Associations = [] }) =>
+    Associations.map((each) => ({ ...each, RouteTableId })),
+  );
+  // A subnet without a table of its own uses the VPC's main one.
+  const tableOf = (subnet: string): string | undefined =>
+    (
+      associations.find(({ SubnetId }) => SubnetId === subnet) ??
+      associations.find(({ Main }) => Main === true)
+    )?.RouteTableId;
+  const served = VpcEndpoints.filter(({ ServiceName }) => ServiceName === service).flatMap(
+    ({ RouteTableIds = [] }) => RouteTableIds,
+  );
+  const tables = [...new Set(subnets.flatMap((subnet) => tableOf(subnet) ?? []))];
+  const missing = tables.filter((table) => !served.includes(table));
+  if (missing.length === 0) return [];
+  return [
+    '# Session replication must reach DynamoDB. Unless the subnets have a NAT gateway, add this free endpoint.',
+    '# It reroutes all DynamoDB traffic of these route tables, and interrupts open connections to it.',
+    ...(isTerraform
+      ? [
+          'resource "aws_vpc_endpoint" "dynamodb" {',
+          `  vpc_id          = "${vpc}"`,
+          `  service_name    = "${service}"`,
+          `  route_table_ids = ${JSON.stringify(missing)}`,
+          '}',
+        ]
+      : [
+          `aws ec2 create-vpc-endpoint --vpc-id ${vpc} --service-name ${service} --route-table-ids ${missing.join(' ')} --region ${region}`,
+        ]),
+  ];
+};

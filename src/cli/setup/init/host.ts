@@ -1,0 +1,96 @@
+/** Asks one host about its member, by a read-only script (infra/discover-member.sh). */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { readAgents } from '../../../adapters/aws/inventory/agents.ts';
+import { AnswerUnusable } from '../../../adapters/aws/inventory/group.ts';
+import { within } from '../../../adapters/aws/sdk/call.ts';
+import { orderByHand, outputOf } from '../../../adapters/aws/ssm/hand-order.ts';
+import { HOME } from '../../../deploy/home.ts';
+import { withProgress } from '../../shared/progress.ts';
+import { orElse, type Surroundings } from './aws-groups.ts';
+import { type Dialogue, NONE } from './dialogue.ts';
+import { type HealthCheck, healthCheckOf, mainTargetGroup } from './endpoints.ts';
+
+/** Each value is written as an answer would be; `undefined` means that it was not found. */
+export interface HostReport {
+  readonly service?: string | undefined;
+  readonly port?: string | undefined;
+  readonly line?: string | undefined;
+  readonly cluster?: string | undefined;
+  readonly health?: string | undefined;
+  readonly metrics?: string | undefined;
+  readonly maps: readonly string[];
+}
+
+export const UNREAD_HOST: HostReport = { maps: [] };
+
+const SCRIPT = 'infra/discover-member.sh';
+const AGENTS_DEADLINE_MS = 10_000;
+
+/** Asks for permission first. A host that cannot be read leaves a note. */
+export const readHost = async (around: Surroundings, dialogue: Dialogue): Promise<HostReport> => {
+  const { options, terminal, notes } = dialogue;
+  const question = `Run a read-only SSM command on one instance to find the member's settings (${SCRIPT})?`;
+  if (around.hosts.length === 0 || !(await dialogue.permits(options.readHost, question))) {
+    return UNREAD_HOST;
+  }
+  return await withProgress('the host', orElse(askHost(around), UNREAD_HOST, notes), terminal);
+};
+
+const askHost = async (around: Surroundings): Promise<HostReport> => {
+  const { clients, hosts } = around;
+  const ids = hosts.map(({ id }) => id);
+  const online = await readAgents(clients.retried.ssm, ids, within(AGENTS_DEADLINE_MS));
+  const host = hosts.find(({ id }) => online?.has(id) ?? true);
+  if (host === undefined) throw new AnswerUnusable('no instance has an SSM agent that is online');
+  const peers = hosts.filter((each) => each !== host).map(({ address }) => address);
+  const [invocation] = await orderByHand(clients.once.ssm, {
+    document: 'AWS-RunShellScript',
+    hosts: [host.id],
+    comment: 'quorate init: read-only',
+    parameters: { commands: discoveryScript(peers, healthCheckOf(mainTargetGroup(around))) },
+  });
+  const output = invocation === undefined ? '' : outputOf(invocation);
+  const report = parseHostReport(output);
+  if (report.port !== undefined) return report;
+  const reason = /^failed: (.*)/m.exec(output)?.[1] ?? invocation?.StatusDetails ?? 'no response';
+  throw new AnswerUnusable(`${host.id}: ${reason}`);
+};
+
+/** A value with any other character is left out, so that no value can become shell code or an SSM parameter. */
+const PLAIN = /^[\w.:/=&%~-]+$/;
+
+export const discoveryScript = (
+  peers: readonly string[],
+  { endpoints, path }: Pick<HealthCheck, 'endpoints' | 'path'>,
+): string => {
+  const variables = Object.entries({ peers, endpoints, path: [path] }).map(
+    ([name, values]) => `${name}='${values.filter((value) => PLAIN.test(value)).join(' ')}'`,
+  );
+  return ['#!/bin/bash', ...variables, readFileSync(join(HOME, SCRIPT), 'utf8')].join('\n');
+};
+
+/** SSM cuts the output at 2,500 characters and marks that; the last line may then be half a name. */
+const OUTPUT_CHARS_MAX = 2_400;
+
+export const parseHostReport = (output: string): HostReport => {
+  const lines = output.slice(0, OUTPUT_CHARS_MAX).split('\n');
+  if (output.length > OUTPUT_CHARS_MAX) lines.pop();
+  const all = (pattern: RegExp): readonly string[] =>
+    lines.flatMap((line) => pattern.exec(line)?.[1] ?? []);
+  const [major] = all(/^version=([2-5])\./);
+  const isAsked = lines.includes('http=asked');
+  return {
+    service: all(/^service=([\w:.@-]+\.service)$/)[0],
+    port: all(/^port=(\d{1,5})$/)[0],
+    line: major && `${major}.x`,
+    cluster: all(/^cluster=([!-~]+)$/)[0],
+    health: all(/^health=([!-~]+)$/)[0] ?? (isAsked ? NONE : undefined),
+    metrics: all(/^metrics=([!-~]+)$/)[0],
+    maps: all(/^map=([ -~]+)$/).filter((name) => !/^(__|quorate-canary$)/.test(name)),
+  };
+};
+
+/** Spring Session and Vert.x have "session" in the name, hazelcast-wm begins with `_web_`, and Payara uses the context path. */
+export const sessionMaps = ({ maps }: HostReport): readonly string[] =>
+  maps.filter((name) => /session|^_web_|^\//i.test(name));

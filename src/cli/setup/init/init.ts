@@ -1,0 +1,137 @@
+/** `quorate init [FOLDER]`: discovers a fleet, writes a team's repository with its fleets file, and offers to set the tags. */
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { readingOf } from '../../../adapters/aws/sdk/call.ts';
+import { type AwsClients, createClients } from '../../../adapters/aws/sdk/clients.ts';
+import { byHand } from '../../../adapters/aws/sdk/failure.ts';
+import { readFleetsFile } from '../../../config/read-fleets.ts';
+import { HOME } from '../../../deploy/home.ts';
+import { ingressRules } from '../../../deploy/ingress.ts';
+import { ConfigInvalid, QuorateError } from '../../../loop/errors.ts';
+import { confirm } from '../../operate/order.ts';
+import { WrongUsage } from '../../shared/options.ts';
+import { withProgress } from '../../shared/progress.ts';
+import { EXIT, type Exit, type Session } from '../../shared/terminal.ts';
+import { check } from '../check.ts';
+import { type Account, readAccount, readSurroundings } from './aws-groups.ts';
+import { createDialogue, type Dialogue } from './dialogue.ts';
+import { firstFleet } from './first-fleet.ts';
+import type { InitOptions } from './options.ts';
+import { tellOutcome } from './outcome.ts';
+import { type Answers, askGroup, askRest, type Discovered, NEW } from './questions.ts';
+import { writeRepository } from './repository.ts';
+import { NOTHING_TAGGED, offerTags, otherRoutes, resourcesOf, type Tagging } from './tags.ts';
+import { ruleLines, securityGroupLines } from './terraform.ts';
+
+/** @throws WrongUsage where there is a fleets file, and in Quorate's own folder */
+export const init = async (
+  folder: string,
+  options: InitOptions,
+  terminal: Session,
+): Promise<Exit> => {
+  if (resolve(folder) === HOME) {
+    throw new WrongUsage('this is where Quorate itself is: name a folder, as in ../our-quorate');
+  }
+  const file = join(folder, 'fleets.yml');
+  if (existsSync(file)) throw new WrongUsage(`${file} is there already, and is left as it is`);
+  const dialogue = createDialogue(options, terminal);
+  const clients = options.aws ? createClients() : null;
+  try {
+    const found = await discover(dialogue, clients);
+    const answers = await askRest(dialogue, found);
+    const example = readFileSync(join(HOME, 'fleets.example.yml'), 'utf8');
+    mkdirSync(folder, { recursive: true });
+    writeFileSync(file, firstFleet(example, answers, options.terraform !== true));
+    const written = [...new Set([file, ...writeRepository(folder)])];
+    // A person sees the rules that `deploy` will add before anything is tagged.
+    if (terminal.isJson !== true || !isValid(file)) {
+      if (check(file, terminal) !== EXIT.fine) return EXIT.unhealthy;
+    }
+    const tagging = await tag(answers, found, dialogue);
+    const todo = options.terraform === true ? [plumbingLines(file, answers)] : [];
+    return tellOutcome({ written, tagging, todo, next: nextSteps(folder, options) }, dialogue);
+  } finally {
+    clients?.destroy();
+  }
+};
+
+const isValid = (file: string): boolean => {
+  try {
+    readFleetsFile(file);
+    return true;
+  } catch (error) {
+    if (error instanceof ConfigInvalid) return false;
+    throw error;
+  }
+};
+
+const discover = async (dialogue: Dialogue, clients: AwsClients | null): Promise<Discovered> => {
+  const { options, terminal, notes } = dialogue;
+  const account = clients === null ? null : await askAws(clients, dialogue);
+  const group = await askGroup(dialogue, account);
+  const around =
+    account === null
+      ? null
+      : await withProgress('AWS', readSurroundings(account, group, notes), terminal);
+  if (account !== null && around === null) {
+    const missing = `there is no Auto Scaling group "${group}" in ${account.region}`;
+    if (options.staging === true || options.group !== undefined) throw new WrongUsage(missing);
+    notes.push(missing);
+  }
+  if (options.staging === true) {
+    const where = account === null ? '' : ` (account ${account.id}, region ${account.region})`;
+    const means = 'lets Quorate terminate its instances, and lets quorate rehearse hang a member';
+    const who = { name: group, options, terminal };
+    if (!(await confirm(`set up ${group}${where} as a staging fleet`, means, who))) {
+      throw new QuorateError('nothing was written: not confirmed');
+    }
+  }
+  return { account, group, around };
+};
+
+const askAws = async (
+  clients: AwsClients,
+  { options, terminal }: Dialogue,
+): Promise<Account | null> => {
+  const account = await withProgress('AWS', readingOf(readAccount(clients)), terminal);
+  if (account.ok) return account.value;
+  const problem = `AWS cannot be asked which groups there are: ${byHand(account.error)}`;
+  // A script that accepts all proposals must not go on with the example's values.
+  if (options.yes === true) throw new QuorateError(`nothing was written: ${problem}`);
+  terminal.error(problem);
+  return null;
+};
+
+const tag = async (
+  { fleet, region, side }: Answers,
+  { account, around }: Discovered,
+  dialogue: Dialogue,
+): Promise<Tagging> => {
+  if (account === null || around === null) {
+    dialogue.notes.push(`nothing is tagged yet: see ${join(HOME, 'docs/deploy.md')}`);
+    return NOTHING_TAGGED;
+  }
+  const standby =
+    side === null ? null : await readSurroundings(account, side.standby.group, dialogue.notes);
+  const resources = resourcesOf(standby === null ? [around] : [around, standby]);
+  const routes = side === null ? [] : otherRoutes(around, side.route);
+  const balancing = [...resources.balancing, ...routes];
+  const isStaging = dialogue.options.staging === true;
+  const plan = { region, fleet, isStaging, ...resources, balancing };
+  return await offerTags(plan, account.clients, dialogue);
+};
+
+const plumbingLines = (file: string, answers: Answers): readonly string[] => {
+  const { securityGroup, vpc, ingress } = answers;
+  if (securityGroup !== NEW) return [];
+  const fleets = ingress === null ? [] : readFleetsFile(file).map((each) => ({ ...each, ingress }));
+  return [...securityGroupLines(vpc), ...ruleLines(ingressRules(fleets))];
+};
+
+const nextSteps = (folder: string, { staging }: InitOptions): readonly string[] => [
+  ...(resolve(folder) === resolve('.') ? [] : [`cd ${folder}`]),
+  ...(existsSync(join(folder, 'node_modules/quorate')) ? [] : ['npm install']),
+  'npx quorate deploy',
+  'npx quorate doctor',
+  ...(staging === true ? ['npx quorate rehearse hung-member'] : []),
+];

@@ -1,0 +1,33 @@
+/** The flags of `quorate init`; command.ts describes them. */
+import type { GivenOptions } from '../../shared/target.ts';
+
+export interface InitFlags {
+  readonly aws: boolean;
+  readonly staging?: boolean;
+  readonly standby?: boolean;
+  readonly terraform?: boolean;
+  readonly yes?: boolean;
+  readonly readHost?: boolean;
+  readonly tag?: boolean;
+  readonly group?: string;
+  readonly networks?: string;
+  readonly service?: string;
+  readonly memberPort?: string;
+  readonly hazelcast?: string;
+  readonly cluster?: string;
+  readonly health?: string;
+  readonly metrics?: string;
+  readonly subnets?: string;
+  readonly securityGroup?: string;
+  readonly nodesSecurityGroup?: string;
+  readonly balancerSecurityGroup?: string;
+  readonly email?: string;
+  readonly failover?: 'tell' | 'act';
+  readonly standbyGroup?: string;
+  readonly standbyCluster?: string;
+  readonly launchTemplate?: string;
+  readonly listener?: string;
+  readonly maps?: string;
+}
+
+export type InitOptions = InitFlags & GivenOptions;

@@ -1,0 +1,30 @@
+/** Prints what `init` did and what is left to do. */
+import { tellAnswer } from '../../shared/answer.ts';
+import { EXIT, type Exit } from '../../shared/terminal.ts';
+import type { Dialogue } from './dialogue.ts';
+import type { Tagging } from './tags.ts';
+
+export interface Outcome {
+  readonly written: readonly string[];
+  readonly tagging: Tagging;
+  /** Paragraphs of what only the team can do. */
+  readonly todo: readonly (readonly string[])[];
+  readonly next: readonly string[];
+}
+
+export const tellOutcome = (outcome: Outcome, { terminal, notes }: Dialogue): Exit => {
+  const { written, tagging, next } = outcome;
+  const todo = [...outcome.todo, tagging.todo].filter((lines) => lines.length > 0);
+  const answer = { ok: !tagging.hasFailed, written, tagged: tagging.tagged, notes, todo, next };
+  tellAnswer(answer, terminal, (shown) => [
+    '',
+    ...shown.written.map((file) => `wrote   ${file}`),
+    ...shown.tagged.map((resource) => `tagged  ${resource}`),
+    ...shown.notes.map((note) => `note    ${note}`),
+    ...shown.todo.flatMap((lines) => ['', ...lines]),
+    '',
+    'Next:',
+    ...shown.next.map((step) => `  ${step}`),
+  ]);
+  return tagging.hasFailed ? EXIT.unhealthy : EXIT.fine;
+};

@@ -1,0 +1,235 @@
+/** The questions of a first `quorate init`. Each proposes what AWS or the host reported. */
+import { FLEET_TAG } from '../../../adapters/aws/inventory/group.ts';
+import { WrongUsage } from '../../shared/options.ts';
+import { type Account, groupAdmitting, orElse, type Surroundings } from './aws-groups.ts';
+import { type Dialogue, NONE, wordsIn } from './dialogue.ts';
+import {
+  type Application,
+  HEALTH,
+  healthCheckOf,
+  METRICS,
+  type Metrics,
+  mainTargetGroup,
+  proposeHealth,
+} from './endpoints.ts';
+import { type HostReport, readHost, UNREAD_HOST } from './host.ts';
+import { askBalancerGroup, askSide, type SideAnswers } from './side-questions.ts';
+
+export interface Answers extends Place {
+  readonly fleet: string;
+  readonly group: string;
+  readonly mode: 'shadow' | 'act';
+  readonly networks: readonly string[];
+  readonly member: Member;
+  readonly application: Application | null;
+  readonly memory: Metrics | null;
+  readonly side: SideAnswers | null;
+  readonly failover: 'tell' | 'act';
+}
+
+interface Member {
+  /** Text that is no number is kept, so that the check of the file names it. */
+  readonly port: number | string;
+  readonly service: string;
+  readonly cluster: string;
+  readonly version: string;
+}
+
+/** Where Quorate itself runs. An empty value leaves the example's placeholder, which deploying refuses. */
+interface Place {
+  readonly region: string;
+  readonly account: string;
+  readonly stage: string;
+  readonly subnets: readonly string[];
+  /** The team's own group for the probers, or `NEW`. */
+  readonly securityGroup: string;
+  /** The groups that must admit the probers; `null` where they are not known or the team has seen to that. */
+  readonly ingress: { readonly nodes: string; readonly balancer?: string } | null;
+  readonly vpc: string;
+  readonly email: readonly string[];
+}
+
+export const NEW = 'new';
+
+/** @throws WrongUsage where a guess could make Quorate touch the wrong group */
+export const askGroup = async (dialogue: Dialogue, account: Account | null): Promise<string> => {
+  const { ask, options, terminal, isInteractive } = dialogue;
+  const groups = (account?.groups ?? [])
+    .map((each) => ({ name: each.AutoScalingGroupName ?? '', size: each.Instances?.length ?? 0 }))
+    .toSorted((a, b) => b.size - a.size);
+  const listed = groups.map(({ name, size }) => `${name} (${size})`).join(', ') || 'none';
+  const touches = [options.yes, options.tag, options.readHost].includes(true);
+  const isOpen = options.group === undefined && groups.filter(({ size }) => size > 0).length > 1;
+  if (isOpen && touches && !isInteractive) {
+    throw new WrongUsage(`--group is required, because there are several: ${listed}`);
+  }
+  if (account !== null && options.group === undefined) {
+    terminal.error(`Auto Scaling groups in ${account.region}, with their instances: ${listed}`);
+  }
+  // The largest group is more likely production than staging.
+  const proposal = isOpen && options.staging === true ? '' : (groups[0]?.name ?? 'api-servers');
+  return await ask(options.group, 'The Auto Scaling group of the cluster', proposal);
+};
+
+export interface Discovered {
+  readonly account: Account | null;
+  readonly group: string;
+  readonly around: Surroundings | null;
+}
+
+export const askRest = async (dialogue: Dialogue, found: Discovered): Promise<Answers> => {
+  const { ask, askFor, options, notes } = dialogue;
+  const { group, around } = found;
+  const fleet = await askName(dialogue, found);
+  const host = around === null ? UNREAD_HOST : await readHost(around, dialogue);
+  const networks = await ask(
+    options.networks,
+    'The IPv4 blocks of its instances',
+    around?.networks.join(', ') || '10.77.0.0/16',
+  );
+  const member = await askMember(dialogue, host);
+  const health =
+    around === null || options.health !== undefined
+      ? HEALTH.example
+      : proposeHealth(healthCheckOf(mainTargetGroup(around)), host.health, notes);
+  const application = await askFor(HEALTH, options.health, 'The health endpoint', health);
+  const memory = await askFor(METRICS, options.metrics, 'JVM metrics', host.metrics ?? NONE);
+  const standby = await ask(
+    options.standbyGroup,
+    'An existing standby group to fail over to (init --standby generates one later)',
+    '',
+  );
+  const known = { around, host, group: standby, cluster: member.cluster, line: member.version };
+  const side = standby === '' ? null : await askSide(dialogue, known);
+  return {
+    fleet,
+    group,
+    mode: options.staging === true ? 'act' : 'shadow',
+    networks: wordsIn(networks),
+    member,
+    application,
+    memory,
+    side,
+    failover: options.failover ?? (await askFailover(dialogue, side !== null)),
+    ...(await askPlace(dialogue, found, { member, side })),
+  };
+};
+
+/** The tag's value decides what a deployment may terminate, so two fleets must never share one. @throws WrongUsage */
+const askName = async (
+  { ask, options }: Dialogue,
+  { account, group }: Discovered,
+): Promise<string> => {
+  const names = new Map(
+    (account?.groups ?? []).map(({ AutoScalingGroupName, Tags = [] }) => [
+      AutoScalingGroupName,
+      Tags.find(({ Key }) => Key === FLEET_TAG)?.Value,
+    ]),
+  );
+  const own = names.get(group);
+  const usual = options.staging === true ? 'api-staging' : 'api';
+  const name = await ask(options.fleet, 'A short name for it', own ?? usual);
+  if (own !== undefined && own !== name) {
+    throw new WrongUsage(`${group} has the tag ${FLEET_TAG}=${own}: use that name, or remove it`);
+  }
+  const [other] =
+    [...names].find(([each, tag]) => tag === name && each !== options.standbyGroup) ?? [];
+  if (own === undefined && other !== undefined) {
+    throw new WrongUsage(`${other} is fleet ${name} already: choose another name with --fleet`);
+  }
+  return name;
+};
+
+const askMember = async (dialogue: Dialogue, host: HostReport): Promise<Member> => {
+  const { options, notes } = dialogue;
+  const guessed: string[] = [];
+  const ask = async (
+    given: string | undefined,
+    question: string,
+    found: string | undefined,
+    usual: string,
+  ): Promise<string> => {
+    const answer = await dialogue.ask(given, question, found ?? usual);
+    if ((given ?? found) === undefined && answer === usual) guessed.push(usual);
+    return answer;
+  };
+  const unit = 'The systemd unit that runs the member';
+  const service = await ask(options.service, unit, host.service, 'api-server.service');
+  const port = await ask(options.memberPort, "Hazelcast's port", host.port, '5701');
+  const line = 'The line of Hazelcast: 2.x, 3.x, 4.x or 5.x';
+  const version = await ask(options.hazelcast, line, host.line, '5.x');
+  const cluster = await ask(options.cluster, "Hazelcast's cluster name", host.cluster, 'dev');
+  if (guessed.length > 0) {
+    notes.push(`not read from a host, so check them under member: ${guessed.join(', ')}`);
+  }
+  return { port: Number(port) || port, service, cluster, version };
+};
+
+const askFailover = async ({ ask }: Dialogue, hasStandby: boolean): Promise<'tell' | 'act'> => {
+  const way = hasStandby ? 'fail over' : 'rebuild the cluster in place';
+  const begins = await ask(
+    undefined,
+    `When quorum is lost, may Quorate ${way} automatically? Otherwise it pages and waits for an operator`,
+    hasStandby ? 'yes, recommended' : 'no',
+  );
+  return /^y/i.test(begins) ? 'act' : 'tell';
+};
+
+const askPlace = async (
+  dialogue: Dialogue,
+  { account, around }: Discovered,
+  fleet: Pick<Answers, 'member' | 'side'>,
+): Promise<Place> => {
+  const { ask, options } = dialogue;
+  const vpc = around?.vpc ?? '';
+  const region = account?.region ?? (await ask(options.region, 'The AWS region', 'eu-central-1'));
+  const subnets = await ask(
+    options.subnets,
+    'Two subnets in different zones that reach the instances, for the probers',
+    around?.subnets.join(', ') ?? '',
+  );
+  // The nodes' own group is never proposed: it rarely admits itself to the application's port, and it grants all that the nodes may do.
+  const securityGroup = await ask(
+    options.securityGroup,
+    `A security group for the probers: your own, or ${NEW}`,
+    vpc === '' ? '' : NEW,
+  );
+  if (securityGroup === NEW && vpc === '') {
+    throw new WrongUsage("a new security group needs the group's VPC, which could not be read");
+  }
+  return {
+    region,
+    account: account?.id ?? '',
+    stage: options.stage ?? (options.staging === true ? 'staging' : 'prod'),
+    subnets: wordsIn(subnets),
+    securityGroup,
+    vpc,
+    ingress: securityGroup === NEW ? await askIngress(dialogue, around, fleet) : null,
+    email: wordsIn(await ask(options.email, 'Email addresses for notifications', '')),
+  };
+};
+
+const askIngress = async (
+  dialogue: Dialogue,
+  around: Surroundings | null,
+  { member, side }: Pick<Answers, 'member' | 'side'>,
+): Promise<Place['ingress']> => {
+  const { ask, options, notes } = dialogue;
+  const [first, ...others] = around?.hosts ?? [];
+  const shared = (first?.securityGroups ?? []).filter((id) =>
+    others.every(({ securityGroups }) => securityGroups.includes(id)),
+  );
+  const nodes = await ask(
+    options.nodesSecurityGroup,
+    "The instances' security group, which gets rules for the probers",
+    around === null
+      ? ''
+      : await orElse(groupAdmitting(around.clients, shared, Number(member.port)), '', notes),
+  );
+  if (nodes === '') {
+    notes.push("the instances' security group is not known: set ingress.nodes in the fleets file");
+    return null;
+  }
+  const balancer = side === null ? '' : await askBalancerGroup(dialogue, around, side.route);
+  return { nodes, ...(balancer !== '' && { balancer }) };
+};

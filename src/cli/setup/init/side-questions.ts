@@ -1,0 +1,71 @@
+/** The questions about a standby group, which `init` and `init --standby` share. */
+import { groupAdmitting, orElse, type Surroundings } from './aws-groups.ts';
+import { readBalancerGroups, routingEntry } from './aws-routes.ts';
+import { type Dialogue, namesIn } from './dialogue.ts';
+import { type HostReport, sessionMaps } from './host.ts';
+
+export interface SideAnswers {
+  readonly standby: { readonly group: string; readonly cluster: string };
+  /** The ARN of the listener or rule. */
+  readonly route: string;
+  readonly routing: object;
+  readonly maps: readonly string[];
+}
+
+interface Known {
+  readonly around: Surroundings | null;
+  readonly host: HostReport;
+  readonly group: string;
+  readonly cluster: string;
+  /** Whether sessions can be copied with this line of Hazelcast. */
+  readonly line: string;
+}
+
+export const askSide = async (
+  { ask, options, terminal, notes, isInteractive }: Dialogue,
+  { around, host, group, cluster, line }: Known,
+): Promise<SideAnswers> => {
+  const routes = around?.routes ?? [];
+  const standbyCluster = await ask(
+    options.standbyCluster,
+    "Hazelcast's cluster name there, another one",
+    `${cluster}-standby`,
+  );
+  const route = await ask(
+    options.listener,
+    'The ARN of the listener or rule that routes traffic to the active group',
+    routes[0]?.arn ?? '',
+  );
+  if (isInteractive && host.maps.length > 0) terminal.error(`Maps: ${host.maps.join(', ')}`);
+  const question = 'Session maps to copy in a failover, separated by commas';
+  const canCopy = line !== '2.x' && line !== '3.x';
+  const maps = namesIn(
+    canCopy ? await ask(options.maps, question, sessionMaps(host).join(', ')) : '',
+  );
+  if (maps.length === 0) notes.push('no session map is copied: a failover logs all users out');
+  return {
+    standby: { group, cluster: standbyCluster },
+    route,
+    routing: routingEntry(route, routes),
+    maps,
+  };
+};
+
+/** @returns the load balancer's security group; empty if it has none, or it is not known */
+export const askBalancerGroup = async (
+  { ask, options, notes }: Dialogue,
+  around: Surroundings | null,
+  arn: string,
+): Promise<string> => {
+  const route = around?.routes.find((each) => each.arn === arn);
+  const propose = async (): Promise<string> => {
+    if (around === null || route === undefined) return '';
+    const ids = await readBalancerGroups(around.clients.retried.balancing, route);
+    return await groupAdmitting(around.clients, ids, route.port);
+  };
+  return await ask(
+    options.balancerSecurityGroup,
+    "The load balancer's security group, which gets a rule for the probers",
+    await orElse(propose(), '', notes),
+  );
+};

@@ -1,0 +1,178 @@
+/** `quorate init --standby`: writes the template of a standby group, and adds the group to the fleets file. */
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { isMap, parseDocument } from 'yaml';
+import { type AwsClients, createClients } from '../../../adapters/aws/sdk/clients.ts';
+import type { Fleet } from '../../../config/fleet.ts';
+import { readDeployment, readFleets } from '../../../config/read-fleets.ts';
+import { ingressRules } from '../../../deploy/ingress.ts';
+import { QuorateError } from '../../../loop/errors.ts';
+import { chooseFleet, commandLine, type GlobalOptions, WrongUsage } from '../../shared/options.ts';
+import { withProgress } from '../../shared/progress.ts';
+import { identifyTarget, resolveOptions } from '../../shared/target.ts';
+import type { Exit, Session } from '../../shared/terminal.ts';
+import { orElse, readAccount, readSurroundings, type Surroundings } from './aws-groups.ts';
+import { createDialogue, type Dialogue } from './dialogue.ts';
+import { addField, sideFields, textOf } from './fleets-document.ts';
+import { endpointLines } from './gateway-endpoint.ts';
+import { readHost, UNREAD_HOST } from './host.ts';
+import type { InitOptions } from './options.ts';
+import { tellOutcome } from './outcome.ts';
+import { askBalancerGroup, askSide, type SideAnswers } from './side-questions.ts';
+import { CLUSTER_TAG, standbyTemplate } from './standby-template.ts';
+import { offerTags, otherRoutes } from './tags.ts';
+import { ruleLines } from './terraform.ts';
+
+/** @throws WrongUsage, ConfigInvalid, QuorateError; nothing is written then */
+export const initStandby = async (
+  folder: string,
+  given: InitOptions,
+  terminal: Session,
+): Promise<Exit> => {
+  const options = resolveOptions({ ...given, fleets: given.fleets ?? join(folder, 'fleets.yml') });
+  const fleet = chooseFleet(options);
+  const file = join(dirname(options.fleets), `standby-${fleet.name}.yml`);
+  if (fleet.standby !== null) throw new WrongUsage(`fleet ${fleet.name} has a standby already`);
+  if (existsSync(file)) throw new WrongUsage(`${file} is there already, and is left as it is`);
+  if (fleet.application === null) {
+    throw new WrongUsage(`set application for fleet ${fleet.name} first: it verifies the standby`);
+  }
+  await identifyTarget(options);
+  const clients = createClients();
+  try {
+    return await generate({ fleet, file, options }, clients, createDialogue(given, terminal));
+  } finally {
+    clients.destroy();
+  }
+};
+
+interface Job {
+  readonly fleet: Fleet;
+  /** Of the template. */
+  readonly file: string;
+  readonly options: GlobalOptions;
+}
+
+const generate = async (job: Job, clients: AwsClients, dialogue: Dialogue): Promise<Exit> => {
+  const { fleet, file, options } = job;
+  const { ask, terminal, notes, options: flags } = dialogue;
+  const account = await withProgress('AWS', readAccount(clients), terminal);
+  const around = await readSurroundings(account, fleet.group, notes);
+  if (around === null) throw new QuorateError(`there is no Auto Scaling group "${fleet.group}"`);
+  if (notes.length > 0 || around.routes.length === 0) {
+    const problem = notes[0] ?? `no listener forwards to a target group of ${fleet.group}`;
+    throw new QuorateError(`nothing was written: ${problem}`);
+  }
+  const group = await ask(flags.standbyGroup, 'A name for the new group', `${fleet.group}-standby`);
+  if (account.groups.some(({ AutoScalingGroupName }) => AutoScalingGroupName === group)) {
+    throw new WrongUsage(`${group} exists already: choose another name with --standby-group`);
+  }
+  const host = flags.maps === undefined ? await readHost(around, dialogue) : UNREAD_HOST;
+  const { cluster, version: line } = fleet.member;
+  const side = await askSide(dialogue, { around, host, group, cluster, line });
+  const balancer = await askBalancerGroup(dialogue, around, side.route);
+  const { launchTemplate } = flags;
+  const wanted = { fleet: fleet.name, ...side.standby, launchTemplate };
+  const template = await standbyTemplate(around, wanted);
+  const text = withSide(job, side, { balancer, failover: flags.failover });
+  const changed = readFleets(text, options.fleets).filter(({ name }) => name === fleet.name);
+  const duties = [teamLines(fleet, side, launchTemplate), driftLines(fleet, side)];
+  writeFileSync(file, `${duties.flat().join('\n')}\n${template}`);
+  writeFileSync(options.fleets, text);
+  const { region } = account;
+  const plan = { region, fleet: fleet.name, isStaging: false, groups: [], instances: [] };
+  const balancing = otherRoutes(around, side.route);
+  const tagging = await offerTags({ ...plan, balancing }, clients, dialogue);
+  const network = await networkLines(job, around, { changed, balancer, region }, dialogue);
+  const written = [file, options.fleets];
+  const next = nextSteps(job, region);
+  return tellOutcome({ written, tagging, todo: [...duties, ...network], next }, dialogue);
+};
+
+const withSide = (
+  { fleet, options }: Job,
+  side: SideAnswers,
+  { balancer, failover }: { readonly balancer: string; readonly failover: string | undefined },
+): string => {
+  const document = parseDocument(readFileSync(options.fleets, 'utf8'));
+  const path = ['fleets', fleet.name];
+  if (!isMap(document.getIn(path))) {
+    throw new WrongUsage(`fleet ${fleet.name} is a YAML alias: write it out as a block first`);
+  }
+  for (const field of sideFields(side)) addField(document, path, field);
+  if (failover !== undefined) document.setIn([...path, 'failover'], failover);
+  if (fleet.ingress !== undefined && balancer !== '') {
+    const ingress = document.createNode({ ...fleet.ingress, balancer }, { flow: true });
+    document.setIn([...path, 'ingress'], ingress);
+  }
+  return textOf(document);
+};
+
+const teamLines = (
+  { group, member }: Fleet,
+  { standby }: SideAnswers,
+  launchTemplate: string | undefined,
+): readonly string[] => [
+  '# Only you can do this, before the first failover:',
+  `# - Members of ${standby.group} must use the cluster name ${standby.cluster}; those of ${group} keep ${member.cluster}.`,
+  launchTemplate === undefined
+    ? `#   Both groups share a launch template, so read the name from the instance's tag ${CLUSTER_TAG}, or give the stack another LaunchTemplateId.`
+    : `#   Set it in the launch template ${launchTemplate}.`,
+  '# - Members must discover only their own group, for example by the tag aws:autoscaling:groupName.',
+  '# - Deploy each release to both groups. Lifecycle hooks, scaling policies and warm pools were not copied.',
+];
+
+const driftLines = ({ group }: Fleet, { route }: SideAnswers): readonly string[] => {
+  const [resource, field] = route.includes(':listener-rule/')
+    ? ['aws_lb_listener_rule', 'action']
+    : ['aws_lb_listener', 'default_action'];
+  return [
+    '# A failover changes the routing and both group sizes. Your IaC must not revert them, or traffic goes to an empty group. In Terraform:',
+    `#   ${resource}, and every other route to the group: lifecycle { ignore_changes = [${field}] }`,
+    `#   aws_autoscaling_group ${group}: lifecycle { ignore_changes = [min_size, max_size, desired_capacity] }`,
+  ];
+};
+
+interface Network {
+  readonly changed: readonly Fleet[];
+  readonly balancer: string;
+  readonly region: string;
+}
+
+/** What the stack does not add: the gateway endpoint, and the load balancer's rule where the team owns the probers' group. */
+const networkLines = async (
+  { fleet, options }: Job,
+  around: Surroundings,
+  { changed, balancer, region }: Network,
+  { notes, options: flags }: Dialogue,
+): Promise<readonly (readonly string[])[]> => {
+  const { subnets = around.subnets, securityGroup } = readDeployment(options.fleets);
+  const isTerraform = flags.terraform === true;
+  const endpoint = changed.some(({ sessions }) => sessions !== null)
+    ? await orElse(endpointLines(around, { region, subnets, isTerraform }), [], notes)
+    : [];
+  if (fleet.ingress !== undefined || balancer === '') return [endpoint];
+  const rules = ingressRules(
+    changed.map((each) => ({ ...each, ingress: { nodes: '', balancer } })),
+  ).filter(({ group }) => group === balancer);
+  const commands = rules.map(
+    ({ fromPort }) =>
+      `aws ec2 authorize-security-group-ingress --group-id ${balancer} --protocol tcp --port ${fromPort} --source-group ${securityGroup ?? 'PROBERS'} --region ${region}`,
+  );
+  const lines = isTerraform ? ruleLines(rules, securityGroup) : commands;
+  return [
+    endpoint,
+    rules.length === 0 ? [] : ['# The load balancer must admit the probers:', ...lines],
+  ];
+};
+
+const nextSteps = ({ fleet, file, options }: Job, region: string): readonly string[] => {
+  const profile = options.profile === undefined ? '' : ` --profile ${options.profile}`;
+  const mode = fleet.policy.mode === 'act' ? '' : '    # needs mode: act';
+  return [
+    `aws cloudformation deploy --stack-name standby-${fleet.name} --template-file ${file} --region ${region}${profile}`,
+    commandLine('deploy', options),
+    commandLine('doctor', options),
+    `${commandLine(`failover --planned --fleet ${fleet.name}`, options)}${mode}`,
+  ];
+};

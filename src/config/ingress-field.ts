@@ -1,0 +1,40 @@
+/** `ingress` of a fleet: the team's security groups to which the stack adds rules for the probers. */
+import * as v from 'valibot';
+import { field } from './field.ts';
+import { block, securityGroupId } from './schema-parts.ts';
+import type { Unplaced } from './yaml-source.ts';
+
+export const ingressField = v.pipe(
+  v.optional(
+    block({
+      nodes: v.pipe(
+        securityGroupId,
+        v.description('Of the instances: opened for the member, application and metrics ports.'),
+      ),
+      balancer: v.pipe(
+        v.exactOptional(securityGroupId),
+        v.description("Of the load balancer: opened for the listener's port if there is routing."),
+      ),
+    }),
+  ),
+  v.description(
+    'Security groups to which the stack adds ingress rules for the probers. Needs deploy.vpc.',
+  ),
+);
+
+/** The stack adds rules only for a group that it creates, so that it never duplicates a rule of the team. */
+export const ingressProblems = (file: unknown): readonly Unplaced[] => {
+  const deploy = field(file, 'deploy');
+  if (field(deploy, 'vpc') !== undefined) {
+    const message = 'found beside deploy.vpc; allowed: one of the two';
+    const isTwice = field(deploy, 'securityGroup') !== undefined;
+    return isTwice ? [{ path: ['deploy', 'securityGroup'], message }] : [];
+  }
+  return Object.entries(field(file, 'fleets') ?? {})
+    .filter(([, fleet]) => field(fleet, 'ingress') !== undefined)
+    .map(([name]) => ({
+      path: ['fleets', name, 'ingress'],
+      message:
+        "found no deploy.vpc; required: the VPC in which the stack creates the probers' security group",
+    }));
+};

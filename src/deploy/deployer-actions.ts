@@ -1,0 +1,198 @@
+/**
+ * The IAM actions that deploying and removing need: those of the tools, and those that CloudFormation calls in the deployer's name
+ * for each resource type. The names are checked against AWS's service reference; the list was never tried in an AWS account.
+ */
+
+export interface Grant {
+  readonly service: string;
+  /** Separated by spaces. */
+  readonly actions: string;
+  /** The end of each ARN after the account, with `STACK` for the stack's name. `*` alone stands where AWS has no resource level. */
+  readonly on: readonly string[];
+}
+
+const grant = (service: string, actions: string, ...on: readonly string[]): Grant => ({
+  service,
+  actions,
+  on,
+});
+
+const TAGS = 'TagResource UntagResource';
+const BUCKET = 'BUCKET';
+const FUNCTION = 'function:STACK-*';
+
+/** What the Serverless Framework and the `quorate` command call themselves. */
+export const TOOL_GRANTS: readonly Grant[] = [
+  grant(
+    'cloudformation',
+    'CreateChangeSet DeleteChangeSet DescribeChangeSet ExecuteChangeSet DeleteStack DescribeStacks DescribeStackEvents DescribeStackResource ListStackResources',
+    'stack/STACK/*',
+  ),
+  grant('cloudformation', 'ValidateTemplate', '*'),
+  grant('lambda', 'GetAccountSettings', '*'),
+  grant('s3', 'ListBucket', BUCKET),
+  grant('s3', 'GetObject PutObject DeleteObject', `${BUCKET}/*`),
+];
+
+export const TYPE_GRANTS: Readonly<Record<string, readonly Grant[]>> = {
+  'AWS::CloudWatch::Alarm': [
+    grant(
+      'cloudwatch',
+      `PutMetricAlarm DeleteAlarms DescribeAlarms ListTagsForResource ${TAGS}`,
+      'alarm:STACK-*',
+    ),
+  ],
+  'AWS::CloudWatch::Dashboard': [
+    grant('cloudwatch', 'PutDashboard GetDashboard DeleteDashboards', 'dashboard/STACK*'),
+  ],
+  'AWS::DynamoDB::Table': [
+    grant(
+      'dynamodb',
+      `CreateTable UpdateTable DeleteTable Describe* UpdateTimeToLive UpdateContinuousBackups GetResourcePolicy ListTagsOfResource GetItem ${TAGS}`,
+      'table/STACK-state',
+    ),
+  ],
+  'AWS::EC2::SecurityGroup': [
+    grant('ec2', 'CreateSecurityGroup', 'vpc/VPC', 'security-group/*'),
+    grant('ec2', 'DeleteSecurityGroup CreateTags DeleteTags', 'security-group/*'),
+  ],
+  'AWS::EC2::SecurityGroupIngress': [
+    grant(
+      'ec2',
+      'AuthorizeSecurityGroupIngress RevokeSecurityGroupIngress',
+      'security-group/OPENED',
+      'security-group-rule/*',
+    ),
+    grant('ec2', 'DescribeSecurityGroupRules', '*'),
+  ],
+  'AWS::Events::ApiDestination': [
+    grant(
+      'events',
+      'CreateApiDestination UpdateApiDestination DeleteApiDestination DescribeApiDestination',
+      'api-destination/*',
+      'connection/*',
+    ),
+  ],
+  // A connection keeps its credentials in a secret that a service-linked role manages. The team's own secrets are read to fill it.
+  'AWS::Events::Connection': [
+    grant(
+      'events',
+      'CreateConnection UpdateConnection DeleteConnection DescribeConnection',
+      'connection/*',
+    ),
+    grant(
+      'secretsmanager',
+      'CreateSecret UpdateSecret DeleteSecret DescribeSecret GetSecretValue PutSecretValue',
+      'secret:events!connection/*',
+    ),
+    grant('secretsmanager', 'GetSecretValue', 'secret:SECRETS-??????'),
+    grant(
+      'iam',
+      'CreateServiceLinkedRole',
+      'role/aws-service-role/apidestinations.events.amazonaws.com/*',
+    ),
+  ],
+  'AWS::Events::EventBus': [
+    grant(
+      'events',
+      `CreateEventBus UpdateEventBus DeleteEventBus DescribeEventBus ListTagsForResource ${TAGS}`,
+      'event-bus/STACK',
+    ),
+  ],
+  'AWS::Events::EventBusPolicy': [grant('events', 'PutPermission RemovePermission', '*')],
+  'AWS::Events::Rule': [
+    grant(
+      'events',
+      `PutRule DeleteRule DescribeRule PutTargets RemoveTargets ListTargetsByRule ListTagsForResource ${TAGS}`,
+      'rule/PREFIX*',
+    ),
+  ],
+  'AWS::IAM::Role': [
+    grant(
+      'iam',
+      'GetRole GetRolePolicy ListRolePolicies ListAttachedRolePolicies UpdateAssumeRolePolicy TagRole UntagRole DeleteRole PassRole',
+      'role/PREFIX*',
+    ),
+  ],
+  'AWS::Lambda::EventInvokeConfig': [grant('lambda', '*FunctionEventInvokeConfig', FUNCTION)],
+  'AWS::Lambda::Function': [
+    grant(
+      'lambda',
+      `CreateFunction DeleteFunction UpdateFunctionCode UpdateFunctionConfiguration GetFunction* GetRuntimeManagementConfig PutFunctionConcurrency DeleteFunctionConcurrency ListTags InvokeFunction ${TAGS}`,
+      FUNCTION,
+    ),
+    // Lambda checks the network of a function in a VPC with the caller's permissions.
+    grant(
+      'ec2',
+      'DescribeSecurityGroups DescribeSubnets DescribeVpcs DescribeNetworkInterfaces',
+      '*',
+    ),
+    grant('ec2', 'GetSecurityGroupsForVpc', 'vpc/VPC'),
+  ],
+  'AWS::Lambda::Permission': [
+    grant('lambda', 'AddPermission RemovePermission GetPolicy', FUNCTION),
+  ],
+  'AWS::Logs::LogGroup': [
+    grant(
+      'logs',
+      `CreateLogGroup DeleteLogGroup PutRetentionPolicy ListTagsForResource ${TAGS}`,
+      'log-group:/aws/lambda/STACK-*',
+    ),
+    grant('logs', 'DescribeLogGroups', '*'),
+  ],
+  'AWS::S3::Bucket': [
+    grant(
+      's3',
+      `CreateBucket DeleteBucket GetBucket* PutBucketTagging PutBucketPublicAccessBlock *EncryptionConfiguration *LifecycleConfiguration ${TAGS}`,
+      BUCKET,
+    ),
+  ],
+  'AWS::S3::BucketPolicy': [grant('s3', 'PutBucketPolicy DeleteBucketPolicy', BUCKET)],
+  'AWS::Scheduler::Schedule': [
+    grant(
+      'scheduler',
+      'CreateSchedule UpdateSchedule DeleteSchedule GetSchedule',
+      'schedule/default/PREFIX*',
+    ),
+  ],
+  'AWS::SNS::Subscription': [
+    grant('sns', 'Subscribe Unsubscribe GetSubscriptionAttributes', 'STACK-*'),
+  ],
+  'AWS::SNS::Topic': [
+    grant(
+      'sns',
+      `CreateTopic DeleteTopic GetTopicAttributes SetTopicAttributes GetDataProtectionPolicy ListSubscriptionsByTopic ListTagsForResource ${TAGS}`,
+      'STACK-*',
+    ),
+  ],
+  'AWS::SNS::TopicPolicy': [grant('sns', 'SetTopicAttributes', 'STACK-*')],
+  'AWS::SQS::Queue': [
+    grant(
+      'sqs',
+      'CreateQueue DeleteQueue GetQueueUrl GetQueueAttributes SetQueueAttributes ListQueueTags TagQueue UntagQueue',
+      'STACK-*',
+    ),
+  ],
+  'AWS::SQS::QueuePolicy': [grant('sqs', 'SetQueueAttributes', 'STACK-*')],
+  'AWS::SSM::Document': [
+    grant(
+      'ssm',
+      'CreateDocument UpdateDocument UpdateDocumentDefaultVersion DeleteDocument DescribeDocument GetDocument ListTagsForResource AddTagsToResource RemoveTagsFromResource',
+      'document/STACK-*',
+    ),
+  ],
+  'AWS::StepFunctions::StateMachine': [
+    grant(
+      'states',
+      `CreateStateMachine UpdateStateMachine DeleteStateMachine DescribeStateMachine ListTagsForResource ${TAGS}`,
+      'stateMachine:STACK-*',
+    ),
+  ],
+};
+
+/** The actions that decide what a role may do. With a permissions boundary they are allowed only for roles that have it. */
+export const ROLE_WRITING = grant(
+  'iam',
+  'CreateRole PutRolePolicy DeleteRolePolicy PutRolePermissionsBoundary',
+  'role/PREFIX*',
+);

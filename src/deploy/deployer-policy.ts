@@ -1,0 +1,86 @@
+/** The IAM policy for whoever runs `quorate deploy` and `remove`, derived from the resource types of the packaged template. */
+import type { Deployment } from '../config/deploy-field.ts';
+import { type Grant, ROLE_WRITING, TOOL_GRANTS, TYPE_GRANTS } from './deployer-actions.ts';
+import { type Resources, stackNameOf } from './template.ts';
+
+/** The file's name in a package. */
+export const DEPLOYER_POLICY = 'deployer-policy.json';
+
+export interface PolicyStatement {
+  readonly Effect: 'Allow';
+  readonly Action: readonly string[];
+  readonly Resource: readonly string[];
+  readonly Condition?: object;
+}
+
+export interface PolicyDocument {
+  readonly Version: '2012-10-17';
+  readonly Statement: readonly PolicyStatement[];
+}
+
+/** CloudFormation shortens the stack's name in the names that it generates for buckets, roles, rules and schedules. */
+const KEPT_CHARS = 23;
+
+/** What the capitalised words in a grant stand for. A word with several values gives several ARNs. */
+const wordsOf = (resources: Resources, { vpc = '*' }: Deployment) => {
+  const stack = stackNameOf(resources);
+  const prefix = stack.slice(0, KEPT_CHARS);
+  const rules = Object.values(resources).filter(
+    ({ Type }) => Type === 'AWS::EC2::SecurityGroupIngress',
+  );
+  const secrets = JSON.stringify(resources).matchAll(/\{\{resolve:secretsmanager:([^:}]+)/g);
+  return new Map([
+    ['STACK', [stack]],
+    ['PREFIX', [prefix]],
+    ['BUCKET', [`${prefix.toLowerCase()}*`]],
+    ['VPC', [vpc]],
+    ['OPENED', rules.map(({ Properties }) => String(Properties['GroupId']))],
+    ['SECRETS', Array.from(secrets, ([, name = '']) => name)],
+  ]);
+};
+
+const arnOf = (service: string, end: string, deploy: Deployment): string => {
+  if (end === '*') return end;
+  if (service === 's3') return `arn:aws:s3:::${end}`;
+  const { region = '*', account = '*' } = deploy;
+  const isGlobal = service === 'iam' || end.startsWith('dashboard/');
+  return `arn:aws:${service}:${isGlobal ? '' : region}:${account}:${end}`;
+};
+
+const unique = <T>(items: readonly T[]): readonly T[] => [...new Set(items)];
+
+export const deployerPolicy = (resources: Resources, deploy: Deployment): PolicyDocument => {
+  const words = wordsOf(resources, deploy);
+  const expand = (end: string): readonly string[] => {
+    const [word, values] = [...words].find(([each]) => end.includes(each)) ?? ['', ['']];
+    return values.map((value) => end.replace(word, value));
+  };
+  const statementOf = ({ service, actions, on }: Grant): PolicyStatement => ({
+    Effect: 'Allow',
+    Action: actions.split(' ').map((action) => `${service}:${action}`),
+    Resource: unique(on.flatMap(expand)).map((end) => arnOf(service, end, deploy)),
+  });
+  const types = unique(Object.values(resources).map(({ Type }) => Type)).toSorted();
+  const { permissionsBoundary } = deploy;
+  const statements = [
+    ...[...TOOL_GRANTS, ...types.flatMap((type) => TYPE_GRANTS[type] ?? [])].map(statementOf),
+    {
+      ...statementOf(ROLE_WRITING),
+      ...(permissionsBoundary !== undefined && {
+        Condition: { StringEquals: { 'iam:PermissionsBoundary': permissionsBoundary } },
+      }),
+    },
+  ];
+  return { Version: '2012-10-17', Statement: merged(statements) };
+};
+
+/** Statements on the same resources are merged, because IAM limits the length of a policy. */
+const merged = (statements: readonly PolicyStatement[]): readonly PolicyStatement[] => {
+  const byScope = new Map<string, PolicyStatement>();
+  for (const statement of statements.filter(({ Resource }) => Resource.length > 0)) {
+    const scope = JSON.stringify([statement.Resource, statement.Condition]);
+    const Action = unique([...(byScope.get(scope)?.Action ?? []), ...statement.Action]);
+    byScope.set(scope, { ...statement, Action });
+  }
+  return [...byScope.values()];
+};

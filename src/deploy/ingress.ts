@@ -1,0 +1,36 @@
+/** The ingress rules that let the probers in: one list for the template, for `init`'s preview and for its Terraform snippet. */
+import type { Fleet } from '../config/fleet.ts';
+
+export interface IngressRule {
+  /** The security group that gets the rule. */
+  readonly group: string;
+  readonly fromPort: number;
+  readonly toPort: number;
+}
+
+/** A restarted member takes the next port while its own is still in use, and the probers follow it this far. */
+const SPARE_MEMBER_PORTS = 7;
+const LAST_PORT = 65_535;
+
+const rulesOf = (fleet: Fleet): readonly IngressRule[] => {
+  const { ingress, member, application, memory, routing } = fleet;
+  if (ingress === undefined) return [];
+  const { nodes, balancer } = ingress;
+  const single = (group: string, port: number) => ({ group, fromPort: port, toPort: port });
+  const lastMemberPort = Math.min(member.port + SPARE_MEMBER_PORTS, LAST_PORT);
+  return [
+    { group: nodes, fromPort: member.port, toPort: lastMemberPort },
+    ...[application, memory].flatMap((each) => (each === null ? [] : single(nodes, each.port))),
+    ...(balancer !== undefined && routing?.kind === 'application'
+      ? [single(balancer, routing.port)]
+      : []),
+  ];
+};
+
+/** Each rule is listed once, because EC2 refuses a duplicate and fleets may share a group. */
+export const ingressRules = (fleets: readonly Fleet[]): readonly IngressRule[] => [
+  ...new Map(fleets.flatMap(rulesOf).map((rule) => [describeRule(rule), rule])).values(),
+];
+
+export const describeRule = ({ group, fromPort, toPort }: IngressRule): string =>
+  `${group} TCP ${fromPort === toPort ? fromPort : `${fromPort}-${toPort}`}`;
