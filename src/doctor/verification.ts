@@ -1,10 +1,11 @@
 /** Sends the verification request of a failover through the load balancer, but to the active group. */
 import { within } from '../adapters/aws/sdk/call.ts';
 import { byHand } from '../adapters/aws/sdk/failure.ts';
-import type { GroupColor, Inventory, Preview } from '../core/observation.ts';
+import { judgeRequests } from '../core/failover/balancer-check.ts';
+import type { GroupColor, Inventory, Preview, Routing } from '../core/observation.ts';
 import type { Patient } from './examination.ts';
 import { REDEPLOY } from './fixes.ts';
-import { type Check, failed, notChecked, passed } from './report.ts';
+import { type Check, failed, notApplicable, notChecked, passed } from './report.ts';
 
 const CALL_DEADLINE_MS = 5_000;
 /** A cold prober may miss the first request. A new listener rule takes seconds to reach the load balancer's nodes. */
@@ -19,10 +20,14 @@ export const exerciseVerification = async (
   changesListener: boolean,
 ): Promise<readonly Check[]> => {
   const { fleet, deps } = patient;
-  if (balancerAddresses === null)
+  const routing = await deps.move?.routing(within(CALL_DEADLINE_MS));
+  if (routing?.ok !== true || balancerAddresses === null)
     return [notChecked('verification', 'the load balancer could not be read: ask again')];
+  const { obstacle } = routing.value;
+  if (obstacle !== undefined && obstacle.cause !== 'path')
+    return [notApplicable('verification', `${DIRECT}: ${obstacle.reason}`)];
   const send = async (hasRule: boolean): Promise<Check> =>
-    await sendRequests(patient, { balancerAddresses, hasRule });
+    await sendRequests(patient, { routing: routing.value, balancerAddresses, hasRule });
   if (!changesListener || fleet.policy.mode !== 'act') return [await send(false)];
   const rule = await deps.actuator.perform(
     { kind: 'preview', side },
@@ -41,40 +46,40 @@ export const exerciseVerification = async (
   return [problem, request, ...leftover];
 };
 
+const DIRECT = 'a failover verifies the nodes directly, not through the load balancer';
+
 interface Route {
+  readonly routing: Routing;
   readonly balancerAddresses: readonly string[];
   readonly hasRule: boolean;
 }
 
 const sendRequests = async ({ fleet, deps }: Patient, route: Route): Promise<Check> => {
-  const { balancerAddresses, hasRule } = route;
+  const { balancerAddresses, routing, hasRule } = route;
   const deadlineMs = fleet.policy.probeDeadlineMs;
   const request = { fleet: fleet.name, balancerAddresses, deadlineMs };
   for (let left: number = hasRule ? TRIES.withRule : TRIES.withoutRule; ; left -= 1) {
     const previews = await Promise.all(
       deps.observers.map(async (each) => await each.preview(request, within(CALL_DEADLINE_MS))),
     );
-    const isOver = left === 1 || hasPassed(previews);
+    const isOver = left === 1 || judgeRequests(routing, previews).result === 'passed';
     if (isOver) return checkOfRequests(fleet, route, previews);
     await deps.clock.sleep(BETWEEN_TRIES_MS);
   }
 };
 
-const hasPassed = (previews: readonly Preview[]): boolean =>
-  previews.some(({ answer }) => answer === 'ok') &&
-  previews.every(({ answer }) => answer !== 'wrong');
-
 const checkOfRequests = (
   fleet: Patient['fleet'],
-  { hasRule }: Route,
+  { routing, hasRule }: Omit<Route, 'balancerAddresses'>,
   previews: readonly Preview[],
 ): Check => {
-  if (hasPassed(previews)) {
+  const judged = judgeRequests(routing, previews);
+  if (judged.result === 'passed') {
     const rule = hasRule ? 'rule created and deleted' : 'without its rule';
     return passed('verification', `verification request passes the load balancer (${rule})`);
   }
-  const worst = previews.find(({ answer }) => answer === 'wrong') ?? previews[0];
-  const detail = `the verification request fails: ${worst?.detail}`;
+  if (judged.result === 'direct') return notChecked('verification', `${DIRECT}: ${judged.reason}`);
+  const detail = `the verification request fails: ${judged.reason}`;
   if (previews.every(({ answer }) => answer === 'silent'))
     return failed('balancer-port', detail, 'let the probers reach the load balancer');
   const isBehindRule =
@@ -82,7 +87,7 @@ const checkOfRequests = (
   // Without Quorate's own rule, the listener may have sent the request to another application.
   if (isBehindRule && !hasRule)
     return notChecked('verification', `${detail}; only doctor run by hand adds the rule for it`);
-  const fix = `set application.path to a page that answers through the listener, ${REDEPLOY}`;
+  const fix = `set routing.verify to a page that answers through the listener, ${REDEPLOY}`;
   return failed('verification', detail, fix);
 };
 
