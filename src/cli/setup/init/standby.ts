@@ -173,6 +173,6 @@ const nextSteps = ({ fleet, file, options }: Job, region: string): readonly stri
     `aws cloudformation deploy --stack-name standby-${fleet.name} --template-file ${file} --region ${region}${profile}`,
     commandLine('deploy', options),
     commandLine('doctor', options),
-    `${commandLine(`failover --planned --fleet ${fleet.name}`, options)}${mode}`,
+    `${commandLine(`failover --planned --reason trial --fleet ${fleet.name}`, options)}${mode}`,
   ];
 };
