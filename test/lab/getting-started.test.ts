@@ -104,10 +104,12 @@ describe.skipIf(!isThorough || missingTools().length > 0)('Getting started', () 
     expect(await createStack(endpoint, stack, template)).toBe('CREATE_COMPLETE');
     await typed(deploy);
     await untilHealthy();
-    await typed(doctor);
+    // Nobody has logged in, so the empty session map is "not checked", which is exit code 3.
+    expect(await typed(`${doctor} || [ $? = 3 ]`)).toMatch(/fail over +OK/);
     await typed(move);
 
-    expect(await typed('npx quorate status')).toMatch(/green/);
+    const status = async () => JSON.parse(await typed('npx quorate status --json')) as unknown;
+    await expect.poll(status, SOON).toMatchObject({ active: 'green' });
   });
 
   it('deploys from a fresh clone', { timeout: 2 * STEP_MS }, async () => {
