@@ -10,6 +10,7 @@
  */
 
 import * as v from 'valibot';
+import { MapSize } from './map-sizes.ts';
 
 /** A schema's output type: read-only, and without the unknown fields of other versions, which the row still preserves. */
 export type DataOf<Schema extends v.GenericSchema> = KnownFields<v.InferOutput<Schema>>;
@@ -489,6 +490,15 @@ export interface Preview {
   readonly status?: number;
 }
 
+/** How a sample of the copied entries compares with what was written. */
+const ReadBack = v.looseObject({
+  equal: Count,
+  different: Count,
+  missing: Count,
+  unanswered: Count,
+});
+export type ReadBack = DataOf<typeof ReadBack>;
+
 /** The progress report of one session replication job (the courier function). Phase `level` means caught up. */
 export const ReplicationReport = v.looseObject({
   /** The failover's fence number. */
@@ -507,6 +517,10 @@ export const ReplicationReport = v.looseObject({
   unreachable: Count,
   /** Entries that were changed in the new group meanwhile, and were not overwritten. */
   conflicts: Count,
+  /** The sum over all samples of this job. */
+  readBack: v.exactOptional(ReadBack),
+  /** The old cluster's maps, listed only while the job has found no entry. */
+  maps: v.exactOptional(v.array(MapSize)),
   /** The current activity or the error, for display. */
   detail: v.string(),
 });

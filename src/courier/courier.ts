@@ -6,21 +6,22 @@
  */
 import type { Reading, ReplicationReport } from '../core/observation.ts';
 import type { Clock } from '../loop/ports.ts';
-import { type Carrier, createCarrier } from './carrier.ts';
+import { type Carrier, createCarrier, type Tally } from './carrier.ts';
 import { type Changes, createChanges } from './changes.ts';
 import { claim, HELD_MS } from './claim.ts';
 import { follow, readyWith } from './follow-changes.ts';
 import { type CourierJob, freshStatus, type Status } from './job.ts';
 import { createKeyLocks, type KeyLocks } from './key-locks.ts';
 import { createLedger, type Ledger } from './ledger.ts';
-import { carryMissedLogOuts, type WasEnded } from './missed-log-outs.ts';
+import { carryMissedLogOuts, evictLoadedLeftovers, type WasEnded } from './missed-log-outs.ts';
+import { mapsIfNothingFound } from './nothing-found.ts';
 import { createPartitions, type Partitions } from './partitions.ts';
 import { type Passing, pass } from './pass.ts';
 import type { Change, CourierRow, Journal, Source, Standing, Target } from './ports.ts';
 import { createRate } from './rate.ts';
 import { createRecorder, type Recorder, readJournal } from './recorder.ts';
 import { type CourierReporter, createCourierReporter } from './reporter.ts';
-import { createSample, type Sample, sentenceOf } from './sample.ts';
+import { createSample, type Sample } from './sample.ts';
 import { earlierJobOf, recallLedgers } from './undo.ts';
 
 export interface CourierParts {
@@ -150,6 +151,7 @@ interface Work {
   readonly sample: Sample;
   readonly reporter: CourierReporter;
   readonly status: Status;
+  readonly tally: Tally;
   /** Tells whether an entry that is missing on this side was ended by a user while no courier listened; `null`: no change was missed. */
   readonly hasEnded: WasEnded | null;
 }
@@ -173,7 +175,7 @@ const carryOn = async (slice: Slice, standing: Standing): Promise<ReplicationRep
   while (clock.nowMs() < untilMs && slice.changes.waiting(readyWith(slice.source)).ready > 0) {
     if (!(await followOnce(slice, work))) await clock.sleep(PAUSE_MS.changes);
   }
-  return await reporter.end('ended', slice.origin ?? 'both sides were level');
+  return await reporter.end('ended', slice.origin ?? 'replication ended on request');
 };
 
 /** A member that owned a partition all along cannot have lost entries of it: what is missing there was ended. */
@@ -196,7 +198,7 @@ const workOf = (slice: Slice, standing: Standing): Work => {
   const { clock, job, journal, random, source, target } = slice;
   const ledgers = job.maps.map(() => createLedger());
   const tally = { ...standing.word };
-  const status = freshStatus(standing.word.passes, slice.origin ?? '');
+  const status = freshStatus(standing.word, slice.origin ?? '');
   const recorder = createRecorder(journal, job.holder, standing.cursor.segments);
   const repassMs = (): number =>
     Math.max(REPASS_MS.min, Math.min(REPASS_MS.max, status.idleMinMs / 4));
@@ -205,7 +207,8 @@ const workOf = (slice: Slice, standing: Standing): Work => {
     repassMs,
     nowMs: clock.nowMs(),
   });
-  const sample = createSample(target, ledgers, random);
+  const locks = createKeyLocks();
+  const sample = createSample(target, ledgers, locks, random);
   const reporter = createCourierReporter({
     ...slice,
     recorder,
@@ -223,10 +226,23 @@ const workOf = (slice: Slice, standing: Standing): Work => {
     nowMs: () => clock.nowMs(),
     leastTtlMs: job.leastTtlMs,
     mayWrite: reporter.mayWrite,
+    // A snapshot is older than what a MapStore holds, so it never replaces a loaded entry.
+    isTargetUnused: () => status.passes === 0 && job.undoes === null && job.isRestoring !== true,
+    isFailback: job.undoes !== null,
   });
-  const locks = createKeyLocks();
   const hasEnded = hasEndedOf(slice, standing);
-  return { ledgers, partitions, carrier, locks, recorder, sample, reporter, status, hasEnded };
+  return {
+    ledgers,
+    partitions,
+    carrier,
+    locks,
+    recorder,
+    sample,
+    reporter,
+    status,
+    tally,
+    hasEnded,
+  };
 };
 
 const followOnce = async (slice: Slice, work: Work): Promise<boolean> =>
@@ -265,7 +281,12 @@ const passes = async (slice: Slice, work: Work, isOver: () => boolean): Promise<
     await pass(passing, urgent.length > 0 ? urgent : old.slice(0, OLD_PARTS));
     if (hasEnded !== null && (await carryMissedLogOuts({ ...slice, ...work, hasEnded })))
       hasEnded = null;
-    if (urgent.length > 0) status.readBack = sentenceOf(await sample.readBack(clock.nowMs()));
+    if (isOver()) return;
+    if (status.passes === 0) await evictLoadedLeftovers({ ...slice, ...work });
+    if (urgent.length > 0) {
+      status.readBack = await sample.readBack(clock.nowMs(), status.readBack);
+      status.maps = await mapsIfNothingFound(source, work.tally);
+    }
     if (isOver()) return;
     const isTimeToRetry =
       partitions.unreachable().partitions > 0 && clock.nowMs() - passedAtMs >= UNREADABLE_PASS_MS;

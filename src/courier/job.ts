@@ -1,4 +1,6 @@
 /** One invocation's job, and its progress. */
+import type { MapSize } from '../core/map-sizes.ts';
+import type { ReadBack, ReplicationReport } from '../core/observation.ts';
 
 export interface CourierJob {
   readonly job: number;
@@ -31,16 +33,19 @@ export interface Status {
   /** Of the last partition that could not be read, or the last entry that could not be written. */
   lastError: string;
   journalError: string;
-  readBack: string;
+  readBack: ReadBack | null;
+  /** The old cluster's maps, while nothing was found to copy. */
+  maps: readonly MapSize[] | null;
   idleMinMs: number;
 }
 
-export const freshStatus = (passes: number, origin: string): Status => ({
-  passes,
+export const freshStatus = (before: ReplicationReport, origin: string): Status => ({
+  passes: before.passes,
   origin,
   isFirstOver: false,
   lastError: '',
   journalError: '',
-  readBack: '',
+  readBack: before.readBack ?? null,
+  maps: before.maps ?? null,
   idleMinMs: Infinity,
 });

@@ -1,8 +1,9 @@
 /**
  * What was written to the new side: digest of the key -> digest of the value, and the entry's fate. A hash table in typed arrays with
- * open addressing: 21 bytes a slot, so that 1,000,000 entries take 44 MB.
+ * open addressing: 25 bytes a slot, so that 1,000,000 entries take 52 MB.
  */
-import type { Digest } from './digest.ts';
+import { type Digest, digestOf, isSame } from './digest.ts';
+import type { Stored } from './ports.ts';
 
 export type Fate =
   /** The new side holds what we wrote, unless a user changed it there. */
@@ -23,7 +24,13 @@ export interface Written {
   readonly value: Digest;
   /** When it ends on the new side by itself, in whole seconds since the epoch, rounded down; 0: never, or does not matter. */
   readonly endsAtS: number;
+  /** The entry's version after our write. Present only for maps that do not keep the bytes that were written. */
+  readonly version?: number;
 }
+
+/** The entry that was found is the one that we wrote. */
+export const isOurWrite = (found: Stored, { value, version }: Written): boolean =>
+  found.version === version || isSame(digestOf(found.value), value);
 
 export interface Ledger {
   readonly size: () => number;
@@ -37,12 +44,12 @@ const FULL = 0.7;
 
 interface Table {
   readonly mask: number;
-  /** Key high, key low, value high, value low, end. */
+  /** Key high, key low, value high, value low, end, and the version plus one (0: none). */
   readonly numbers: Uint32Array;
   /** 0: free; else one more than the place in `FATES`. */
   readonly fates: Uint8Array;
 }
-const WIDTH = 5;
+const WIDTH = 6;
 
 const tableOf = (capacity: number): Table => ({
   mask: capacity - 1,
@@ -85,9 +92,10 @@ export const createLedger = (): Ledger => {
       const fate = FATES[(table.fates[slot] ?? 0) - 1];
       if (fate === undefined) return null;
       const number = (n: number): number => table.numbers[slot * WIDTH + n] ?? 0;
-      return { fate, value: { high: number(2), low: number(3) }, endsAtS: number(4) };
+      const written = { fate, value: { high: number(2), low: number(3) }, endsAtS: number(4) };
+      return number(5) === 0 ? written : { ...written, version: number(5) - 1 };
     },
-    set: (key, { fate, value, endsAtS }) => {
+    set: (key, { fate, value, endsAtS, version = -1 }) => {
       if (size > (table.mask + 1) * FULL) table = grown(table);
       const slot = slotOf(table, key);
       if (table.fates[slot] === 0) size += 1;
@@ -98,6 +106,7 @@ export const createLedger = (): Ledger => {
       table.numbers[place + 2] = value.high;
       table.numbers[place + 3] = value.low;
       table.numbers[place + 4] = endsAtS;
+      table.numbers[place + 5] = version + 1;
     },
   };
 };
@@ -111,7 +120,10 @@ export interface Line {
   readonly written: Written;
 }
 
-/** @returns where the next line begins. */
+/** In place of a fate, this marks a line that adds a version to the line before it. Earlier releases skip such a line. */
+const VERSION_MARK = 255;
+
+/** Writes one line, or two for an entry with a version. @returns where the next line begins. */
 export const writeLine = (lines: Buffer, at: number, { map, key, written }: Line): number => {
   lines.writeUInt8(map, at);
   lines.writeUInt8(FATES.indexOf(written.fate), at + 1);
@@ -120,7 +132,12 @@ export const writeLine = (lines: Buffer, at: number, { map, key, written }: Line
   lines.writeUInt32LE(written.value.high, at + 10);
   lines.writeUInt32LE(written.value.low, at + 14);
   lines.writeUInt32LE(written.endsAtS, at + 18);
-  return at + LINE_BYTES;
+  const next = at + LINE_BYTES;
+  if (written.version === undefined) return next;
+  lines.copy(lines, next, at, next);
+  lines.writeUInt8(VERSION_MARK, next + 1);
+  lines.writeUInt32LE(written.version, next + 18);
+  return next + LINE_BYTES;
 };
 
 /** Reads lines of the journal back into the ledgers, one for each map. Lines of an unknown map or fate are skipped. */
@@ -131,6 +148,12 @@ export const replay = (ledgers: readonly Ledger[], lines: Buffer): void => {
     const ledger = ledgers[lines.readUInt8(at)];
     if (fate === undefined || ledger === undefined) continue;
     const value = { high: number(2), low: number(3) };
-    ledger.set({ high: number(0), low: number(1) }, { fate, value, endsAtS: number(4) });
+    const next = at + LINE_BYTES;
+    const hasVersion = next + LINE_BYTES <= lines.length && lines[next + 1] === VERSION_MARK;
+    const version = hasVersion ? { version: lines.readUInt32LE(next + 18) } : null;
+    ledger.set(
+      { high: number(0), low: number(1) },
+      { fate, value, endsAtS: number(4), ...version },
+    );
   }
 };

@@ -1,5 +1,6 @@
 /** What a courier needs: two clusters, a row for its reports, and a journal. All bytes are raw: nothing is deserialised. */
 import * as v from 'valibot';
+import type { MapSize } from '../core/map-sizes.ts';
 import {
   Count,
   type DataOf,
@@ -58,6 +59,8 @@ export interface Source {
   ) => Promise<Reading<Page>>;
   /** `null`: there is no such entry. Never rejects, has a deadline of its own. */
   readonly entry: (place: Place) => Promise<Reading<Entry | null>>;
+  /** The cluster's maps; absent when the source is a snapshot. Never rejects, has a deadline of its own. */
+  readonly mapSizes?: () => Promise<Reading<readonly MapSize[]>>;
   /** The reader is finished with this partition of this map, completely or not: buffers for it can be freed. */
   readonly leave?: (map: number, partition: number) => void;
   readonly close: () => void;
@@ -69,26 +72,41 @@ export interface Place {
   readonly key: Bytes;
 }
 
-export type Replaced = 'done' | 'absent' | 'other';
+/** An entry in the memory of the side that is written to. */
+export interface Stored {
+  readonly value: Bytes;
+  /** 0 when the entry is created or loaded from a MapStore, and one more with each update. It survives migrations. */
+  readonly version: number;
+}
 
-/** The side that is written to. Nothing here rejects. An error means that it is not known whether the write happened. */
+/** Decides under the entry's lock whether a change is made. `null`: the entry is not in memory. */
+export type Condition = (found: Stored | null) => boolean;
+
+/** The outcome of a conditional change. */
+export interface Attempt {
+  readonly isDone: boolean;
+  readonly found: Stored | null;
+}
+
+/**
+ * The side that is written to. Nothing here rejects. An error means that it is not known whether the write happened.
+ * Only `putIfAbsent` makes a member load the entry from its MapStore.
+ */
 export interface Target {
-  /** @returns the value that is there already, which stays; `null`: ours was put. */
+  /** Takes one request instead of four. @returns the value that was found or loaded, which stays; `null`: ours was put. */
   readonly putIfAbsent: (map: number, key: Bytes, entry: Entry) => Promise<Reading<Bytes | null>>;
-  /** Atomic: replaced if `isOurs` accepts the value that is there. */
-  readonly replaceIf: (
+  readonly putIf: (
     map: number,
     key: Bytes,
     entry: Entry,
-    isOurs: (value: Bytes) => boolean,
-  ) => Promise<Reading<Replaced>>;
-  /** Atomic, too: removed if `isOurs` accepts the value that is there. */
-  readonly removeIf: (
-    map: number,
-    key: Bytes,
-    isOurs: (value: Bytes) => boolean,
-  ) => Promise<Reading<Replaced>>;
-  readonly get: (map: number, key: Bytes) => Promise<Reading<Bytes | null>>;
+    condition: Condition,
+  ) => Promise<Reading<Attempt>>;
+  readonly removeIf: (map: number, key: Bytes, condition: Condition) => Promise<Reading<Attempt>>;
+  /** Removes the entry from memory, but not from a MapStore. */
+  readonly evictIf: (map: number, key: Bytes, condition: Condition) => Promise<Reading<Attempt>>;
+  readonly get: (map: number, key: Bytes) => Promise<Reading<Stored | null>>;
+  /** Whether the map is known to return the bytes that were written. With `in-memory-format: OBJECT` it serializes them anew. */
+  readonly keepsBytes: (map: number) => boolean;
   readonly partitionCount: () => number;
   /** One page of this side's keys. */
   readonly page: Source['page'];

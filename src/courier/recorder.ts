@@ -47,7 +47,8 @@ export const createRecorder = (
   let next: Promise<Reading<null>> | null = null;
   return {
     note: (map, key, written) => {
-      if (end === ITEM_BYTES) turn();
+      // An entry with a version takes two lines, which must be in the same item.
+      if (end + 2 * LINE_BYTES > ITEM_BYTES) turn();
       end = writeLine(lines, end, { map, key, written });
     },
     flush: async () => {

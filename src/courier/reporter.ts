@@ -9,6 +9,7 @@ import { type CourierJob, REST_MS, type Status } from './job.ts';
 import type { Partitions } from './partitions.ts';
 import type { CourierRow, Source, Standing } from './ports.ts';
 import type { Recorder } from './recorder.ts';
+import { sentenceOf } from './sample.ts';
 
 export interface CourierReporter {
   /** Reports until the courier is over. Never rejects. */
@@ -134,6 +135,8 @@ const wordOf = (telling: ReporterParts, beat: number): ReplicationReport => {
     expired: tally.expired,
     unreachable: lacking.entries + stuck,
     conflicts: tally.conflicts,
+    ...(status.readBack !== null && { readBack: status.readBack }),
+    ...(status.maps !== null && { maps: status.maps }),
     detail: detailOf(telling, lacking.partitions),
   };
 };
@@ -146,7 +149,7 @@ const detailOf = ({ partitions, status }: ReporterParts, lacking: number): strin
     `${carried} of ${all} partitions carried`,
     lacking > 0 ? `${lacking} cannot be read${error}` : '',
     status.journalError === '' ? '' : `its journal cannot be written: ${status.journalError}`,
-    status.readBack,
+    status.readBack === null ? '' : sentenceOf(status.readBack),
   ]
     .filter((part) => part !== '')
     .join('; ');

@@ -1,20 +1,17 @@
-/** Some of what was carried is read back, and compared by digest with what we wrote. */
-import { digestOf, isSame } from './digest.ts';
-import type { Ledger } from './ledger.ts';
+/** Some of what was carried is read back, and compared with what we wrote. */
+import type { ReadBack } from '../core/observation.ts';
+import { ENDED_MARGIN_MS } from './carrier.ts';
+import { idOf } from './changes.ts';
+import { digestOf } from './digest.ts';
+import type { KeyLocks } from './key-locks.ts';
+import { isOurWrite, type Ledger } from './ledger.ts';
 import { inParallel } from './parallel.ts';
 import type { Bytes, Target } from './ports.ts';
 
 export interface Sample {
   readonly saw: (map: number, key: Bytes) => void;
-  /** Reads the present sample back and starts a new one. Never rejects. */
-  readonly readBack: (nowMs: number) => Promise<ReadBack>;
-}
-
-export interface ReadBack {
-  readonly equal: number;
-  readonly different: number;
-  readonly missing: number;
-  readonly unanswered: number;
+  /** Reads the present sample back, adds its counts to the earlier ones, and starts a new sample. Never rejects. */
+  readonly readBack: (nowMs: number, earlier: ReadBack | null) => Promise<ReadBack>;
 }
 
 /** With 100 equal entries, fewer than 3 % of all are wrong, with 95 % confidence. */
@@ -29,20 +26,20 @@ interface Sampled {
 export const createSample = (
   target: Pick<Target, 'get'>,
   ledgers: readonly Ledger[],
+  locks: KeyLocks,
   random: () => number,
 ): Sample => {
   let sampled: Sampled[] = [];
   let seen = 0;
   const compare = async ({ map, key }: Sampled, nowMs: number): Promise<keyof ReadBack | null> => {
     const there = await target.get(map, key);
-    // The ledger is read after the entry, which may have been written again meanwhile.
     const written = ledgers[map]?.get(digestOf(key)) ?? null;
     if (written?.fate !== 'written') return null;
     if (!there.ok) return 'unanswered';
     if (there.value !== null) {
-      return isSame(digestOf(there.value), written.value) ? 'equal' : 'different';
+      return isOurWrite(there.value, written) ? 'equal' : 'different';
     }
-    const hasEnded = written.endsAtS !== 0 && written.endsAtS * 1_000 <= nowMs;
+    const hasEnded = written.endsAtS !== 0 && written.endsAtS * 1_000 <= nowMs + ENDED_MARGIN_MS;
     return hasEnded ? null : 'missing';
   };
   return {
@@ -52,13 +49,14 @@ export const createSample = (
       // A copy: what was read is a part of a larger buffer.
       if (place < SIZE) sampled[place] = { map, key: Buffer.from(key) };
     },
-    readBack: async (nowMs) => {
+    readBack: async (nowMs, earlier) => {
       const chosen = sampled;
       sampled = [];
       seen = 0;
-      const counts = { equal: 0, different: 0, missing: 0, unanswered: 0 };
+      const counts = { equal: 0, different: 0, missing: 0, unanswered: 0, ...earlier };
       await inParallel(chosen, WIDTH, async (each) => {
-        const found = await compare(each, nowMs);
+        // The lock keeps our own next write from looking like a difference.
+        const found = await locks.withKey(idOf(each), async () => await compare(each, nowMs));
         if (found !== null) counts[found] += 1;
       });
       return counts;

@@ -37,7 +37,8 @@ export const recallLedgers = async (
 /** Takes over the entries that both sides held, or may have held. A later change shows on the side where it was made. */
 const mirroredLedger = (ledger: Ledger, mirror: (written: Written) => Written | null): Ledger => ({
   ...ledger,
-  set: (key, written) => {
+  // A version describes the side that the earlier job wrote to, which is now the source.
+  set: (key, { version: _version, ...written }) => {
     const own = mirror(written);
     if (own !== null) ledger.set(key, own);
   },

@@ -18,15 +18,17 @@ describe('an answer that was lost', () => {
         const done = await work(...given);
         return isLost ? { ok: false, error: 'no answer' } : done;
       };
-    const { putIfAbsent, replaceIf } = world.target;
+    const { putIfAbsent, putIf } = world.target;
     const carrier = createCarrier({
-      target: { ...world.target, putIfAbsent: lost(putIfAbsent), replaceIf: lost(replaceIf) },
+      target: { ...world.target, putIfAbsent: lost(putIfAbsent), putIf: lost(putIf) },
       ledgers: [createLedger()],
       note: () => {},
       journaled: async () => ({ ok: true, value: null }) as const,
       tally,
       nowMs: () => NOW_MS,
       leastTtlMs: 0,
+      isTargetUnused: () => false,
+      isFailback: false,
       mayWrite: async () => true,
     });
     const put = async (value: string) => await carrier.put(0, key(1), entryOf(value), false);
@@ -72,6 +74,8 @@ describe('an entry that ended on the new side by itself', () => {
       journaled: async () => ({ ok: true, value: null }) as const,
       tally,
       leastTtlMs: 5_000,
+      isTargetUnused: () => false,
+      isFailback: false,
       mayWrite: async () => true,
     };
     const carrier = createCarrier({ ...carrying, nowMs: () => nowMs });
@@ -102,6 +106,8 @@ describe('a courier whose row is not its own any more', () => {
       tally: { moved: 0, expired: 0, conflicts: 0 },
       nowMs: () => NOW_MS,
       leastTtlMs: 0,
+      isTargetUnused: () => false,
+      isFailback: false,
       mayWrite: async () => mayWrite,
     });
     await carrier.put(0, key(1), entryOf('first'), false);

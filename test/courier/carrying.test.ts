@@ -45,6 +45,8 @@ const engineOf = (world: World) => {
     tally: { moved: 0, expired: 0, conflicts: 0 },
     nowMs: () => 0,
     leastTtlMs: 5_000,
+    isTargetUnused: () => false,
+    isFailback: false,
     mayWrite: async () => true,
   });
   const parts = { source: world.source, carrier, locks: createKeyLocks() };

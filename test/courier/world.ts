@@ -1,13 +1,34 @@
 /** Two small clusters in memory, with users on both sides, for the courier's engine. Values are texts, all of them different. */
-import type { Change, Entry, Page, Source, Target } from '../../src/courier/ports.ts';
+import type {
+  Attempt,
+  Change,
+  Condition,
+  Entry,
+  Page,
+  Source,
+  Stored,
+  Target,
+} from '../../src/courier/ports.ts';
 
 export const PARTITIONS = 2;
 
+/** Counts the updates of each entry, as Hazelcast does. */
+class VersionedMap extends Map<string, Entry> {
+  readonly versions = new Map<string, number>();
+
+  override set(key: string, entry: Entry): this {
+    this.versions.set(key, this.has(key) ? (this.versions.get(key) ?? 0) + 1 : 0);
+    return super.set(key, entry);
+  }
+}
+
 export interface World {
+  /** `isObjectFormat`: the new side returns other bytes than it was given. `store`: what its MapStore would load. */
+  readonly setUp: { isObjectFormat: boolean; readonly store: Map<string, Entry> };
   readonly source: { -readonly [Name in keyof Source]: Source[Name] };
   readonly target: Target;
   readonly old: Map<string, Entry>;
-  readonly fresh: Map<string, Entry>;
+  readonly fresh: VersionedMap;
   /** Changes that were told and not heard yet, by partition, oldest first. */
   readonly told: Change[][];
   readonly put: (key: string, value: string) => void;
@@ -47,7 +68,8 @@ const pageOf = (side: ReadonlyMap<string, Entry>, partition: number): Page => ({
 /** @param turn lets others do something, before and after whatever a cluster is asked. */
 export const createWorld = (turn: () => Promise<void> = async () => {}): World => {
   const old = new Map<string, Entry>();
-  const fresh = new Map<string, Entry>();
+  const fresh = new VersionedMap();
+  const setUp = { isObjectFormat: false, store: new Map<string, Entry>() };
   const told: Change[][] = Array.from({ length: PARTITIONS }, () => []);
   const readers: (number | null)[] = [1, 2];
   const owners = ['member-0', 'member-1'];
@@ -72,14 +94,20 @@ export const createWorld = (turn: () => Promise<void> = async () => {}): World =
     if (entry === null) fresh.delete(key);
     else fresh.set(key, entry);
   };
-  const change = (key: Buffer, entry: Entry | null, isOurs: (value: Buffer) => boolean) => {
+  const stored = (key: Buffer): Stored | null => {
     const there = fresh.get(String(key));
-    if (there === undefined) return 'absent';
-    if (!isOurs(there.value)) return 'other';
-    write(String(key), entry);
-    return 'done';
+    if (there === undefined) return null;
+    const value = setUp.isObjectFormat ? Buffer.from(there.value.toReversed()) : there.value;
+    return { value, version: fresh.versions.get(String(key)) ?? 0 };
+  };
+  const change = (key: Buffer, entry: Entry | null, condition: Condition): Attempt => {
+    const found = stored(key);
+    const isDone = condition(found);
+    if (isDone) write(String(key), entry);
+    return { isDone, found };
   };
   return {
+    setUp,
     old,
     fresh,
     told,
@@ -121,13 +149,18 @@ export const createWorld = (turn: () => Promise<void> = async () => {}): World =
     target: {
       putIfAbsent: async (_map, key, entry) =>
         await asked(() => {
-          const there = fresh.get(String(key));
-          if (there === undefined) write(String(key), entry);
+          const loaded = setUp.store.get(String(key));
+          if (loaded !== undefined && !fresh.has(String(key))) fresh.set(String(key), loaded);
+          const there = stored(key);
+          if (there === null) write(String(key), entry);
           return there?.value ?? null;
         }),
-      replaceIf: async (_map, key, entry, isOurs) => await asked(() => change(key, entry, isOurs)),
-      removeIf: async (_map, key, isOurs) => await asked(() => change(key, null, isOurs)),
-      get: async (_map, key) => await asked(() => fresh.get(String(key))?.value ?? null),
+      putIf: async (_map, key, entry, condition) =>
+        await asked(() => change(key, entry, condition)),
+      removeIf: async (_map, key, condition) => await asked(() => change(key, null, condition)),
+      evictIf: async (_map, key, condition) => await asked(() => change(key, null, condition)),
+      get: async (_map, key) => await asked(() => stored(key)),
+      keepsBytes: () => !setUp.isObjectFormat,
       partitionCount: () => PARTITIONS,
       page: async (_map, partition) => await asked(() => pageOf(fresh, partition)),
       close: () => {},

@@ -45,6 +45,7 @@ it('is carried whole in one pass, each part fetched once and let go', async () =
         there.push(String(key));
         return { ok: true, value: null };
       },
+      loadsEntries: () => false,
       remove: async () => ({ ok: true, value: null }),
     },
     locks: createKeyLocks(),

@@ -28,7 +28,7 @@ export const connectSides = async (
   }
   const schemas = createSchemas(opened.value.members, members.value);
   const { source } = opened.value;
-  return { ok: true, value: { source, target: targetOf(members.value, maps, schemas) } };
+  return { ok: true, value: { source, target: await targetOf(members.value, maps, schemas) } };
 };
 
 /** The side that a generation of the vault is taken from. Never rejects. */
@@ -53,7 +53,7 @@ export const connectRestored = async (
   if (!members.ok) return members;
   const sent = await sendSchemas(members.value, schemas);
   if (sent.ok)
-    return { ok: true, value: targetOf(members.value, maps, { bring: async () => sent }) };
+    return { ok: true, value: await targetOf(members.value, maps, { bring: async () => sent }) };
   members.value.close();
   return sent;
 };

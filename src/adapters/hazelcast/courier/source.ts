@@ -5,6 +5,7 @@ import { within } from '../within.ts';
 import { entryIn } from './entry.ts';
 import { EVENT_FLAGS, eventIn } from './events.ts';
 import { keysRequest, pageIn } from './keys.ts';
+import { readMapSizes } from './map-sizes.ts';
 import {
   assignPartitions,
   type Member,
@@ -108,6 +109,12 @@ const sourceOf = (members: Members, maps: readonly string[], partitionCount: num
     const request = library.MapGetEntryViewCodec.encodeRequest(maps[map] ?? '', dataOf(key), 0);
     const answer = await tryAsk(owner, request, { partition, deadlineMs: READ_MS });
     return answer.ok ? { ok: true, value: entryIn(answer.value, Date.now()) } : answer;
+  },
+  mapSizes: async () => {
+    const [member] = members.all();
+    return member === undefined
+      ? { ok: false, error: 'no member can be read' }
+      : await readMapSizes(member, maps);
   },
   close: members.close,
 });

@@ -1,6 +1,8 @@
 /** The side that is written to. Every write is conditional and atomic. */
 import type { Reading } from '../../../core/observation.ts';
-import type { Bytes, Entry, Replaced, Target } from '../../../courier/ports.ts';
+import type { Attempt, Bytes, Condition, Entry, Stored, Target } from '../../../courier/ports.ts';
+import { storedIn } from './entry.ts';
+import { storesBytes } from './map-format.ts';
 import {
   assignPartitions,
   type Members,
@@ -38,9 +40,18 @@ export const openTarget = async (
   return { ok: false, error: `no member of ${cluster} to write to: tried ${addresses.join(', ')}` };
 };
 
-export const targetOf = (members: Members, maps: readonly string[], schemas: Schemas): Target => {
+/** Never rejects. */
+export const targetOf = async (
+  members: Members,
+  maps: readonly string[],
+  schemas: Schemas,
+): Promise<Target> => {
   const nameOf = (map: number): string => maps[map] ?? '';
-  const { at, locked } = keyed(members, nameOf);
+  const { at, changeIf } = keyed(members, nameOf);
+  const [first] = members.all();
+  const keepsBytes = await Promise.all(
+    maps.map(async (name) => first !== undefined && (await storesBytes(first, name))),
+  );
   return {
     putIfAbsent: async (map, key, entry) => {
       const brought = await schemas.bring(key, entry.value);
@@ -50,38 +61,23 @@ export const targetOf = (members: Members, maps: readonly string[], schemas: Sch
         return valueIn(await send(writeOf(codec, { name: nameOf(map), key, entry, thread: 0 })));
       });
     },
-    replaceIf: async (map, key, entry, isOurs) => {
+    putIf: async (map, key, entry, condition) => {
       const brought = await schemas.bring(key, entry.value);
       if (!brought.ok) return brought;
-      return await locked(map, key, async (send) => {
-        const name = nameOf(map);
-        const there = valueIn(
-          await send(library.MapGetCodec.encodeRequest(name, dataOf(key), THREAD)),
-        );
-        if (!there.ok) return there;
-        if (there.value === null) return { ok: true, value: 'absent' };
-        if (!isOurs(there.value)) return { ok: true, value: 'other' };
-        const codec = library.MapSetWithMaxIdleCodec;
-        const written = await send(writeOf(codec, { name, key, entry, thread: THREAD }));
-        return written.ok ? { ok: true, value: 'done' } : written;
-      });
+      const write = { name: nameOf(map), key, entry, thread: THREAD };
+      return await changeIf(map, key, condition, writeOf(library.MapSetWithMaxIdleCodec, write));
     },
-    removeIf: async (map, key, isOurs) =>
-      await at(key, async (send) => {
-        const [name, data] = [nameOf(map), dataOf(key)];
-        const there = valueIn(await send(library.MapGetCodec.encodeRequest(name, data, 0)));
-        if (!there.ok) return there;
-        if (there.value === null) return { ok: true, value: 'absent' };
-        if (!isOurs(there.value)) return { ok: true, value: 'other' };
-        const codec = library.MapRemoveIfSameCodec;
-        const removed = await send(codec.encodeRequest(name, data, dataOf(there.value), 0));
-        if (!removed.ok) return removed;
-        return { ok: true, value: boolIn(removed.value) ? 'done' : 'other' };
-      }),
-    get: async (map, key) =>
-      await at(key, async (send) =>
-        valueIn(await send(library.MapGetCodec.encodeRequest(nameOf(map), dataOf(key), 0))),
-      ),
+    // `Map.RemoveIfSame` would save the lock, but in OBJECT format it calls `equals`, which session classes often lack.
+    removeIf: async (map, key, condition) => {
+      const request = library.MapDeleteCodec.encodeRequest(nameOf(map), dataOf(key), THREAD);
+      return await changeIf(map, key, condition, request);
+    },
+    evictIf: async (map, key, condition) => {
+      const request = library.MapEvictCodec.encodeRequest(nameOf(map), dataOf(key), THREAD);
+      return await changeIf(map, key, condition, request);
+    },
+    get: async (map, key) => await at(key, async (send) => await view(send, nameOf(map), key)),
+    keepsBytes: (map) => keepsBytes[map] ?? false,
     partitionCount: () => {
       const [any] = members.all();
       return any?.client.getPartitionService().getPartitionCount() ?? 0;
@@ -96,13 +92,20 @@ type Send = (request: Message) => Promise<Reading<Message>>;
 interface Keyed {
   /** Requests about one key, all over one connection. */
   readonly at: <T>(key: Bytes, work: (send: Send) => Promise<Reading<T>>) => Promise<Reading<T>>;
-  /** The same, with the entry locked against other writers. */
-  readonly locked: (
+  /** Locks the entry against other writers, reads it, and sends the change if the condition holds. */
+  readonly changeIf: (
     map: number,
     key: Bytes,
-    work: (send: Send) => Promise<Reading<Replaced>>,
-  ) => Promise<Reading<Replaced>>;
+    condition: Condition,
+    change: Message,
+  ) => Promise<Reading<Attempt>>;
 }
+
+/** Unlike `Map.Get`, this neither loads the entry from a MapStore nor restarts its idle time. */
+const view = async (send: Send, name: string, key: Bytes): Promise<Reading<Stored | null>> => {
+  const answer = await send(library.MapGetEntryViewCodec.encodeRequest(name, dataOf(key), THREAD));
+  return answer.ok ? { ok: true, value: storedIn(answer.value) } : answer;
+};
 
 const keyed = (members: Members, nameOf: (map: number) => string): Keyed => {
   let reference = 0;
@@ -116,7 +119,7 @@ const keyed = (members: Members, nameOf: (map: number) => string): Keyed => {
       async (request) => await tryAsk(member, request, { partition, deadlineMs: WRITE_MS }),
     );
   };
-  const locked: Keyed['locked'] = async (map, key, work) =>
+  const changeIf: Keyed['changeIf'] = async (map, key, condition, change) =>
     await at(key, async (send) => {
       const [name, data] = [nameOf(map), dataOf(key)];
       const own = reference;
@@ -126,11 +129,14 @@ const keyed = (members: Members, nameOf: (map: number) => string): Keyed => {
       if (!answer.ok) return answer;
       if (!boolIn(answer.value))
         return { ok: false, error: 'its entry is locked by another client' };
-      const done = await work(send);
+      const found = await view(send, name, key);
+      const isDone = found.ok && condition(found.value);
+      const changed = isDone ? await send(change) : null;
       await send(library.MapUnlockCodec.encodeRequest(name, data, THREAD, own + 1));
-      return done;
+      if (changed?.ok === false) return changed;
+      return found.ok ? { ok: true, value: { isDone, found: found.value } } : found;
     });
-  return { at, locked };
+  return { at, changeIf };
 };
 
 interface Write {

@@ -2,17 +2,18 @@
  * The requests that a courier sends, over one connection each, with keys and values as the bytes they are.
  *
  * These are parts of hazelcast-client 5.7.0 that it does not declare; what it lacks (pages of
- * keys) is written as the protocol has it. `test/versions` runs all of it against real members.
+ * keys, a map's format) is written as the protocol has it. `test/versions` runs all of it against real members.
  */
 import type { Client } from 'hazelcast-client';
 import * as fetchSchema from 'hazelcast-client/lib/codec/ClientFetchSchemaCodec.js';
 import * as getObjects from 'hazelcast-client/lib/codec/ClientGetDistributedObjectsCodec.js';
 import * as sendSchema from 'hazelcast-client/lib/codec/ClientSendSchemaCodec.js';
 import * as addEntryListener from 'hazelcast-client/lib/codec/MapAddEntryListenerCodec.js';
+import * as remove from 'hazelcast-client/lib/codec/MapDeleteCodec.js';
+import * as evict from 'hazelcast-client/lib/codec/MapEvictCodec.js';
 import * as get from 'hazelcast-client/lib/codec/MapGetCodec.js';
 import * as getEntryView from 'hazelcast-client/lib/codec/MapGetEntryViewCodec.js';
 import * as putIfAbsent from 'hazelcast-client/lib/codec/MapPutIfAbsentWithMaxIdleCodec.js';
-import * as removeIfSame from 'hazelcast-client/lib/codec/MapRemoveIfSameCodec.js';
 import * as set from 'hazelcast-client/lib/codec/MapSetWithMaxIdleCodec.js';
 import * as size from 'hazelcast-client/lib/codec/MapSizeCodec.js';
 import * as tryLock from 'hazelcast-client/lib/codec/MapTryLockCodec.js';
@@ -87,13 +88,12 @@ interface Inside {
 }
 
 interface Library {
-  readonly MapGetCodec: { encodeRequest(map: string, key: Data, thread: number): Message };
-  readonly MapGetEntryViewCodec: { encodeRequest(map: string, key: Data, thread: number): Message };
+  readonly MapGetCodec: KeyCodec;
+  readonly MapGetEntryViewCodec: KeyCodec;
   readonly MapPutIfAbsentWithMaxIdleCodec: WriteCodec;
   readonly MapSetWithMaxIdleCodec: WriteCodec;
-  readonly MapRemoveIfSameCodec: {
-    encodeRequest(map: string, key: Data, value: Data, thread: number): Message;
-  };
+  readonly MapDeleteCodec: KeyCodec;
+  readonly MapEvictCodec: KeyCodec;
   readonly MapTryLockCodec: {
     encodeRequest(...lock: [string, Data, number, number, number, number]): Message;
   };
@@ -129,6 +129,10 @@ interface Library {
   ) => Invocation;
 }
 
+interface KeyCodec {
+  encodeRequest(map: string, key: Data, thread: number): Message;
+}
+
 interface WriteCodec {
   encodeRequest(...write: [string, Data, Data, number, number, number]): Message;
 }
@@ -142,7 +146,8 @@ export const library = {
   ...get,
   ...getEntryView,
   ...putIfAbsent,
-  ...removeIfSame,
+  ...remove,
+  ...evict,
   ...set,
   ...size,
   ...tryLock,

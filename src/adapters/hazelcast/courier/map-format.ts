@@ -1,0 +1,23 @@
+/** A map's in-memory format, which hazelcast-client has no codec for: `MC.GetMapConfig` of the client protocol 2.x. */
+import { type Member, tryAsk } from './members.ts';
+import { library } from './wire.ts';
+
+const REQUEST_TYPE = 0x20_03_00;
+/** Type, correlation id and partition. */
+const INITIAL_BYTES = 16;
+/** The first field of the answer. */
+const FORMAT_AT = 13;
+/** The id of `InMemoryFormat.OBJECT`. BINARY and NATIVE both store the bytes. */
+const OBJECT = 1;
+const DEADLINE_MS = 3_000;
+
+/** Whether the map is known to store bytes. `false` also when the member refuses management requests. Never rejects. */
+export const storesBytes = async (member: Member, map: string): Promise<boolean> => {
+  const request = library.ClientMessage.createForEncode();
+  request.addFrame(library.Frame.createInitialFrame(INITIAL_BYTES));
+  request.setMessageType(REQUEST_TYPE);
+  request.setPartitionId(-1);
+  request.addFrame(new library.Frame(Buffer.from(map)));
+  const answer = await tryAsk(member, request, { partition: -1, deadlineMs: DEADLINE_MS });
+  return answer.ok && answer.value.nextFrame().content.readInt32LE(FORMAT_AT) !== OBJECT;
+};
