@@ -4,6 +4,7 @@
  * Hazelcast's default.
  */
 import type { Situation } from './acts.ts';
+import { doubtAboutCopy } from './failover/copy-problems.ts';
 import { isRestoring, reportOf } from './failover/sessions.ts';
 import type { DataLoss, Incident } from './history.ts';
 import type { GroupState } from './side.ts';
@@ -88,6 +89,8 @@ const lossByMembers = (
 const lossBySwitch = ({ observation }: Tick, failover: Failover | null): Estimate | null => {
   if (failover === null) return null;
   const report = reportOf(observation, failover);
+  const doubt = doubtAboutCopy(failover, report);
+  if (doubt !== null) return { extent: 'unknown', detail: doubt };
   const { moved = 0, unreachable = 0, passes = 0 } = report ?? {};
   const isComplete = passes > 0 && unreachable === 0 && !isRestoring(failover);
   if (isComplete && failover.begunBy === 'order') return null;

@@ -436,6 +436,8 @@ export const OperatorCommand = v.looseObject({
   by: v.string(),
   reason: v.string(),
   atMs: v.number(),
+  /** A failover may go on although the named session maps are empty and others are not. */
+  allowsEmptyMaps: v.exactOptional(v.literal(true)),
 });
 export type OperatorCommand = DataOf<typeof OperatorCommand>;
 

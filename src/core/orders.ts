@@ -113,7 +113,12 @@ const decideFleetCommand = (tick: Tick, order: OperatorCommand): Planned | null 
   if (holds.length > 0) return refused(tick, order, describeBlocks(holds));
   const isPlanned = order.kind === 'move';
   const asked = { begunBy: kind, isPlanned, isForced: !isPlanned, orderId: order.id } as const;
-  return begin(accepted(tick, order, way.path), { ...way, because: reasonOf(order) }, asked);
+  const allowed = order.allowsEmptyMaps && { allowsEmptyMaps: order.allowsEmptyMaps };
+  return begin(
+    accepted(tick, order, way.path),
+    { ...way, because: reasonOf(order) },
+    { ...asked, ...allowed },
+  );
 };
 
 /** A planned switchover needs a healthy cluster. It never falls back to a rebuild, which would lose the data. */

@@ -386,6 +386,10 @@ const inEveryPhase = {
   isForced: v.exactOptional(v.boolean()),
   /** Present in a failback after an `abort`: whether the original failover had copied every session. */
   wasCopied: v.exactOptional(v.boolean()),
+  /** The operator confirmed that the named maps may be empty while other maps are not. */
+  allowsEmptyMaps: OptionalTrue,
+  /** What was wrong with the session copy before the switch (failover/copy-problems.ts). */
+  copyProblem: v.exactOptional(v.string()),
   from: GroupColor,
   /** Equal to `from` in a rebuild. */
   to: GroupColor,
@@ -402,6 +406,8 @@ const inEveryPhase = {
       heardAtMs: Ms,
       /** The job was started at `heardAtMs` and has not reported yet. The report in its row is from an earlier run. */
       isAwaited: OptionalTrue,
+      /** Since when the job has reported no progress, and how often it was started again in that time. */
+      silence: v.exactOptional(v.looseObject({ sinceMs: Ms, retries: v.number() })),
     }),
   ),
   /** When the kill of the old group's unhealthy members was last requested; 0: never. */

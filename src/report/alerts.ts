@@ -49,6 +49,7 @@ export const alertsOf = (state: State, told: NotificationState, nowMs: number): 
     urgent: [
       ...(isLost ? [lostQuorum(state)] : []),
       ...rollback(state),
+      ...unverifiedCopy(state),
       ...lostSessions(state, told, nowMs),
     ],
     others,
@@ -126,6 +127,19 @@ const rollback = ({ failover }: State): readonly Concern[] =>
   failureOf(failover) === null
     ? []
     : [{ topic: 'rollback', key: `rollback ${failover?.fence}`, needsPerson: true }];
+
+/** Traffic was switched although the session copy has a problem. This pages even if the incident has paged before. */
+const unverifiedCopy = ({ failover, active }: State): readonly Concern[] =>
+  failover?.copyProblem !== undefined && failover.to === active
+    ? [
+        {
+          topic: 'sessions',
+          key: `copy ${failover.fence}`,
+          covers: ['sessions'],
+          needsPerson: true,
+        },
+      ]
+    : [];
 
 /** A person who was paged already reads of the loss in the closing message. */
 const lostSessions = (

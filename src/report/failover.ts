@@ -51,12 +51,13 @@ interface SessionFacts {
   readonly maps: readonly string[];
   /** `null`: the fleet replicates no sessions. */
   readonly check: Reading<ReplicationCheck> | null;
+  readonly allowsEmptyMaps?: boolean;
 }
 
 export const failoverReport = (
   look: FleetEvaluation,
   kind: FailoverReport['kind'],
-  { maps, check }: SessionFacts,
+  { maps, check, allowsEmptyMaps = false }: SessionFacts,
 ): FailoverReport => {
   const { fleet, policy, before, observation, stepped } = look;
   const { cluster } = stepped;
@@ -65,7 +66,7 @@ export const failoverReport = (
   const byItself =
     activeGroupState(diagnosed.state).loss === null ? null : chooseRecoveryPath(diagnosed, 'loss');
   const path = way.path === 'move' ? 'move' : 'rebuild';
-  const forecast = check === null ? NO_FORECAST : forecastSessions(check);
+  const forecast = check === null ? NO_FORECAST : forecastSessions(check, allowsEmptyMaps);
   // A rebuild replicates nothing, and without a readable member the loss is already known.
   const isCopying = path === 'move' && readableMembersOf(stepped.state, before.active).length > 0;
   const { expected, obstacle } = isCopying ? forecast : NO_FORECAST;

@@ -3,6 +3,7 @@
  * they hear next. One sentence a line: most of them read it on a telephone.
  */
 
+import { expectedLossOf } from '../core/failover/copy-problems.ts';
 import { type ImpactKind, impactOf } from '../core/impact.ts';
 import { failureOf, isFullyRecovered } from '../core/incident.ts';
 import { ruleName } from '../core/safety/names.ts';
@@ -278,13 +279,22 @@ const WORDS: Readonly<
       you: replaceSlow(state),
     };
   },
-  sessions: (_, { state: { incident } }) => ({
-    title: incident?.loss === undefined ? 'sessions were lost' : lossHeadline(incident.loss),
-    why: [incident?.loss?.detail ?? ''],
-    users: 'those whose session was lost are logged out',
-    quorate: 'cannot restore them',
-    you: { command: 'history', why: 'shows what happened' },
-  }),
+  sessions: (_, { state: { incident, failover } }) =>
+    failover?.copyProblem === undefined
+      ? {
+          title: incident?.loss === undefined ? 'sessions were lost' : lossHeadline(incident.loss),
+          why: [incident?.loss?.detail ?? ''],
+          users: 'those whose session was lost are logged out',
+          quorate: 'cannot restore them',
+          you: { command: 'history', why: 'shows what happened' },
+        }
+      : {
+          title: 'traffic was switched without a verified copy of the sessions',
+          why: [failover.copyProblem],
+          users: `are served by the ${failover.to} group; how many lost their session is unknown`,
+          quorate: `keeps the ${failover.from} group running if any of its members responds`,
+          you: { command: 'history', why: 'shows what happened' },
+        },
   rollback: ({ cluster }, { state: { failover } }) => ({
     title: `the ${failover?.path === 'rebuild' ? 'rebuild' : 'failover'} failed`,
     why: [failureOf(failover) ?? ''],
@@ -350,7 +360,7 @@ const WORDS: Readonly<
         ? `${verb(told, 'rebuilding', 'would rebuild')} the cluster in place`
         : `${verb(told, 'failing over', 'would fail over')} to the standby group`,
     why: [failover?.because ?? ''],
-    users: `${failover?.isPlanned === true ? 'are served' : 'requests fail until it is done'}; expected loss: ${failover?.expected}`,
+    users: `${failover?.isPlanned === true ? 'are served' : 'requests fail until it is done'}; expected loss: ${failover === null ? 'unknown' : expectedLossOf(failover)}`,
     quorate: `is ${FAILOVER_WORDS[failover?.phase ?? 'launch']}`,
   }),
   replacement: (told, { planned: { retirement } }) => ({
@@ -448,7 +458,7 @@ const responseWords = ({ atMs, nodes }: Told, { state, holds }: Message): string
   if (failover !== null) {
     const what =
       failover.path === 'move' ? `failing over to ${failover.to}` : 'rebuilding in place';
-    return `is ${what} (${FAILOVER_WORDS[failover.phase]}). Expected loss: ${failover.expected}`;
+    return `is ${what} (${FAILOVER_WORDS[failover.phase]}). Expected loss: ${expectedLossOf(failover)}`;
   }
   // When the fleet as a whole is blocked, what blocks single evictions adds nothing, unless it protects data.
   const isFleetBlocked = holds.some(({ instanceId }) => instanceId === null);

@@ -1,5 +1,6 @@
 /** Orders by people, and their results. */
 import * as v from 'valibot';
+import { expectedLossOf } from '../core/failover/copy-problems.ts';
 import {
   activeGroupState,
   type Eviction,
@@ -103,7 +104,8 @@ export const ordersOf = (fleet: string, { state, orders }: Row): OrdersReport =>
 
 const storyOf = (failover: Failover | null): FailoverStory | null => {
   if (failover === null) return null;
-  const { fence, orderId, path, phase, expected, startedAtMs } = failover;
+  const { fence, orderId, path, phase, startedAtMs } = failover;
+  const expected = expectedLossOf(failover);
   const words = FAILOVER_WORDS[phase];
   const undoneFor = reasonToUndo(failover);
   return { fence, orderId, path, phase, words, expected, undoneFor, startedAtMs };

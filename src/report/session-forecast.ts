@@ -1,4 +1,5 @@
 /** What the dry run of a failover says about sessions, from the read-only check of session replication. */
+import { EMPTY_MAPS_REMEDY } from '../core/failover/copy-problems.ts';
 import { describeWrongMapNames, type MapSize } from '../core/map-sizes.ts';
 import type { Reading } from '../core/observation.ts';
 import type { ReplicationCheck } from '../core/replication-check.ts';
@@ -20,7 +21,10 @@ export const NO_FORECAST: SessionForecast = {
   caveats: [],
 };
 
-export const forecastSessions = (check: Reading<ReplicationCheck>): SessionForecast => {
+export const forecastSessions = (
+  check: Reading<ReplicationCheck>,
+  allowsEmptyMaps = false,
+): SessionForecast => {
   if (!check.ok) {
     const expected = `unknown: session replication was not checked: ${check.error}`;
     return { ...NO_FORECAST, expected };
@@ -41,7 +45,7 @@ export const forecastSessions = (check: Reading<ReplicationCheck>): SessionForec
   }
   if (!maps.ok) return { ...known, expected: `unknown: ${maps.error}` };
   const wrongNames = describeWrongMapNames(maps.value);
-  return wrongNames === null
-    ? known
-    : { ...known, expected: `unknown, possibly every session: ${wrongNames}` };
+  if (wrongNames === null) return known;
+  const obstacle = allowsEmptyMaps ? null : `${wrongNames}. ${EMPTY_MAPS_REMEDY}`;
+  return { ...known, expected: `unknown, possibly every session: ${wrongNames}`, obstacle };
 };

@@ -65,7 +65,10 @@ export const describeFailover = (
   const why = reasonToUndo(failover) ?? because;
   const courier =
     carried?.job === fence ? `; ${describeCarried(carried)}` : describeSilence(failover, nowMs);
-  return `failover ${fence}: ${what} (${why}): ${FAILOVER_WORDS[phase]}${countOf(failover, sides[to])}${courier}`;
+  // A rollback names the problem as its reason.
+  const problem =
+    failover.copyProblem === undefined || phase === 'undo' ? '' : `; ${failover.copyProblem}`;
+  return `failover ${fence}: ${what} (${why}): ${FAILOVER_WORDS[phase]}${countOf(failover, sides[to])}${courier}${problem}`;
 };
 
 /** A cold start in a VPC takes seconds. */

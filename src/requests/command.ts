@@ -32,10 +32,12 @@ const CommandSchema = v.variant('kind', [
     reason: Reason,
   }),
   v.strictObject({
-    kind: v.picklist(['failover', 'move', 'abort', 'retire']),
+    kind: v.picklist(['failover', 'move']),
     ...every,
     reason: Reason,
+    allowEmptyMaps: v.optional(v.boolean()),
   }),
+  v.strictObject({ kind: v.picklist(['abort', 'retire']), ...every, reason: Reason }),
   v.strictObject({ kind: v.literal('notify'), ...every }),
   PauseRequest,
   ResumeRequest,
@@ -64,7 +66,9 @@ export const carryOut = async (
         const { kind, requestId: id, by, reason } = command;
         const instanceId = 'instanceId' in command ? command.instanceId : null;
         const about = kind === 'retire' ? RETIRE : { kind, instanceId };
-        const order = { id, ...about, by, reason, atMs: fleet.deps.clock.nowMs() };
+        const allows = 'allowEmptyMaps' in command && command.allowEmptyMaps === true;
+        const more = allows ? ({ allowsEmptyMaps: true } as const) : {};
+        const order = { id, ...about, ...more, by, reason, atMs: fleet.deps.clock.nowMs() };
         return (await placeOrder(fleet, order)) ?? (await decide(fleet, order, context));
       }
       case 'notify':

@@ -20,6 +20,7 @@ const QuerySchema = v.variant('kind', [
     fleet: FleetName,
     /** `move`: of a cluster that works. */
     order: v.picklist(['failover', 'move']),
+    allowEmptyMaps: v.optional(v.boolean()),
   }),
   v.strictObject({
     kind: v.picklist(['explain', 'probe']),
@@ -76,7 +77,11 @@ const answer = async (query: Query, fleet: Watchable): Promise<QueryReply> => {
       const { state } = look.stepped;
       const members = readableMembersOf(state, state.active);
       const check = (await fleet.deps.checkReplication?.(state.active, members)) ?? null;
-      const report = failoverReport(look, query.order, { maps: fleet.sessions?.maps ?? [], check });
+      const report = failoverReport(look, query.order, {
+        maps: fleet.sessions?.maps ?? [],
+        allowsEmptyMaps: query.allowEmptyMaps === true,
+        check,
+      });
       return { ok: true, kind, report };
     }
     case 'explain': {

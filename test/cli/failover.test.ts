@@ -148,6 +148,12 @@ describe('quorate failover --dry-run', () => {
 });
 
 describe('quorate failover', () => {
+  it('passes --allow-empty-maps on', async () => {
+    const asked = await startWith();
+    await quorate('failover', '--planned', '--allow-empty-maps', ...ORDER, '--yes');
+    expect(asked[0]?.event).toMatchObject({ kind: 'move', allowEmptyMaps: true });
+  });
+
   it('orders, and follows the failover until it is over', async () => {
     const asked = await startWith(
       ordersWith('accepted', STORY),

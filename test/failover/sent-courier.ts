@@ -14,11 +14,11 @@ const COPY_MS = 6_000;
 
 export const wordOf = (
   { job, isRestoring, startedAtMs, endAtMs, diedAtMs }: SentCourier,
-  { vault = 'whole', unreachable = 0 }: Pick<Story, 'vault' | 'unreachable'>,
+  { vault = 'whole', unreachable = 0, counts, courierFails = false }: Story,
   nowMs: number,
 ): ReplicationReport => {
   const untilMs = Math.min(nowMs, diedAtMs);
-  if (isRestoring && vault !== 'whole') {
+  if (courierFails || (isRestoring && vault !== 'whole')) {
     const phase = vault === 'absent' ? ('ended' as const) : ('failed' as const);
     const none = { passes: 0, lagMs: null, moved: 0, expired: 0, unreachable: 0, conflicts: 0 };
     // One word, and it is gone.
@@ -37,5 +37,6 @@ export const wordOf = (
     unreachable,
     conflicts: 0,
     detail: '',
+    ...(passes > 0 && counts),
   };
 };

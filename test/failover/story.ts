@@ -1,7 +1,11 @@
-import type { GroupColor } from '../../src/core/observation.ts';
-
 /** What is unusual about a small world of two sides. */
+import type { GroupColor, ReplicationReport } from '../../src/core/observation.ts';
+
 export interface Story {
+  /** Session replication reaches no member: each worker reports its failure and ends. */
+  readonly courierFails?: boolean;
+  /** What session replication reports from its first pass on, instead of a faultless copy. */
+  readonly counts?: Partial<ReplicationReport>;
   /** Members at the beginning; default 3. */
   readonly size?: number;
   readonly bootMs?: number;

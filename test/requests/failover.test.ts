@@ -91,6 +91,15 @@ describe('the sessions in a dry run', () => {
     expect(expected).toMatch(/^unknown.*"sessions".*"spring:session:sessions" \(30 entries\)/);
   });
 
+  it('fails for empty maps until the operator allows them', async () => {
+    const check = { ok: true, value: checkWith(0) } as const;
+    expect((await dryRunWith(check)).answer).toEqual({
+      status: 'refused',
+      detail: expect.stringContaining('--allow-empty-maps'),
+    });
+    expect((await dryRunWith(check, { allowEmptyMaps: true })).verdict).toBe('fine');
+  });
+
   it('fails when session replication cannot reach DynamoDB', async () => {
     const value = checkWith(12, { row: { ok: false, error: 'timed out' } });
     expect(await dryRunWith({ ok: true, value })).toMatchObject({
@@ -222,6 +231,14 @@ describe('an order about the whole fleet', () => {
       ]);
     },
   );
+
+  it('carries the confirmation that the named maps may be empty', async () => {
+    const set = setUpSides();
+    const record = { ...recordOf('done', 'done'), kind: 'move' as const, instanceId: null };
+    const ordering = set.order({ ...ORDER, kind: 'move', allowEmptyMaps: true });
+    await set.clock.run(Promise.all([ordering, set.decides(record, 2_000)]));
+    expect(set.fleet.store.row('api').orders).toMatchObject([{ allowsEmptyMaps: true }]);
+  });
 
   it('is refused where the same id stands for something else', async () => {
     const set = setUpSides();

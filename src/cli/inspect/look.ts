@@ -37,14 +37,17 @@ export const probe = async (
 
 /** Shows what a failover would do, and doctor's checks of it; nothing is ordered. */
 export const failover = async (
-  options: BackendOptions,
+  options: BackendOptions & { readonly allowEmptyMaps?: true },
   terminal: Terminal,
   order: FailoverReport['kind'],
 ): Promise<Exit> => {
   const { withChecks, checkedFailoverLines } = await import('./failover-checks.ts');
-  return await show(options, terminal, { kind: 'failover', order }, [
+  const { allowEmptyMaps } = options;
+  const query = { kind: 'failover', order, ...(allowEmptyMaps && { allowEmptyMaps }) } as const;
+  const flag = allowEmptyMaps ? ' --allow-empty-maps' : '';
+  return await show(options, terminal, query, [
     FailoverReport,
-    checkedFailoverLines,
+    (report, screen, flags) => checkedFailoverLines(report, screen, `${flags}${flag}`),
     async (report) => await withChecks(report, options, terminal),
   ]);
 };

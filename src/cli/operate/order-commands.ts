@@ -64,6 +64,7 @@ export const addOrders = (program: Command, { terminal, setExit, optionsOf }: Ru
   orderCommand(program, 'failover', FAILOVER)
     .option('--dry-run', 'show the steps and the expected session loss; change nothing')
     .option('--planned', 'switchover of a healthy cluster: no member is isolated')
+    .option('--allow-empty-maps', 'go on although only other maps than sessions.maps hold entries')
     .option(...REASON_UNLESS_DRY)
     .action(async ({ dryRun, planned, ...own }: Dry) => {
       const kind = planned === true ? 'move' : 'failover';

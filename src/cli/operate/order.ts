@@ -19,6 +19,8 @@ export interface OrderOptions extends BackendOptions {
   readonly requestId?: string;
   /** Do not ask the person again. */
   readonly yes?: boolean;
+  /** Of `failover`: the named session maps may be empty while others are not. */
+  readonly allowEmptyMaps?: true;
   /** Follow it until it is over. */
   readonly wait: boolean;
 }
@@ -76,7 +78,11 @@ export const order = async (
   terminal.error(`asking fleet ${fleet}${where} to ${verb}, request id ${requestId}`);
   const backend = await openBackend(options, terminal);
   try {
-    const command = commandOf(asked, { fleet, reason, by: caller(), requestId });
+    const { allowEmptyMaps } = options;
+    const command = {
+      ...commandOf(asked, { fleet, reason, by: caller(), requestId }),
+      ...(allowEmptyMaps && { allowEmptyMaps }),
+    };
     // A loop on this machine runs until the eviction is over, because no function may be there to finish it.
     const isOurs = options.local === true && options.wait;
     const untilMs = isOurs ? Number.MAX_SAFE_INTEGER : Date.now() + DECIDE_MS;

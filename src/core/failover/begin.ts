@@ -369,7 +369,7 @@ const expectedLoss = (situation: Situation, kind: 'loss' | 'order'): string => {
 export const begin = (
   tick: Tick,
   way: RecoveryPath,
-  asked: Pick<Failover, 'begunBy' | 'isPlanned' | 'isForced' | 'orderId'>,
+  asked: Pick<Failover, 'begunBy' | 'isPlanned' | 'isForced' | 'orderId' | 'allowsEmptyMaps'>,
 ): Planned => {
   const { policy, state, observation } = tick;
   const { nowMs } = observation;

@@ -177,11 +177,15 @@ export const beginFailback = (
 ): Planned => {
   const fence = state.fence + 1;
   const report = reportOf(tick.observation, failover);
+  const { copyProblem, ...kept } = failover;
   const wasCopied =
     !tick.policy.sessions ||
-    (!isRestoring(failover) && report?.unreachable === 0 && report.passes >= 1);
+    (!isRestoring(failover) &&
+      copyProblem === undefined &&
+      report?.unreachable === 0 &&
+      report.passes >= 1);
   const back: Failover = {
-    ...failover,
+    ...kept,
     fence,
     undoes: jobToUndo(failover),
     because: why,

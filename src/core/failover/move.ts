@@ -35,6 +35,11 @@ import {
 import { addPreviewRule, fatalRefusal } from './balancer-check.ts';
 import { deregisterVictims, withDeregisteredMembers } from './deregistration.ts';
 import {
+  isReplicationAbandoned,
+  reasonToStopSwitchover,
+  withCopyProblem,
+} from './copy-problems.ts';
+import {
   beginFailback,
   beginUndo,
   blocksInFailover,
@@ -70,7 +75,7 @@ export const planMove = (given: Tick, known: Failover): Planned => {
   const seen = diagnoseOtherSide(policy, before, observation);
   const state = seen === null ? before : withGroupState(before, other, seen.memory);
   const tick = { ...given, state };
-  const current = escalateOnQuorumLoss(tick, withReport(known, observation));
+  const current = withCopyProblem(tick, escalateOnQuorumLoss(tick, withReport(known, observation)));
   const { holds } = tick;
   if (holds.length > 0) {
     const { lastTickMs } = before.sides[other];
@@ -98,7 +103,7 @@ const ANNOUNCED_PHASES: readonly FailoverPhase[] = ['switch', 'undo'];
  * first phase that acts or has to wait ends the tick. All transitions are committed before any action runs.
  */
 const advancePhases = (tick: Tick, failover: Failover, seen: GroupDiagnosis | null): Planned => {
-  const needless = reasonToCancel(tick, failover);
+  const needless = reasonToCancel(tick, failover) ?? reasonToStopSwitchover(tick, failover);
   const why = needless ?? reasonAgainstNewGroup(tick, failover, seen);
   const planned =
     why === null
@@ -279,7 +284,8 @@ const afterForm = (tick: Tick): ForwardPhase => {
 
 const copy = (tick: Tick, failover: Failover): Planned => {
   const { policy } = tick;
-  if (isAllGone(tick)) return nextPhase(tick, failover, 'verify');
+  if (isAllGone(tick) || isReplicationAbandoned(tick, failover))
+    return nextPhase(tick, failover, 'verify');
   const report = reportOf(tick.observation, failover);
   if (report !== null && report.passes >= 1) return nextPhase(tick, failover, 'isolate');
   if (isLate(tick, failover, policy.copyDeadlineMs)) {
@@ -373,7 +379,8 @@ const membersToKill = (tick: Tick): readonly Diagnosis[] =>
 
 const catchUp = (tick: Tick, failover: Failover): Planned => {
   const { policy } = tick;
-  if (isAllGone(tick)) return nextPhase(tick, failover, 'verify');
+  if (isAllGone(tick) || isReplicationAbandoned(tick, failover))
+    return nextPhase(tick, failover, 'verify');
   if (hasReplicationCaughtUp(tick, failover)) return nextPhase(tick, failover, 'verify');
   if (isLate(tick, failover, policy.levelDeadlineMs)) {
     if (failover.begunBy === 'order') {
@@ -394,7 +401,12 @@ const restoreSnapshot = (tick: Tick, failover: Failover): Planned => {
   const isFailing = report?.phase === 'failed' && isLate(tick, failover, RESTORE_RETRY_MS);
   const limitMs = policy.prefer === 'data' ? policy.copyDeadlineMs : policy.levelDeadlineMs;
   const isOver = report?.phase === 'ended' || hasReplicationCaughtUp(tick, failover);
-  if (isOver || isFailing || isLate(tick, failover, limitMs)) {
+  if (
+    isOver ||
+    isFailing ||
+    isReplicationAbandoned(tick, failover) ||
+    isLate(tick, failover, limitMs)
+  ) {
     const because = `${failover.because}; ${describeRestored(report)}`;
     return nextPhase(tick, { ...failover, because }, 'verify');
   }

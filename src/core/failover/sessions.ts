@@ -34,9 +34,20 @@ export const jobToUndo = ({ changed }: Failover): number | null =>
 /** Records when the latest report arrived, by the controller's clock. */
 export const withReport = (failover: Failover, observation: Observation): Failover => {
   const report = reportOf(observation, failover);
-  return report === null || report.beat === failover.courier?.beat
-    ? failover
-    : { ...failover, courier: { beat: report.beat, heardAtMs: observation.nowMs } };
+  if (report === null || report.beat === failover.courier?.beat) return failover;
+  // A worker that only reports its failure has made no progress.
+  const silence = report.phase === 'failed' ? silenceOf(failover, 0) : null;
+  return { ...failover, courier: { beat: report.beat, heardAtMs: observation.nowMs, ...silence } };
+};
+
+/** Continues the record of a job that makes no progress; `null` before its first worker is requested. */
+const silenceOf = (
+  { courier }: Failover,
+  moreRetries: number,
+): Pick<NonNullable<Failover['courier']>, 'silence'> | null => {
+  if (courier === null) return null;
+  const { sinceMs, retries } = courier.silence ?? { sinceMs: courier.heardAtMs, retries: 0 };
+  return { silence: { sinceMs, retries: retries + moreRetries } };
 };
 
 /** The replication worker reports once a second, so a report older than this is stale. */
@@ -65,7 +76,7 @@ export const hasReplicationCaughtUp = (
   );
 };
 
-/** Replication read every partition of the old group, caught up, and ended when it was told to. */
+/** Replication read every partition of the old group, caught up, had no problem before the switch, and ended when it was told to. */
 export const isCopyVerified = (
   { policy, observation }: Pick<Situation, 'policy' | 'observation'>,
   failover: Failover,
@@ -74,6 +85,7 @@ export const isCopyVerified = (
   return (
     report?.phase === 'ended' &&
     !isRestoring(failover) &&
+    failover.copyProblem === undefined &&
     report.passes >= 1 &&
     report.unreachable === 0 &&
     report.lagMs !== null &&
@@ -104,6 +116,7 @@ export const withReplicationRequested = (
     beat: reportOf(observation, failover)?.beat ?? -1,
     heardAtMs: observation.nowMs,
     isAwaited: true,
+    ...silenceOf(failover, 1),
   },
 });
 
@@ -145,7 +158,7 @@ export const withReplicationOutcome = (
   const isRefused = outcome !== 'done' && outcome !== 'unknown';
   // No worker was started, so the next tick starts one immediately.
   if ((kind === 'carry' || kind === 'restore') && isRefused && courier !== null) {
-    return { ...failover, courier: { ...courier, heardAtMs: 0 } };
+    return { ...failover, courier: { ...courier, ...silenceOf(failover, 0), heardAtMs: 0 } };
   }
   if (kind !== 'endCarry' || outcome !== 'done') return failover;
   // The replication row now marks the job as ended, so no worker can start it any more.

@@ -63,7 +63,7 @@ export const benchOf = (): Bench => {
     restore: async () => {
       world.old.clear();
       const untilMs = clock.nowMs() + 540_000;
-      const ends = { undoes: null, from: [], to: ['i-0d'] };
+      const ends = { undoes: null, isRestoring: true, from: [], to: ['i-0d'] } as const;
       const job = { ...LIMITS, ...ends, job: 7, holder: 'restorer', untilMs };
       const parts = {
         clock,

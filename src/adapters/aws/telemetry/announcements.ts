@@ -1,5 +1,6 @@
 /** Announces that users are about to be moved to another cluster, and that they were: for client programs and support staff. */
 
+import { doubtAboutCopy } from '../../../core/failover/copy-problems.ts';
 import { isRestoring } from '../../../core/failover/sessions.ts';
 import type { ReplicationReport } from '../../../core/observation.ts';
 import type { Failover } from '../../../core/state.ts';
@@ -31,7 +32,9 @@ const detailOf = (
     fence,
     from,
     to,
-    loggedOut: loggedOutBy(word, isRestoring(failover)),
+    ...(doubtAboutCopy(failover, word) === null
+      ? { loggedOut: loggedOutBy(word, isRestoring(failover)) }
+      : { loggedOut: 'some', isUncertain: true }),
     sessions: counted(word),
   };
 };

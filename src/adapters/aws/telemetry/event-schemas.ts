@@ -85,6 +85,10 @@ const announcement = v.object({
     v.picklist(['nobody', 'some', 'everybody']),
     'of users whose session lives in the cluster; some: users whose sessions could not be read, or who logged in after the restored generation',
   ),
+  isUncertain: described(
+    v.optional(v.literal(true)),
+    'present when Quorate cannot tell who is logged out; loggedOut is then some',
+  ),
   sessions,
 });
 

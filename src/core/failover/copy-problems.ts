@@ -1,0 +1,107 @@
+/**
+ * Judges the session copy by the counts that replication reports. Before the switch no user is on the new group, so every
+ * difference there is a defect of the copy. A planned switchover is then rolled back. Any other failover continues, pages,
+ * and keeps the old group running.
+ */
+import type { Tick } from '../acts.ts';
+import { describeWrongMapNames } from '../map-sizes.ts';
+import type { ReplicationReport } from '../observation.ts';
+import { seconds } from '../seconds.ts';
+import { type Failover, type FailoverPhase, PREPARING_PHASES } from '../state.ts';
+import { isReplicationRequested, isRestoring, reportOf } from './sessions.ts';
+
+const JUDGED_PHASES: readonly FailoverPhase[] = PREPARING_PHASES;
+
+/** How long users wait for a worker that does not report. A cold start in a VPC takes a few seconds. */
+const SILENCE_LIMIT_MS = 30_000;
+/** A worker that is requested again gets this long to report, since the first request may never have been sent. */
+const RETRY_PATIENCE_MS = 10_000;
+/** Bounds the size of the row; map names can be long. */
+const PROBLEM_LENGTH_MAX = 500;
+
+const SILENT = `session replication made no progress for ${seconds(SILENCE_LIMIT_MS)}`;
+const NO_REPORT = `${SILENT}: it does not report. Check that its subnets have a gateway endpoint for DynamoDB`;
+
+/** Requests are failing, and the worker has not reported progress although it was started again. `prefer: data` waits on. */
+export const isReplicationAbandoned = (
+  { policy, observation: { nowMs } }: Tick,
+  { begunBy, courier }: Failover,
+): boolean => {
+  if (begunBy !== 'loss' || policy.prefer === 'data' || courier?.silence === undefined)
+    return false;
+  const { sinceMs, retries } = courier.silence;
+  const wasRetried =
+    retries > 1 || (retries === 1 && nowMs - courier.heardAtMs >= RETRY_PATIENCE_MS);
+  return wasRetried && nowMs - sinceMs >= SILENCE_LIMIT_MS;
+};
+
+/** Records what is wrong with the copy. The record is frozen at the switch, because users then change the new group. */
+export const withCopyProblem = (tick: Tick, failover: Failover): Failover => {
+  if (!JUDGED_PHASES.includes(failover.phase)) return failover;
+  const problem = copyProblemOf(tick, failover);
+  const { copyProblem: _before, ...rest } = failover;
+  return problem === null ? rest : { ...rest, copyProblem: problem.slice(0, PROBLEM_LENGTH_MAX) };
+};
+
+const copyProblemOf = (tick: Tick, failover: Failover): string | null => {
+  const report = reportOf(tick.observation, failover);
+  if (isReplicationAbandoned(tick, failover)) {
+    return report?.phase === 'failed' ? `${SILENT}: ${report.detail}` : NO_REPORT;
+  }
+  if (report === null) return failover.copyProblem ?? null;
+  // A restored snapshot never counts as a verified copy, and is reported in its own way.
+  if (isRestoring(failover)) return null;
+  const isEmptyExpected = failover.allowsEmptyMaps === true || failover.undoes !== null;
+  return describeDifferences(report) ?? (isEmptyExpected ? null : describeEmptyCopy(report));
+};
+
+const describeDifferences = ({ conflicts, readBack }: ReplicationReport): string | null => {
+  const { equal = 0, different = 0, missing = 0 } = readBack ?? {};
+  const wrong = different + missing;
+  const counts = [
+    ...(wrong > 0 ? [`${wrong} of ${equal + wrong} read back are different or missing`] : []),
+    ...(conflicts > 0 ? [`${conflicts} could not be updated (conflicts)`] : []),
+  ];
+  return counts.length === 0
+    ? null
+    : `sessions in the new group differ from the old group's: ${counts.join(', ')}`;
+};
+
+/** Says that a complete pass found nothing, unless the cluster is known to hold no entries at all. */
+const describeEmptyCopy = (report: ReplicationReport): string | null => {
+  const { passes, moved, expired, conflicts, unreachable, maps } = report;
+  if (passes === 0 || moved + expired + conflicts + unreachable > 0) return null;
+  const why =
+    maps === undefined ? "the cluster's maps could not be listed" : describeWrongMapNames(maps);
+  return why === null ? null : `no session was copied: ${why}`;
+};
+
+export const EMPTY_MAPS_REMEDY =
+  'Correct sessions.maps and deploy, or repeat the command with --allow-empty-maps';
+
+/** Why a planned switchover must be rolled back; `null` if its copy has no known problem. */
+export const reasonToStopSwitchover = (tick: Tick, failover: Failover): string | null => {
+  const { isPlanned, phase, copyProblem } = failover;
+  if (!isPlanned || copyProblem === undefined || !JUDGED_PHASES.includes(phase)) return null;
+  const report = reportOf(tick.observation, failover);
+  const isEmpty = report !== null && describeEmptyCopy(report) !== null;
+  return `${copyProblem}. ${isEmpty ? EMPTY_MAPS_REMEDY : DIFFERENCES_REMEDY}`;
+};
+
+const DIFFERENCES_REMEDY =
+  'Check whether the standby evicts, expires or changes sessions by itself, then try again';
+
+/** Why the counts cannot tell which users keep their session; `null` if they can. */
+export const doubtAboutCopy = (
+  failover: Failover,
+  report: ReplicationReport | null,
+): string | null => {
+  if (failover.copyProblem !== undefined) return failover.copyProblem;
+  if (report === null)
+    return isReplicationRequested(failover) ? 'session replication has not reported' : null;
+  return failover.undoes === null && !isRestoring(failover) ? describeEmptyCopy(report) : null;
+};
+
+/** The expected session loss, for messages. What was counted replaces what was planned. */
+export const expectedLossOf = ({ expected, copyProblem }: Failover): string =>
+  copyProblem === undefined ? expected : `unknown: ${copyProblem}`;
