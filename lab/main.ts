@@ -73,9 +73,11 @@ const main = async (): Promise<number> => {
     console.error(unknownScenario(options.scenario));
     return 2;
   }
-  const playable = names.filter((name) => refusalOf(name, options.controller) === null);
+  const playable = names.filter(
+    (name) => refusalOf(name, options.controller, options.app) === null,
+  );
   for (const name of names) {
-    const refusal = refusalOf(name, options.controller);
+    const refusal = refusalOf(name, options.controller, options.app);
     if (refusal !== null) console.error(refusal);
   }
   if (playable.length === 0 || !canRehearse()) return 2;

@@ -1,5 +1,6 @@
 /** The command line of the lab, and what it means for each run. */
 import { Command, InvalidArgumentError, Option } from 'commander';
+import { APP_NAMES, type AppName, SESSION_FORMATS, type SessionFormat } from './apps.ts';
 import { CONTROLLERS, type Controller } from './controllers.ts';
 import { PLAN } from './parts.ts';
 import type { RunOptions } from './rehearse.ts';
@@ -11,6 +12,8 @@ export interface LabOptions {
   readonly scenario: string;
   readonly controller: Controller;
   readonly profile: 'careful' | 'balanced' | 'eager';
+  readonly app?: AppName;
+  readonly sessionFormat?: SessionFormat;
   readonly runs: number;
   /** The scenario's own, or the incident's, when absent. */
   readonly heartbeat?: number;
@@ -60,6 +63,18 @@ export const readLabOptions = (argv: readonly string[]): LabOptions => {
         .choices(['careful', 'balanced', 'eager'])
         .default('balanced'),
     )
+    .addOption(
+      new Option(
+        '--app <app>',
+        'a plain API server (default), or Spring Boot with a form login',
+      ).choices(APP_NAMES),
+    )
+    .addOption(
+      new Option(
+        '--session-format <format>',
+        "the session map's in-memory-format (default: BINARY)",
+      ).choices(SESSION_FORMATS),
+    )
     .option('--runs <n>', 'number of runs', count, 1)
     .option(
       '--heartbeat <s>',
@@ -108,6 +123,8 @@ export const runOptionsOf = (
   ),
   ssmDelayMs: options.ssmDelay,
   hasElbChecks: options.elb === true,
+  ...(options.app && { app: options.app }),
+  ...(options.sessionFormat && { sessionFormat: options.sessionFormat }),
   ...(options.restOff && { isRestOff: true }),
   ...(options.tuned && { isTuned: true }),
   seed: options.seed + run,
@@ -117,8 +134,11 @@ export const runOptionsOf = (
 const usualCapS = (name: string, controller: Controller): number =>
   Math.max(OFF_CAP_S[controller], findScenario(name)?.offCapS ?? 0);
 
-/** Why a scenario cannot be played with this controller, in words; `null` when it can. */
-export const refusalOf = (name: string, controller: Controller): string | null =>
-  controller === 'aws-only-deep' && lineOf(name) === '2.6'
+/** Why a scenario cannot be played with this controller and application, in words; `null` when it can. */
+export const refusalOf = (name: string, controller: Controller, app?: AppName): string | null => {
+  if (lineOf(name) !== '2.6') return null;
+  if (app === 'spring') return `${name}: Spring Session does not run on Hazelcast 2.6`;
+  return controller === 'aws-only-deep'
     ? `${name}: Hazelcast 2.6 has no health endpoint for a load balancer to check`
     : null;
+};

@@ -3,7 +3,8 @@ import { hash } from 'node:crypto';
 import { copyFile, mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { build } from 'esbuild';
-import { parseDocument } from 'yaml';
+import { type Document, parseDocument } from 'yaml';
+import { type AppName, SPRING } from './apps.ts';
 import { STANDBY } from './cloud/world/world.ts';
 import { run } from './command.ts';
 import type { Controller } from './controllers.ts';
@@ -11,7 +12,7 @@ import { LINES, type Line } from './lines.ts';
 import type { ScenarioResult } from './measure/result.ts';
 import { PLAN } from './parts.ts';
 import { PATHS, TEMPLATE } from './paths.ts';
-import { prepare } from './prepare.ts';
+import { prepare, prepareProject, SPRING_PROJECT } from './prepare.ts';
 
 const BUILD_DEADLINE_MS = 180_000;
 
@@ -19,6 +20,8 @@ export interface Wanted {
   readonly controller: Controller;
   readonly profile: ScenarioResult['profile'];
   readonly line: Line;
+  /** The plain API server when absent. */
+  readonly app?: AppName;
   /** Whether the fleet may move to a second group. */
   readonly hasStandby: boolean;
   /** What the fleets file says counts for more; absent: nothing, so that users get the default. */
@@ -45,6 +48,7 @@ export const createPackages = (): Packages => {
   return {
     for: async (wanted) => {
       await prepare([wanted.line]);
+      if (wanted.app === 'spring') await prepareProject(SPRING_PROJECT);
       const { controller } = wanted;
       const key = controller === 'on' ? nameOf(wanted) : controller;
       const folder = made.get(key) ?? make(wanted);
@@ -66,7 +70,8 @@ const nameOf = (wanted: Omit<Wanted, 'controller'>): string => {
   const stall = wanted.stallFailoverS ?? [];
   const { fleetFields } = wanted;
   const own = fleetFields ? hash('sha256', JSON.stringify(fleetFields)).slice(0, 8) : [];
-  return [profile, line, ...moved, prefer ?? [], restraint ?? [], pager, stall, own]
+  const app = wanted.app === 'spring' ? 'spring' : [];
+  return [profile, line, app, ...moved, prefer ?? [], restraint ?? [], pager, stall, own]
     .flat()
     .join('-');
 };
@@ -93,6 +98,7 @@ export const packageQuorate = async (wanted: Omit<Wanted, 'controller'>): Promis
 export const fleetsFor = async ({
   profile,
   line,
+  app,
   hasStandby,
   prefer,
   hasVault = false,
@@ -110,6 +116,7 @@ export const fleetsFor = async ({
   for (const [name, value] of Object.entries({ ...(hasStandby && MOVING), ...fleetFields })) {
     document.setIn(['fleets', 'api', name], document.createNode(value));
   }
+  if (app === 'spring') describeSpring(document, hasStandby);
   if (hasVault) {
     document.setIn(['fleets', 'api', 'sessions', 'vault'], document.createNode(PLAN.vault));
   }
@@ -118,6 +125,16 @@ export const fleetsFor = async ({
   }
   if (hasPager) document.setIn(['deploy', 'pagerduty'], 'lab/pagerduty');
   return document.toString();
+};
+
+const describeSpring = (document: Document, hasStandby: boolean): void => {
+  const set = (path: readonly string[], value: unknown): void =>
+    document.setIn(['fleets', 'api', ...path], document.createNode(value));
+  set(['application'], SPRING.health);
+  set(['memory'], SPRING.metrics);
+  if (!hasStandby) return;
+  set(['sessions', 'maps'], [SPRING.sessionMap]);
+  set(['routing', 'verify'], { path: SPRING.publicPath });
 };
 
 /** The map is that of lab/member. */

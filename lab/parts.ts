@@ -37,6 +37,8 @@ export const PLAN = {
   /** The API servers' admin port: there they tell their member's list, also when its REST API is off (lab/member, AdminPort.java). */
   adminPort: 9091,
   applicationPort: 8080,
+  /** Actuator's port, in the Spring application. */
+  managementPort: 8081,
   /** Where a fleet keeps generations of its sessions, and the key that they are encrypted with. */
   vault: {
     bucket: 'lab-vault',

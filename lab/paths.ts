@@ -12,6 +12,8 @@ export const PATHS = {
   cli: join(dirname(LAB), 'bin/quorate.js'),
   /** The API server on a line of Hazelcast: `member.jar` and `lib/`. */
   member: (line: Line): string => join(WORK, `member-${line}`),
+  /** The Spring Boot application, in the same layout. */
+  spring: join(WORK, 'spring'),
   /** Python with moto. */
   venv: join(WORK, 'venv'),
   logs: join(WORK, 'logs'),

@@ -35,10 +35,42 @@ export const prepare = async (
   lines: readonly Line[] = [NEWEST],
   say: Say = console.log,
 ): Promise<void> => {
+  await exclusively(async () => {
+    await Promise.all([makeMembers(lines, say), makeIfChanged(ENVIRONMENT, say)]);
+  });
+};
+
+export interface MavenProject {
+  /** The folder with `pom.xml`. */
+  readonly source: string;
+  /** Where `member.jar` and `lib/` go. */
+  readonly folder: string;
+  /** What is built, for people. */
+  readonly title: string;
+  /** Folders of Java sources outside the project's own `src/main`. */
+  readonly shared?: readonly string[];
+  readonly properties?: readonly string[];
+}
+
+/** Builds a project unless its sources are unchanged. @throws Error with Maven's own words */
+export const prepareProject = async (
+  project: MavenProject,
+  say: Say = console.log,
+): Promise<void> => await exclusively(async () => await makeIfChanged(await partOf(project), say));
+
+export const SPRING_PROJECT: MavenProject = {
+  source: join(PATHS.lab, 'spring'),
+  folder: PATHS.spring,
+  title: 'the Spring Boot application',
+  shared: [join(MEMBER_SOURCE, 'src/main'), join(MEMBER_SOURCE, `src/line-${NEWEST}`)],
+  properties: [`-Dhazelcast.version=${LINES[NEWEST].version}`],
+};
+
+const exclusively = async (work: () => Promise<void>): Promise<void> => {
   await mkdir(PATHS.work, { recursive: true });
   const unlock = await lock(join(PATHS.work, 'prepare.lock'));
   try {
-    await Promise.all([makeMembers(lines, say), makeIfChanged(ENVIRONMENT, say)]);
+    await work();
   } finally {
     unlock();
   }
@@ -46,19 +78,27 @@ export const prepare = async (
 
 /** One after the other: they share Maven's folder of downloads. */
 const makeMembers = async (lines: readonly Line[], say: Say): Promise<void> => {
-  for (const line of lines) await makeIfChanged(await memberOf(line), say);
+  for (const line of lines) await makeIfChanged(await partOf(memberOf(line)), say);
 };
 
-const memberOf = async (line: Line): Promise<Part> => ({
+const memberOf = (line: Line): MavenProject => ({
+  source: MEMBER_SOURCE,
   folder: PATHS.member(line),
-  sources: [
-    join(MEMBER_SOURCE, 'pom.xml'),
-    ...(await filesBelow(join(MEMBER_SOURCE, 'src/main'))),
-    ...(await filesBelow(join(MEMBER_SOURCE, `src/line-${line}`))),
-  ],
-  announcement: `building the API server with Hazelcast ${LINES[line].version} (Maven)`,
-  make: async (signal) => await makeMember(line, signal),
+  title: `the API server with Hazelcast ${LINES[line].version}`,
+  shared: [join(MEMBER_SOURCE, `src/line-${line}`)],
+  properties: [`-Dlab.line=${line}`, `-Dhazelcast.version=${LINES[line].version}`],
 });
+
+const partOf = async (project: MavenProject): Promise<Part> => {
+  const { source, folder, title, shared = [] } = project;
+  const files = await Promise.all([join(source, 'src/main'), ...shared].map(filesBelow));
+  return {
+    folder,
+    sources: [join(source, 'pom.xml'), ...files.flat()],
+    announcement: `building ${title} (Maven)`,
+    make: async (signal) => await runMaven(project, signal),
+  };
+};
 
 const filesBelow = async (folder: string): Promise<readonly string[]> => {
   const entries = await readdir(folder, { recursive: true, withFileTypes: true });
@@ -86,19 +126,14 @@ const stampOf = async (files: readonly string[]): Promise<string> => {
   return hash.digest('hex');
 };
 
-const makeMember = async (line: Line, signal: AbortSignal): Promise<void> => {
+const runMaven = async (
+  { source, folder, properties = [] }: MavenProject,
+  signal: AbortSignal,
+): Promise<void> => {
   const jdk = findJdk();
   const environment = { ...ownEnvironment(), ...(jdk && { JAVA_HOME: jdk.home }) };
-  const options = { cwd: MEMBER_SOURCE, environment, signal };
-  const goals = [
-    '-B',
-    '-q',
-    '-ntp',
-    'package',
-    `-Dlab.output=${PATHS.member(line)}`,
-    `-Dlab.line=${line}`,
-    `-Dhazelcast.version=${LINES[line].version}`,
-  ];
+  const options = { cwd: source, environment, signal };
+  const goals = ['-B', '-q', '-ntp', 'package', `-Dlab.output=${folder}`, ...properties];
   // What an earlier build downloaded is enough for a change of the sources.
   const offline = await run('mvn', ['-o', ...goals], options);
   if (offline.exitCode === 0) return;

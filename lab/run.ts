@@ -1,4 +1,5 @@
 /** One run of a scenario: what is asked for, what it hears while it lasts, what became of it. */
+import type { AppName, SessionFormat } from './apps.ts';
 import type { Call } from './clients/call.ts';
 import type { Pace } from './cloud/pace.ts';
 import type { Controller } from './controllers.ts';
@@ -21,6 +22,10 @@ export interface PlayOptions {
   readonly isTuned?: boolean;
   /** The story tells only turning points. */
   readonly isBrief?: boolean;
+  /** The plain API server when absent. */
+  readonly app?: AppName;
+  /** BINARY when absent. */
+  readonly sessionFormat?: SessionFormat;
   readonly seed: number;
   /** How long a run without Quorate is watched after the fault. */
   readonly offCapMs: number;

@@ -1,4 +1,5 @@
 /** Users of the fleet, as real HTTP clients in a process of their own: the parent's side. */
+import type { AppName } from '../apps.ts';
 import { startChild } from '../child.ts';
 import { NAMESPACES, PLAN } from '../parts.ts';
 import type { Call, Census } from './call.ts';
@@ -20,6 +21,8 @@ export interface ClientsOptions {
   /** Calls a second of all users together; 60 when not said. */
   readonly perSecond?: number;
   readonly mix?: Mix;
+  /** Decides how users log in; `plain` when not said. */
+  readonly app?: AppName;
   /** A call fails after this time; 2 s when not said, as the results' definition says. */
   readonly timeoutMs?: number;
   /** Users who are logged out rest before they try again (back-off.ts); `false` when not said. */
@@ -56,12 +59,12 @@ export const startClients = async (options: ClientsOptions): Promise<Clients> =>
   const loggedIn = Promise.withResolvers<number>();
   const census = Promise.withResolvers<Census>();
   const { users = 60, perSecond = 60, mix = DEFAULT_MIX, timeoutMs = 2_000 } = options;
-  const { backsOff = false } = options;
+  const { backsOff = false, app = 'plain' } = options;
   const { namespace, to, seed, onCalls } = options;
   const child = await startChild<ClientsProtocol>({
     namespace,
     script: new URL('./process.ts', import.meta.url),
-    argument: { to, users, perSecond, mix, timeoutMs, seed, backsOff },
+    argument: { to, users, perSecond, mix, timeoutMs, seed, backsOff, app },
     onMessage: (message) => {
       if ('calls' in message) onCalls(message.calls);
       else if ('loggedIn' in message) loggedIn.resolve(message.loggedIn);

@@ -17,6 +17,7 @@ export interface CallRequest {
   readonly path: string;
   readonly jar: Jar;
   readonly body?: string;
+  readonly headers?: Readonly<Record<string, string>>;
   readonly timeoutMs: number;
 }
 
@@ -26,6 +27,9 @@ export interface CallAnswer {
   readonly servedBy: string | null;
   /** How long the server asks to be left alone, in ms; 0 when it does not say. */
   readonly retryAfterMs: number;
+  /** Where a redirect leads; empty if the answer is none. */
+  readonly location: string;
+  readonly text: string;
 }
 
 const keepCookies = (jar: Jar, setCookie: readonly string[] | undefined): void => {
@@ -58,13 +62,16 @@ export const call = (what: CallRequest): Promise<CallAnswer> =>
         'user-agent': 'Mozilla/5.0',
         cookie: [...kept, LOGIN_COOKIE].join('; '),
         ...(what.body === undefined ? {} : { 'content-type': 'text/plain' }),
+        ...what.headers,
       },
     });
     let servedBy: string | null = null;
     let retryAfterMs = 0;
+    let location = '';
+    let text = '';
     const end = (result: number | string): void => {
       clearTimeout(timer);
-      resolve({ result, servedBy, retryAfterMs });
+      resolve({ result, servedBy, retryAfterMs, location, text });
     };
     const timer = setTimeout(() => {
       end('timeout');
@@ -75,10 +82,13 @@ export const call = (what: CallRequest): Promise<CallAnswer> =>
     outgoing.on('response', (response) => {
       servedBy = [response.headers['x-served-by']].flat()[0] ?? null;
       retryAfterMs = retryAfterOf(response.headers['retry-after']);
+      location = response.headers.location ?? '';
       keepCookies(what.jar, response.headers['set-cookie']);
       response.on('error', fail);
       response.on('end', () => end(response.statusCode ?? 'no status'));
-      response.resume();
+      response.setEncoding('utf8').on('data', (part: string) => {
+        text += part;
+      });
     });
     outgoing.end(what.body);
   });

@@ -1,4 +1,5 @@
 /** What the clients' two processes tell each other. */
+import type { AppName } from '../apps.ts';
 import type { Call, Census } from './call.ts';
 import type { Endpoint } from './http.ts';
 import type { Mix } from './load.ts';
@@ -11,6 +12,7 @@ export interface ClientsArgument {
   readonly timeoutMs: number;
   readonly seed: number;
   readonly backsOff: boolean;
+  readonly app: AppName;
 }
 
 export interface ClientsProtocol {

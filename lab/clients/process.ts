@@ -6,6 +6,7 @@ import type { Call, Census } from './call.ts';
 import { type Load, startLoad } from './load.ts';
 import type { ClientsProtocol } from './messages.ts';
 import { randomFrom } from './random.ts';
+import { SITES } from './sites.ts';
 import { User } from './user.ts';
 
 const FLUSH_EVERY_MS = 200;
@@ -19,13 +20,14 @@ const parent = followParent<ClientsProtocol>((message) => {
   if (message.order === 'begin') load = startLoad(users, perSecond, mix, randomFrom(seed));
   if (message.order === 'finish') void finish(message.patienceMs);
 });
-const { perSecond, mix, seed, to, timeoutMs } = parent.argument;
+const { perSecond, mix, seed, to, timeoutMs, app } = parent.argument;
 const backOffOf = (user: number): BackOff | null =>
   parent.argument.backsOff ? createBackOff(randomFrom(seed + user)) : null;
 const record = (call: Call): void => void pending.push(call);
 const users = Array.from(
   { length: parent.argument.users },
-  (_, user) => new User({ user, to, timeoutMs, record, backOff: backOffOf(user) }),
+  (_, user) =>
+    new User({ user, to, site: SITES[app], timeoutMs, record, backOff: backOffOf(user) }),
 );
 
 const flush = (): void => {

@@ -3,21 +3,15 @@ import { Agent } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { BackOff } from './back-off.ts';
 import type { Call, CallKind, Session, SessionEnd } from './call.ts';
-import { type CallAnswer, type CallRequest, call, type Endpoint, type Jar } from './http.ts';
+import { type CallAnswer, call, type Endpoint, type Jar } from './http.ts';
+import { SESSION_COOKIE, type Site } from './sites.ts';
 
 const RETRY_AFTER_MS = 100;
-const SESSION_COOKIE = 'session';
-const HTTP: Record<CallKind, Pick<CallRequest, 'method' | 'path'>> = {
-  login: { method: 'POST', path: '/login' },
-  read: { method: 'GET', path: '/session' },
-  write: { method: 'PUT', path: '/session' },
-  logout: { method: 'POST', path: '/logout' },
-  readAfterLogout: { method: 'GET', path: '/session' },
-};
 
 export interface UserOptions {
   readonly user: number;
   readonly to: Endpoint;
+  readonly site: Site;
   readonly timeoutMs: number;
   readonly record: (call: Call) => void;
   /** Rests after a log-out that it did not ask for, and after a log-in that failed, before it tries again. */
@@ -170,18 +164,14 @@ export class User {
     body?: string,
     timeoutMs = this.#options.timeoutMs,
   ): Promise<CallAnswer> {
-    const { user, to } = this.#options;
+    const { user, to, site } = this.#options;
     const startMs = Date.now();
     const beganMs = performance.now();
     this.#inFlight += 1;
-    const answer = await call({
-      ...HTTP[kind],
-      ...(body === undefined ? {} : { body }),
-      to,
-      agent: this.#agent,
-      jar,
-      timeoutMs,
-    });
+    const answer = await site(
+      { kind, jar, ...(body !== undefined && { body }) },
+      async (request) => await call({ ...request, to, agent: this.#agent, timeoutMs }),
+    );
     this.#inFlight -= 1;
     const { result, servedBy } = answer;
     const rightAnswer = isOk(result) || (kind === 'readAfterLogout' && result === 401);

@@ -3,7 +3,6 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { mkdir, open, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { run } from '../command.ts';
-import type { Line } from '../lines.ts';
 import type { HostSpec, ScriptResult } from '../parts.ts';
 import { PATHS } from '../paths.ts';
 import { listFor } from './discovery.ts';
@@ -27,7 +26,8 @@ export interface UnitSettings {
 export interface BootOptions {
   readonly unit: UnitSettings;
   /** Of Hazelcast, whose member the host runs. */
-  readonly line: Line;
+  /** The folder with `member.jar` and `lib/`. */
+  readonly application: string;
   /** The JDK that the host has. */
   readonly javaHome: string;
   /** Folder with the list of running instances (see hypervisor.ts). */
@@ -131,7 +131,7 @@ const spawnInit = async (
       env: {
         PATH: path,
         HOST_DIR: folder,
-        MEMBER_DIR: PATHS.member(options.line),
+        MEMBER_DIR: options.application,
         BIN_DIR: BIN,
         DISCOVERY_DIR: options.discovery,
         UNIT_DIR: options.unit.unitDirectory,

@@ -1,9 +1,11 @@
 /** Turns instances into hosts: what EC2 does below the API. */
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { AppName } from '../apps.ts';
 import { type Line, NEWEST } from '../lines.ts';
 import type { Network } from '../network.ts';
 import { type HostSpec, type Hypervisor, PLAN, type ScriptResult } from '../parts.ts';
+import { PATHS } from '../paths.ts';
 import { createDiscovery, DISCOVERY } from './discovery.ts';
 import { bootHost, type Host, type UnitSettings } from './host.ts';
 import { readUserData } from './user-data.ts';
@@ -12,6 +14,8 @@ export interface HypervisorOptions {
   readonly network: Network;
   /** Of Hazelcast; the newest when not said. */
   readonly line?: Line;
+  /** The plain API server when absent. */
+  readonly app?: AppName;
   /** Home of the JDK that hosts have. */
   readonly javaHome: string;
   /** Folder for the logs of this run, one file an instance. */
@@ -65,7 +69,7 @@ export const createHypervisor = (options: HypervisorOptions): LabHypervisor => {
     await options.network.addHost({ name: spec.instanceId, ...spec });
     instance.host = await bootHost(spec, {
       unit: { ...UNIT, ...options.unit?.(spec) },
-      line: options.line ?? NEWEST,
+      application: options.app === 'spring' ? PATHS.spring : PATHS.member(options.line ?? NEWEST),
       javaHome: options.javaHome,
       discovery: DISCOVERY,
       environment: { ...options.environment?.(spec), ...readUserData(spec.userData ?? '') },

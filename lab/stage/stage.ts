@@ -3,6 +3,7 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import * as v from 'valibot';
+import { type AppName, type SessionFormat, SPRING } from '../apps.ts';
 import { LAB_BALANCER, startBalancer } from '../balancer/balancer.ts';
 import type { Call } from '../clients/call.ts';
 import {
@@ -46,6 +47,10 @@ export interface StageOptions {
   readonly isRestOff?: boolean;
   /** Members and their units have the settings of tuning.ts. */
   readonly isTuned?: boolean;
+  /** The plain API server when absent. */
+  readonly app?: AppName;
+  /** BINARY when absent. */
+  readonly sessionFormat?: SessionFormat;
   readonly seed: number;
   /** Logs of this run. */
   readonly logs: string;
@@ -100,11 +105,14 @@ export const openStage = async (options: StageOptions): Promise<Stage> => {
   const hypervisor = createHypervisor({
     network,
     ...(options.line && { line: options.line }),
+    ...(options.app && { app: options.app }),
     javaHome: jdk.home,
     logs: options.logs,
     environment: () => ({
       MAX_NO_HEARTBEAT_SECONDS: String(options.heartbeatS),
       ...(options.javaOptions !== undefined && { JAVA_OPTS: options.javaOptions }),
+      ...(options.app === 'spring' && SPRING.environment),
+      ...(options.sessionFormat && { SESSION_FORMAT: options.sessionFormat }),
       ...(options.isRestOff && { REST_API: 'off' }),
       ...(options.isTuned && { TUNING_OPTS: TUNING.javaOptions }),
     }),
@@ -126,6 +134,7 @@ export const openStage = async (options: StageOptions): Promise<Stage> => {
   const { size, standby, drainS, hasVault = false, hasElbChecks = false } = options;
   const world = await createWorld(region.clients, {
     size,
+    ...(options.app === 'spring' && { healthCheck: SPRING.health }),
     ...(hasElbChecks && ELB_CHECKS),
     ...WATCHES[options.controller].world,
     ...(standby && { standby }),
@@ -141,6 +150,7 @@ export const openStage = async (options: StageOptions): Promise<Stage> => {
   const clients = await startClients({
     ...LAB_CLIENTS,
     ...options.load,
+    ...(options.app && { app: options.app }),
     ...(options.backsOff && { backsOff: true }),
     onCalls: options.onCalls,
     seed: options.seed,

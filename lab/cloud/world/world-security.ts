@@ -29,18 +29,20 @@ export const createSecurityGroups = async (
   const letIn = async (GroupId: string, IpPermissions: IpPermission[]): Promise<void> => {
     await ec2.send(new AuthorizeSecurityGroupIngressCommand({ GroupId, IpPermissions }));
   };
+  // The probers may ask whatever the load balancer checks.
+  const probed = new Set([PLAN.memberPort, PLAN.applicationPort, ...checked]);
   await letIn(nodes, [
     ...tcp(nodes, PLAN.memberPort),
     ...tcp(balancer, PLAN.applicationPort, PLAN.adminPort, ...checked),
   ]);
   if (isUnprepared) return { nodes, balancer, observers };
-  await letIn(nodes, tcp(observers, PLAN.memberPort, PLAN.applicationPort));
+  await letIn(nodes, tcp(observers, ...probed));
   await letIn(balancer, tcp(observers, 80));
   // A new group may leave to everywhere.
   const all = { GroupId: observers, IpPermissions: [EVERYTHING] };
   await ec2.send(new RevokeSecurityGroupEgressCommand(all));
   const out = [
-    ...tcp(nodes, PLAN.memberPort, PLAN.applicationPort),
+    ...tcp(nodes, ...probed),
     ...tcp(balancer, 80),
     await toService({ ec2 }, 'dynamodb'),
     await toService({ ec2 }, 's3'),

@@ -30,7 +30,12 @@ export const releaseNamed = (cluster: string): Release => {
   };
 };
 
-export const sideOf = ({ members }: Cluster, cluster: string): Side => ({
+/** A cluster, or an application with an embedded member. */
+export interface Addressed {
+  readonly members: readonly { readonly address: string }[];
+}
+
+export const sideOf = ({ members }: Addressed, cluster: string): Side => ({
   cluster,
   port: PORT,
   addresses: members.map(({ address }) => address),
@@ -75,7 +80,7 @@ export interface Running {
 }
 
 export const startCourier = (
-  { old, fresh }: Sides,
+  { old, fresh }: Readonly<Record<'old' | 'fresh', Addressed>>,
   job: number,
   maps: readonly string[],
   connect?: CourierParts['connect'],

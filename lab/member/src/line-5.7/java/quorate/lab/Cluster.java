@@ -2,6 +2,7 @@ package quorate.lab;
 
 import com.hazelcast.config.Config;
 import com.hazelcast.config.DiscoveryStrategyConfig;
+import com.hazelcast.config.InMemoryFormat;
 import com.hazelcast.config.JoinConfig;
 import com.hazelcast.config.ListenerConfig;
 import com.hazelcast.config.NetworkConfig;
@@ -12,7 +13,10 @@ import com.hazelcast.core.LifecycleListener;
 /** The configuration of the embedded member: defaults, except where a line says why. */
 final class Cluster {
   static final int PORT = 5701;
-  static final String SESSIONS = "sessions";
+  /** Names the session map of an application that has its own. */
+  static final String SESSIONS_PROPERTY = "lab.sessions";
+
+  static final String SESSIONS = System.getProperty(SESSIONS_PROPERTY, "sessions");
   private static final int SESSION_TTL_SECONDS = 30 * 60;
 
   private Cluster() {}
@@ -28,6 +32,7 @@ final class Cluster {
     config.getJetConfig().setEnabled(false);
     config.getMetricsConfig().setEnabled(false);
     config.getMapConfig(SESSIONS).setBackupCount(1).setTimeToLiveSeconds(SESSION_TTL_SECONDS);
+    config.getMapConfig(SESSIONS).setInMemoryFormat(InMemoryFormat.valueOf(settings.sessionFormat()));
     config.getMapConfig(Workloads.PRODUCTS).setMapStoreConfig(Workloads.productLoader());
     // One that has joined gets data at once, and the others' calls wait until it has started.
     LifecycleListener joins =
