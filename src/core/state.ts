@@ -18,6 +18,7 @@ import {
   SnapshotReport,
   Target,
 } from './observation.ts';
+import { ReplicationHeartbeat } from './replication-heartbeat.ts';
 import {
   type ClusterCondition,
   EMPTY_GROUP_STATE,
@@ -400,16 +401,7 @@ const inEveryPhase = {
   /** Oldest first, and reverted in reverse order. */
   changed: v.array(FailoverChange),
   /** The last new heartbeat of the session replication job, and when it was seen. */
-  courier: v.nullable(
-    v.looseObject({
-      beat: v.number(),
-      heardAtMs: Ms,
-      /** The job was started at `heardAtMs` and has not reported yet. The report in its row is from an earlier run. */
-      isAwaited: OptionalTrue,
-      /** Since when the job has reported no progress, and how often it was started again in that time. */
-      silence: v.exactOptional(v.looseObject({ sinceMs: Ms, retries: v.number() })),
-    }),
-  ),
+  courier: v.nullable(ReplicationHeartbeat),
   /** When the kill of the old group's unhealthy members was last requested; 0: never. */
   isolatedAtMs: v.optional(Ms, 0),
   /** Why AWS refused to create the verification rule, or to switch the traffic. A refused change is not retried. */

@@ -33,12 +33,12 @@ import {
   withGroupState,
 } from '../state.ts';
 import { addPreviewRule, fatalRefusal } from './balancer-check.ts';
-import { deregisterVictims, withDeregisteredMembers } from './deregistration.ts';
 import {
   isReplicationAbandoned,
   reasonToStopSwitchover,
   withCopyProblem,
 } from './copy-problems.ts';
+import { deregisterVictims, withDeregisteredMembers } from './deregistration.ts';
 import {
   beginFailback,
   beginUndo,

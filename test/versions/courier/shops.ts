@@ -95,7 +95,7 @@ export const startShop = async (
   const to = { address, port: PLAN.applicationPort };
   const fixed = { to, agent: new Agent(), timeoutMs: REQUEST_MS };
   const isUp = async (): Promise<boolean> => {
-    if (child.exitCode !== null) 
+    if (child.exitCode !== null)
       throw new Error((await readFile(logFile, 'utf8')).replaceAll(NOISE, ''));
     const about = { method: 'GET', path: SPRING.publicPath, jar: new Map() } as const;
     return (await call({ ...fixed, ...about })).result === 200;

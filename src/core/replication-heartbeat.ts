@@ -1,0 +1,11 @@
+/** What a failover remembers about the reports of its session replication job. Times are on the controller's clock. */
+import * as v from 'valibot';
+
+export const ReplicationHeartbeat = v.looseObject({
+  beat: v.number(),
+  heardAtMs: v.number(),
+  /** The job was started at `heardAtMs` and has not reported yet. The report in its row is from an earlier run. */
+  isAwaited: v.exactOptional(v.literal(true)),
+  /** Since when the job has reported no progress, and how often it was started again in that time. */
+  silence: v.exactOptional(v.looseObject({ sinceMs: v.number(), retries: v.number() })),
+});
