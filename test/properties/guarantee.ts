@@ -23,6 +23,7 @@ export class Guarantee {
   readonly #orderedAtMs = new Map<Node, number>();
   /** Instances that Quorate is terminating. */
   readonly #terminated = new Set<Node>();
+  readonly #fences = new Set<number>();
 
   constructor(truth: Truth) {
     this.#truth = truth;
@@ -30,6 +31,9 @@ export class Guarantee {
 
   /** Call this before the action is performed. @returns each broken invariant, in words */
   check(act: Act): readonly string[] {
+    // A fence is judged when it begins. It is then renewed, because a fenced member is never let back in.
+    if (act.kind === 'fence' && this.#fences.has(act.fence)) return [];
+    if (act.kind === 'fence') this.#fences.add(act.fence);
     const doomed = this.#destroyedBy(act).filter((node) => !this.#isDoomed(node));
     const responsive = doomed.filter((node) => this.#truth.isResponsive(node));
     const isRetired = (node: Node): boolean => node.side !== this.#truth.active;

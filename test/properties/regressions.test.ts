@@ -42,6 +42,23 @@ it.each<[string, Partial<Fleet>, readonly Trouble[]]>([
     ],
   ],
   [
+    'a member that served alone during a cut is not killed as an island',
+    { nodes: 4, bootMs: 5_000, heartbeatMs: 20_000, resyncMs: 12_000, failover: 'rebuild' },
+    [
+      { at: at(23), what: 'scaleIn', node: 2 },
+      { at: at(93), what: 'node', node: 3, fault: { kind: 'pause', lastsMs: 25_000 } },
+      { at: at(237), what: 'cut', zone: 'c', lastsMs: 42_000 },
+    ],
+  ],
+  [
+    'a group is not retired while AWS omits a member of it',
+    { nodes: 1, bootMs: 30_000, failover: 'standby' },
+    [
+      { at: at(100), what: 'node', node: 0, fault: { kind: 'pause', lastsMs: 25_000 } },
+      { at: at(101), what: 'leftOut', node: 0, lastsMs: 120_000 },
+    ],
+  ],
+  [
     'a stall is reported although its tolerance starts again',
     { nodes: 2, heartbeatMs: 300_000 },
     [

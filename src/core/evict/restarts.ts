@@ -21,6 +21,7 @@ import { graceEndOf } from '../safety/restart-grace.ts';
 import { blocksDeregistration } from '../safety/rules.ts';
 import {
   activeGroupState,
+  clusterHasQuorum,
   type DeregisteredMember,
   type Diagnosis,
   evictionsOf,
@@ -149,9 +150,19 @@ interface RegistrationUpdate {
   readonly acts: readonly Act[];
 }
 
-/** There is a healthy cluster, and it does not list the member. */
-export const isUnlisted = ({ state, cluster }: Tick, { instanceId }: Diagnosis): boolean =>
-  cluster.core.length > 0 && activeGroupState(state).nodes[instanceId]?.listedSinceMs === null;
+/**
+ * There is a healthy cluster, and it does not list the member. Without quorum the listing must have lasted, because an
+ * island looks like the cluster whenever the others miss a probe.
+ */
+export const isUnlisted = (
+  { policy, state, cluster, observation }: Tick,
+  { instanceId }: Diagnosis,
+): boolean => {
+  const sinceMs = activeGroupState(state).nodes[instanceId]?.listedSinceMs;
+  if (cluster.core.length === 0 || sinceMs === undefined) return false;
+  if (sinceMs === null) return true;
+  return !clusterHasQuorum(cluster) && observation.nowMs - sinceMs < policy.faultToleranceMs;
+};
 
 const updateRegistration = (tick: Tick, aside: DeregisteredMember): RegistrationUpdate => {
   const { nodes } = tick;

@@ -84,8 +84,11 @@ const withChanges = (backups: Backups, listed: readonly Member[], nowMs: number)
   const { askingSinceMs } = backups;
   const missing = missingFrom(listed, backups.members);
   // A member outside the group that returns to its address is another process, and only its absence shows that.
+  // Members that were missing together have missed the writes of the rest, so their copies no longer count either.
   const members = backups.members.map((each) =>
-    each.sinceMs === 0 && missing.includes(each) ? { ...each, sinceMs: -1 } : each,
+    (each.sinceMs === 0 || missing.length > 1) && missing.includes(each)
+      ? { ...each, sinceMs: -1 }
+      : each,
   );
   const known = new Set(members.map(({ address }) => address));
   // A partition with none of the known members is another cluster, as when an island is briefly all that answers.

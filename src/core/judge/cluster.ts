@@ -99,11 +99,13 @@ const diagnoseWithoutQuorum = (
     ({ instanceId }, at) =>
       instanceId !== null && !core.includes(instanceId) && mayRecover(slotMembers[at], nowMs),
   ).length;
-  const unprobed = observation.inventory.ok
-    ? unprobedMembers(parts.known, observation.inventory.value).filter(
-        (instanceId) => !seats.some(isSame({ instanceId })),
-      )
-    : [];
+  // While a member is healthy, its list shows who else is there.
+  const unprobed =
+    core.length === 0 && observation.inventory.ok
+      ? unprobedMembers(parts.known, observation.inventory.value).filter(
+          (instanceId) => !seats.some(isSame({ instanceId })),
+        )
+      : [];
   const unclear =
     doubtful + unprobed.length + undiagnosedNewMembers(observation, nodes, seats).length;
   if (healthyCount + apart >= needed) {

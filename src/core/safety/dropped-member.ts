@@ -5,8 +5,7 @@
  */
 import type { Situation } from '../acts.ts';
 import { MIN_MEMBERS_FOR_QUORUM } from '../judge/quorum-loss.ts';
-import { findingsOf } from '../judge/round.ts';
-import { type InstanceId, instanceIn, isSame } from '../observation.ts';
+import { type InstanceId, instanceIn, isSame, passedSelfTest } from '../observation.ts';
 import { activeGroupState, type Diagnosis, hostOf, quorumOf } from '../state.ts';
 
 /** The process that was a member still runs, answers nothing, and is no longer listed. */
@@ -32,10 +31,13 @@ export const quorumThatDropped = (
   const { seats, nodes } = activeGroupState(situation.state);
   const victim = situation.nodes.find(isSame({ instanceId }));
   if (victim === undefined || !hangsOutsideCluster(situation, victim)) return [];
+  // A member that answers only now and then has recent failures for every prober. A stall is not counted as one.
   const works = (id: InstanceId): boolean =>
-    findingsOf(id, situation.observation.rounds).some(
-      ({ judgement }) => judgement.says === 'works',
-    );
+    situation.observation.rounds.filter(passedSelfTest).some(({ observer, findings }) => {
+      const { streaks = {}, owed = {} } = nodes[id] ?? {};
+      const failedMs = (streaks[observer]?.failedMs ?? 0) + (owed[observer]?.failedMs ?? 0);
+      return findings[id]?.judgement.says === 'works' && failedMs === 0;
+    });
   const lists = (one: InstanceId, other: InstanceId): boolean =>
     nodes[one]?.lastView?.includes(nodes[other]?.address ?? '') === true;
   const working = seats.flatMap((seat) => seat.instanceId ?? []).filter(works);

@@ -11,6 +11,7 @@ import { activeGroupState, type Diagnosis, hostOf, isSlotFilledFrom } from '../s
 import { hangsOutsideCluster, quorumThatDropped } from './dropped-member.ts';
 import { healthyMembers, otherLoss } from './last-copy.ts';
 import { graceEndOf } from './restart-grace.ts';
+import { isOneOfTwo } from './two-members.ts';
 
 export const blocksDroppedMember = (
   situation: Situation,
@@ -32,8 +33,8 @@ const reasonToWait = (situation: Situation, node: Diagnosis): string | null => {
   const backups = backupsOf(side);
   if (hostOf(state, node.instanceId)?.report?.isStopping === true) return 'its service is stopping';
   const quorum = quorumThatDropped(situation, node.instanceId);
-  if (quorum.length === 0 && !canServeWithoutMember(situation))
-    return 'the other members have no quorum';
+  const canServe = canServeWithoutMember(situation) || isOneOfTwo(situation, node.instanceId);
+  if (quorum.length === 0 && !canServe) return 'the other members have no quorum';
   if (backups.members.length === 0) {
     const others = side.seats.filter((seat) => !isSame(node)(seat));
     return others.every(isSlotFilledFrom([...cluster.core, ...quorum]))

@@ -8,6 +8,7 @@ import { isCutOff } from '../judge/confirmation.ts';
 import { findingsOf } from '../judge/round.ts';
 import { type InstanceId, isSame } from '../observation.ts';
 import { activeGroupState } from '../state.ts';
+import { hangsOutsideCluster } from './dropped-member.ts';
 
 /**
  * Whether the cluster consists of this member and one healthy other: in a fleet of two, or in a fleet of three whose
@@ -41,7 +42,11 @@ export const twoMemberBlockReason = (
     return `fleet of two: it is unknown whether ${other} is processing operations (canary)`;
   const { streaks = {} } = activeGroupState(state).nodes[instanceId] ?? {};
   if (Object.keys(streaks).length < 2) return 'fleet of two: it does not fail for both probers';
-  return isCutOff(situation, instanceId) || isOrdered
+  // A peer that has dropped the member has confirmed its failure, and cannot be asked about it any more.
+  const isDropped = situation.nodes.some(
+    (node) => node.instanceId === instanceId && hangsOutsideCluster(situation, node),
+  );
+  return isCutOff(situation, instanceId) || isDropped || isOrdered
     ? null
     : `fleet of two: neither ${other} nor its own host confirms the failure: npx quorate evict ${instanceId} --reason "..."`;
 };

@@ -55,6 +55,35 @@ describe('a silent member that its peers drop after 10 s', () => {
     expect(play(story).kills).toEqual([]);
   });
 
+  it('is not killed on one lucky answer of a peer that has been failing', () => {
+    const lucky = (s: number, observer: string) =>
+      s < 5 || (s === 12 && observer === 'probe-a') ? 'healthy' : 'hung';
+    expect(play({ nodes: { ...nodes, 2: lucky }, untilS: 13 }).kills).toEqual([]);
+  });
+
+  it('is killed in a fleet of two, where its peer cannot be asked about it any more', () => {
+    expect(play({ size: 2, nodes: { 2: nodes[3] }, untilS: 20 }).kills).toEqual(['11 kill 2']);
+  });
+
+  it('is killed when the third member was stopped, and backups are in sync without it', () => {
+    const { kills } = play({
+      nodes: { 2: { 1: 'down' }, 3: { 41: 'hung', 50: 'dropped', 61: 'island' } },
+      host: (_, n) => (n === 2 ? 'inactive' : 'running'),
+      untilS: 60,
+    });
+    expect(kills).toEqual(['51 kill 3']);
+  });
+
+  it('stays deregistered as an island when the others miss one probe', () => {
+    const missed = { 23: 'hung', 24: 'healthy' } as const;
+    const { acts } = play({
+      nodes: { ...nodes, 1: missed, 2: missed },
+      host: () => 'running age=9999 stopping',
+      untilS: 26,
+    });
+    expect(acts).toEqual(['11 deregister 3']);
+  });
+
   it('is not killed while the others do not list each other', () => {
     expect(play({ nodes: { ...nodes, 2: { 10: 'island' } }, untilS: 20 }).kills).toEqual([]);
   });
