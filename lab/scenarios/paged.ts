@@ -120,8 +120,8 @@ const pagedLoss: Scenario = {
     ...told(played, /needs you: quorum lost/, /rebuilding the cluster/, LAST),
     ...tested(played),
     ...misread(typed, {
-      status: /QuorumLost.*\nnow +waiting for your decision\nyou +quorate failover /,
-      explain: /\nyou +quorate failover --dry-run /,
+      status: /QuorumLost.*\nnow +waiting for your decision\nyou +npx quorate failover /,
+      explain: /\nyou +npx quorate failover --dry-run /,
       'failover --dry-run': /would be accepted/,
     }),
   ],

@@ -123,7 +123,7 @@ const impactsOf = (
   const { inventory, nowMs } = situation.observation;
   const dated = ({ kind, notifyMs, pageMs, ...found }: Found): Impact => {
     const same = [...known, ...lapsed].find(isSameImpact({ ...found, kind }));
-    const sinceMs = (same ?? (kind === 'requests' ? doubtedQuorum(known) : null))?.sinceMs ?? nowMs;
+    const sinceMs = (same ?? predecessorOf(kind, known, nowMs))?.sinceMs ?? nowMs;
     const toPageMs = pageMs === undefined ? DELAYS[kind].pageMs : pageMs;
     return {
       ...found,
@@ -158,11 +158,21 @@ const impactsOf = (
 };
 
 /**
- * A lack of quorum that ended before it was reported. Slow members look stalled in some ticks and fail requests in the
- * others, which is one outage.
+ * The unreported impact that a new one continues. Slow members look stalled in some ticks and fail requests in the
+ * others. Failing requests that are due for a message may have found their culprit in the same tick.
  */
-const doubtedQuorum = (known: readonly Impact[]): Impact | undefined =>
-  known.find(({ kind, seenAtMs = 0, notifyAtMs }) => kind === 'quorum' && seenAtMs < notifyAtMs);
+const predecessorOf = (
+  kind: ImpactKind,
+  known: readonly Impact[],
+  nowMs: number,
+): Impact | undefined =>
+  known
+    .filter(({ seenAtMs = 0, notifyAtMs }) => seenAtMs < notifyAtMs)
+    .find((each) =>
+      kind === 'requests'
+        ? each.kind === 'quorum'
+        : kind === 'member' && each.kind === 'requests' && nowMs >= each.notifyAtMs,
+    );
 
 export const impactOf = (summary: Summary | undefined, kind: ImpactKind): Impact | undefined =>
   summary?.impacts?.find((each) => each.kind === kind);
@@ -223,7 +233,8 @@ const hurtsCluster = (situation: Situation, node: Diagnosis): boolean => {
   if (nowMs < Math.min(suspicion.ripeAtMs, suspicion.sinceMs + longestMs)) return false;
   if (condition === 'Island' || condition === 'Ghost' || node.isLeftToPeople === true) return true;
   if (activeGroupState(state).nodes[instanceId]?.listedSinceMs == null) return false;
-  if (condition === 'Unreachable') {
+  // A broken path does not look like a stall.
+  if (condition === 'Unreachable' && suspicion.evidence !== 'stuck') {
     // When a prober or a peer gets answers, only the path from the other prober is broken.
     const answers = findingsOf(instanceId, rounds).some((each) => each.judgement.says === 'works');
     return !answers && peerVerdict(instanceId, rounds, cluster.core) !== 'reached';

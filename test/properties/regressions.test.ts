@@ -83,6 +83,14 @@ it.each<[string, Partial<Fleet>, readonly Trouble[]]>([
     ],
   ],
   [
+    'a partial stall that only one prober can see is reported',
+    { nodes: 3, reportsBackups: false },
+    [
+      { ...STRAIN, at: at(64), on: 'member', delayMs: NEVER, isPartial: true },
+      { at: at(67), what: 'blind', observer: 'probe-b', lastsMs: 70_000 },
+    ],
+  ],
+  [
     'slow members that look stalled in every other tick are reported',
     { nodes: 3, ticksRarely: true },
     [{ ...STRAIN, at: at(216), on: 'all', delayMs: 3_000 }],

@@ -41,9 +41,12 @@ export class Silence {
     this.#lasting = new Map([...this.#lasting].filter(([impact]) => impacts.includes(impact)));
   }
 
-  note({ message, cluster }: Report): void {
-    const { nowMs } = this.#truth;
-    this.#hasHadQuorum ||= cluster.condition === 'Quorate';
+  note({ message, cluster, seats, outcome }: Report): void {
+    // A tick that lost its write sends nothing, and is repeated.
+    if (outcome?.kind === 'prevented' && outcome.rail === 'lease') return;
+    const { nowMs, groups, active } = this.#truth;
+    this.#hasHadQuorum ||=
+      cluster.condition === 'Quorate' && seats >= quorumOf(groups[active].desired);
     if (message !== undefined) {
       this.isOpen = message.moment !== 'over';
       this.#toldAtMs = nowMs;

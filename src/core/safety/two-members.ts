@@ -25,7 +25,10 @@ export const isOneOfTwo = ({ state, cluster }: Situation, instanceId: InstanceId
     seats.length === 2 ||
     (seats.length === 3 &&
       members.length === 2 &&
-      members.every(({ address }) => pair.includes(address)))
+      members.every(({ address }) => pair.includes(address)) &&
+      members.some(
+        ({ address, sinceMs }) => address === pair[0] && sinceMs === nodes[survivor]?.uuidSinceMs,
+      ))
   );
 };
 
