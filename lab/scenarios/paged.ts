@@ -187,7 +187,7 @@ const pagedShadow: Scenario = {
     ...tested(played),
     ...misread(typed, {
       status:
-        /mode shadow\nnow +only monitoring \(shadow mode\): i-.* is unhealthy\nyou +quorate plan /,
+        /mode shadow\nnow +only monitoring \(shadow mode\): i-.* is unhealthy\nyou +npx quorate plan /,
     }),
   ],
 };

@@ -8,7 +8,7 @@ export const mayMatch = ({ Conditions = [] }: Rule, request: VerificationRequest
 
 const mayHold = (condition: RuleCondition, { path, headers }: VerificationRequest): boolean => {
   const [pathname = '', query] = path.split('?');
-  switch (condition.Field) {
+  switch (condition.Field ?? '') {
     case 'path-pattern':
       return mayBeAmong(condition.PathPatternConfig ?? condition, pathname, '');
     case 'host-header':
