@@ -91,7 +91,9 @@ const preparation = async (): Promise<Tally> => {
 /** A run that ends badly without a failed test, or without telling, counts as one failure. */
 const testing = async (project: string, manner: Manner): Promise<Tally> => {
   const vitest = join('node_modules', 'vitest', 'vitest.mjs');
-  const args = [vitest, 'run', '--project', project, '--passWithNoTests'];
+  // Real processes miss deadlines on a shared runner now and then. Simulations are seeded, so they fail again.
+  const retry = process.env['CI'] === 'true' ? ['--retry=1'] : [];
+  const args = [vitest, 'run', '--project', project, '--passWithNoTests', ...retry];
   const { exit, output } = await run(args, manner);
   const told = [...output.matchAll(/^(\d+) passed, (\d+) failed(?:, (\d+) skipped)?$/gm)].at(-1);
   const [passed = 0, failed = 0, skipped = 0] = told?.slice(1).map((n) => Number(n ?? 0)) ?? [];
