@@ -23,7 +23,7 @@ import { createStory, type Player, type Story } from './story/story.ts';
 import { letPass, strike } from './strike.ts';
 
 const SIZE = 3;
-const LOGIN_PATIENCE_MS = 30_000;
+const LOGIN_PATIENCE_MS = 120_000;
 /**
  * Users call for a while before the fault, so that it is seen what was lost; by the seed a little longer, so
  * that the fault falls anywhere between two ticks of the controller.

@@ -11,6 +11,8 @@ import { User } from './user.ts';
 
 const FLUSH_EVERY_MS = 200;
 const RETRY_AFTER_MS = 100;
+/** Spring servers that have just started cannot answer all users' logins within the timeout. */
+const SPRING_LOGINS_AT_ONCE = 4;
 
 let pending: Call[] = [];
 let load: Load | null = null;
@@ -44,7 +46,10 @@ const logIn = async (patienceMs: number): Promise<void> => {
       await user.login();
     }
   };
-  await Promise.all(users.map(logInOne));
+  const width = app === 'spring' ? SPRING_LOGINS_AT_ONCE : users.length;
+  for (let first = 0; first < users.length; first += width) {
+    await Promise.all(users.slice(first, first + width).map(logInOne));
+  }
   flush();
   parent.tell({ loggedIn: users.filter((user) => user.turn === 'use').length });
 };
