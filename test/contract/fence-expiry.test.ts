@@ -38,8 +38,8 @@ describe.skipIf(missingForBench() !== '')('a fence ends by itself', () => {
     const ending = new AbortController();
     const ran = bench.order(
       { Until: inMs(5_000) },
-      // Hangs in its proof.
-      { tools: { timeout: 'sleep 60' }, signal: ending.signal },
+      // Hangs in its proof, and not in the earlier question to systemd.
+      { tools: { timeout: '[ "$2" = systemctl ] || sleep 60; exit 1' }, signal: ending.signal },
     );
     await expect.poll(() => bench.traces(), SOON).not.toBe('');
     ending.abort();
