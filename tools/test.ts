@@ -4,6 +4,7 @@
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { existsSync } from 'node:fs';
 import { constants, setPriority } from 'node:os';
 import { join, resolve } from 'node:path';
 import { reasonOf } from '../lab/command.ts';
@@ -26,6 +27,8 @@ interface Tally {
   readonly passed: number;
   readonly failed: number;
   readonly skipped: number;
+  /** The test files with failures, as test/tally-reporter.ts names them. */
+  readonly files?: readonly string[];
 }
 
 const PASSED: Tally = { passed: 1, failed: 0, skipped: 0 };
@@ -89,20 +92,46 @@ const preparation = async (): Promise<Tally> => {
 };
 
 /** A run that ends badly without a failed test, or without telling, counts as one failure. */
-const testing = async (project: string, manner: Manner): Promise<Tally> => {
+const testing = async (
+  project: string,
+  manner: Manner,
+  only: readonly string[] = [],
+): Promise<Tally> => {
   const vitest = join('node_modules', 'vitest', 'vitest.mjs');
-  // Real processes miss deadlines on a shared runner now and then. Simulations are seeded, so they fail again.
-  const retry = process.env['CI'] === 'true' ? ['--retry=1'] : [];
-  const args = [vitest, 'run', '--project', project, '--passWithNoTests', ...retry];
+  const args = [vitest, 'run', '--project', project, '--passWithNoTests', ...only];
   const { exit, output } = await run(args, manner);
   const told = [...output.matchAll(/^(\d+) passed, (\d+) failed(?:, (\d+) skipped)?$/gm)].at(-1);
   const [passed = 0, failed = 0, skipped = 0] = told?.slice(1).map((n) => Number(n ?? 0)) ?? [];
   const isBroken = told === undefined || (exit !== 0 && failed === 0);
-  return { passed, failed: failed + (isBroken ? 1 : 0), skipped };
+  const files = [...output.matchAll(/^failed file: (.+)$/gm)].map(([, file = '']) => file);
+  return { passed, failed: failed + (isBroken ? 1 : 0), skipped, files };
+};
+
+/** More failed files than this are no accident. */
+const REPEATED_FILES_MAX = 6;
+
+/**
+ * Real processes and sockets have deadlines of seconds, which they miss now and then while the lanes share the processor. So
+ * failed files run once more, alone. Simulations are seeded, and fail again.
+ */
+const repeated = async (project: string, first: Tally): Promise<Tally> => {
+  const { files = [] } = first;
+  if (
+    files.length === 0 ||
+    files.length > REPEATED_FILES_MAX ||
+    !files.every((file) => existsSync(file))
+  )
+    return first;
+  console.log(`\n=== ${project}: the failed files once more, alone`);
+  const { passed, failed } = await testing(project, { isShownAtOnce: true }, files);
+  if (failed > 0 || passed === 0) return first;
+  console.log(`passed only on the second run: ${files.join(', ')}`);
+  return { passed: first.passed + first.failed, failed: 0, skipped: first.skipped };
 };
 
 const sumOf = (tallies: readonly Tally[]): Tally => {
-  const sum = (key: keyof Tally): number => tallies.reduce((total, each) => total + each[key], 0);
+  const sum = (key: 'passed' | 'failed' | 'skipped'): number =>
+    tallies.reduce((total, each) => total + each[key], 0);
   return { passed: sum('passed'), failed: sum('failed'), skipped: sum('skipped') };
 };
 
@@ -150,6 +179,10 @@ const playInTurn = async (lane: readonly Part[], isShownAtOnce: boolean): Promis
 };
 
 await Promise.all(LANES.map(async (lane, index) => await playInTurn(lane, index === 0)));
+if (process.env['CI'] === 'true') {
+  for (const [at, [name, tally]] of tallies.entries())
+    tallies[at] = [name, await repeated(name, tally)];
+}
 console.log('');
 for (const [name, tally] of tallies) console.log(`${name.padEnd(20)}${toldOf(tally)}`);
 const total = sumOf(tallies.map(([, tally]) => tally));
