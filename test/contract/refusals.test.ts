@@ -218,9 +218,9 @@ describe.skipIf(skipWithoutMoto)('on the packaged functions', () => {
 
   it('nothing was tried without a right to it, and no right was for nothing', () => {
     const { journal, rights } = fleet.bench;
-    // What the loop may do beyond an eviction, scenarios of the lab need.
+    // The lab's scenarios exercise the permissions of doctor, and those of the loop beyond an eviction.
     const judged = (names: readonly string[]) =>
-      names.filter((name) => !/^(watch|lead)\//.test(name));
+      names.filter((name) => !/^(watch|lead|doctor)\//.test(name));
     const granted = judged(rights.granted());
 
     expect(journal.find().filter(({ code }) => isDenial(code))).toEqual([]);
