@@ -51,6 +51,15 @@ it.each<[string, Partial<Fleet>, readonly Trouble[]]>([
     ],
   ],
   [
+    'a member that was stalled from the start stays responsive when one prober fails',
+    { nodes: 9, bootMs: 150_000, heartbeatMs: 300_000, startAtMs: T0 + 90_000 },
+    [
+      { ...STRAIN, at: at(23), on: 'member', node: 0, delayMs: NEVER, isPartial: true },
+      { at: at(123), what: 'node', node: 4, fault: { kind: 'hostGone' } },
+      { at: at(151), what: 'lossy', observer: 'probe-b', node: 0, as: 'zombie', lastsMs: 36_000 },
+    ],
+  ],
+  [
     'a group is not retired while AWS omits a member of it',
     { nodes: 1, bootMs: 30_000, failover: 'standby' },
     [

@@ -124,7 +124,11 @@ const mayHoldData = (judged: ProbedNode, context: ClusterContext): boolean => {
   const { instance, memory, verdict } = judged;
   if (isOutOfMemory(judged, context) || isDown(instance)) return false;
   const isGone = isRefused(verdict) && observersOf(verdict.byObserver, 'works').length === 0;
-  return isAnswering(verdict) || (memory.hasWorked && !isGone);
+  // One prober's answer is enough: a member that was stalled when it was first probed has never been seen to work.
+  const answersAnyProber = verdict.byObserver.some(
+    (each) => each.says === 'works' || (each.says === 'fails' && each.evidence === 'stuck'),
+  );
+  return answersAnyProber || (memory.hasWorked && !isGone);
 };
 
 /**
