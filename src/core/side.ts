@@ -66,7 +66,7 @@ const Backups = v.looseObject({
   members: v.array(
     v.looseObject({
       address: Address,
-      /** The `uuidSinceMs` of the member's process; for a member outside the group 0, and -1 once it has left. */
+      /** The `uuidSinceMs` of the member's process; 0 for a member outside the group; -1 if its copies do not count. */
       sinceMs: Ms,
     }),
   ),

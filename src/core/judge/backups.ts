@@ -18,6 +18,9 @@ const SAFE_ROUNDS = 2;
  */
 const ASSUMED_IN_SYNC_MS = 300_000;
 
+/** In place of a process's start: it matches no process, so the member counts as lost until backups are confirmed again. */
+const UNTRUSTED = -1;
+
 type Member = Backups['members'][number];
 
 /**
@@ -43,7 +46,7 @@ export const backupsAfter = (
   // Without a healthy member, no member list counts.
   if (now.core.length === 0) return { backups: known, resync };
   const listed = listedMembers(now);
-  const changed = withChanges(known, listed, nowMs);
+  const changed = withChanges(known, listed, nowMs, before.nodes);
   const backups = withAnswers(changed, { ...now, resync }, observation);
   if (backups.safeRounds < SAFE_ROUNDS) return { backups, resync };
   return { backups: confirmed(backups, listed, now.nodes), resync: null };
@@ -80,20 +83,32 @@ const missingFrom = (listed: readonly Member[], members: readonly Member[]): rea
 };
 
 /** A joiner is added at once: a migration never lowers the number of copies. A lost member stays until backups are in sync without it. */
-const withChanges = (backups: Backups, listed: readonly Member[], nowMs: number): Backups => {
+const withChanges = (
+  backups: Backups,
+  listed: readonly Member[],
+  nowMs: number,
+  before: GroupState['nodes'],
+): Backups => {
   const { askingSinceMs } = backups;
   const missing = missingFrom(listed, backups.members);
   // A member outside the group that returns to its address is another process, and only its absence shows that.
   // Members that were missing together have missed the writes of the rest, so their copies no longer count either.
   const members = backups.members.map((each) =>
     (each.sinceMs === 0 || missing.length > 1) && missing.includes(each)
-      ? { ...each, sinceMs: -1 }
+      ? { ...each, sinceMs: UNTRUSTED }
       : each,
   );
   const known = new Set(members.map(({ address }) => address));
   // A partition with none of the known members is another cluster, as when an island is briefly all that answers.
   const isSameCluster = missing.length < members.length;
-  const joined = isSameCluster ? listed.filter(({ address }) => !known.has(address)) : [];
+  // A former member may bring back data that no other member has, and merging it takes time.
+  const mayBringData = ({ address }: Member): boolean => {
+    const [instanceId = '', node] = nodeAt(before, address) ?? [];
+    return node?.coreUuid != null && !backups.covered.includes(instanceId);
+  };
+  const joined = listed
+    .filter(({ address }) => isSameCluster && !known.has(address))
+    .map((each) => (mayBringData(each) ? { ...each, sinceMs: UNTRUSTED } : each));
   if (joined.length > 0)
     return { ...backups, members: [...members, ...joined], askingSinceMs: nowMs, safeRounds: 0 };
   const isChanged = members.length === 0 || missing.length > 0;
@@ -136,7 +151,8 @@ const confirmed = (
   nodes: GroupState['nodes'],
 ): Backups => {
   const [lost, ...more] = missingFrom(listed, backups.members);
-  const alone = lost === undefined || more.length > 0 ? undefined : nodeAt(nodes, lost.address);
+  const isAlone = lost !== undefined && lost.sinceMs !== UNTRUSTED && more.length === 0;
+  const alone = isAlone ? nodeAt(nodes, lost.address) : undefined;
   const covered = [
     ...new Set([...backups.covered, ...(alone === undefined ? [] : [alone[0]])]),
   ].filter((id) => nodes[id]?.listedSinceMs === null);
