@@ -49,7 +49,7 @@ export const releaseInFlightSlot = (tick: Tick): Tick => {
   if (inFlight === null) return tick;
   // An unconfirmed eviction takes nothing from the cluster. While its undo or its final check backs off, others may go first.
   const isWaiting = inFlight.confirmedAtMs === null;
-  if (isWaiting && !isBackingOff(state, inFlight.instanceId)) return tick;
+  if (isWaiting && !isBackingOff(state, inFlight.instanceId, tick.observation.nowMs)) return tick;
   // A graceful replacement counts as one operation, from launching the spare until no member lists the victim.
   if (retirement !== null && !isPermanentlyOut(tick, inFlight)) return tick;
   const { plan } = planEviction(tick, inFlight);

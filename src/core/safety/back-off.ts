@@ -31,6 +31,8 @@ const ACCEPTED_DELAY_MAX_MS = 120_000;
 const LASTING_ATTEMPTS = 14;
 /** An action that has not been planned for this long starts afresh. The slowest retry of a planner is a courier's, after 20 s. */
 const FORGOTTEN_MS = 30_000;
+/** A refused action is remembered for longer, because an intermittent fault plans it again after each recovery. */
+const REFUSAL_FORGOTTEN_MS = 300_000;
 /** The block outlasts the pauses in which a planner waits for a host's answer, which take up to 8 s. */
 const SHOWN_MS = 12_000;
 /** These two bound the size of the row. */
@@ -101,7 +103,10 @@ export const withoutOldAttempts = (state: State, nowMs: number): State =>
     ? state
     : withRecords(
         state,
-        state.attempts.filter(({ plannedAtMs }) => nowMs - plannedAtMs < FORGOTTEN_MS),
+        state.attempts.filter(
+          ({ plannedAtMs, refusal }) =>
+            nowMs - plannedAtMs < (refusal === null ? FORGOTTEN_MS : REFUSAL_FORGOTTEN_MS),
+        ),
       );
 
 /** Removes the actions that are not due yet, and notes that they are still wanted. A final check that waits removes all of them. */
@@ -126,8 +131,17 @@ export const withBackOff = ({ observation: { nowMs } }: Tick, planned: Planned):
 };
 
 /** Whether an action on this instance has used up its attempts without delay. */
-export const isBackingOff = ({ attempts = [] }: State, instanceId: InstanceId): boolean =>
-  attempts.some((each) => each.instanceId === instanceId && each.count >= FREE_ATTEMPTS);
+export const isBackingOff = (
+  { attempts = [] }: State,
+  instanceId: InstanceId,
+  nowMs: number,
+): boolean =>
+  attempts.some(
+    (each) =>
+      each.instanceId === instanceId &&
+      each.count >= FREE_ATTEMPTS &&
+      nowMs - each.plannedAtMs < FORGOTTEN_MS,
+  );
 
 /** One block for each action that backs off. It stays while the action is retried, so that it lasts long enough to be reported. */
 export const blocksOfBackOff = ({ attempts = [] }: State, nowMs: number): readonly SafetyBlock[] =>
