@@ -86,7 +86,12 @@ const impatience = (truth: Truth, node: Node): string | null => {
   }
   // A hung member that its peers have dropped would wake as an island, so its pause is not waited out.
   const isDropped = node.process === 'hung' && !truth.isListed(node);
-  const toleranceMs = isDropped ? truth.policy.faultToleranceMs : toleranceOf(node, truth.policy);
+  // A pause that ends during the final check cannot be known to have ended.
+  const wasSilent = truth.nowMs - node.silentAtMs <= LOOK_MS;
+  const toleranceMs = Math.min(
+    isDropped ? truth.policy.faultToleranceMs : toleranceOf(node, truth.policy),
+    wasSilent ? truth.policy.silenceToleranceMs : Infinity,
+  );
   return isLastingly(node, toleranceMs, truth.nowMs)
     ? null
     : `has been bad for ${truth.nowMs - node.badSinceMs} ms only`;

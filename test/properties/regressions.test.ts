@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { T0 } from '../core/world.ts';
 import { NEVER } from './node.ts';
-import { playTempted } from './stories.ts';
+import { playHealed, playTempted } from './stories.ts';
 import { type Fleet, HEALTHY_FLEET, type Trouble } from './troubles.ts';
 
 const at = (seconds: number): number => T0 + seconds * 1_000 + 137;
@@ -29,6 +29,26 @@ it('a rare tick that a resume overtakes is repeated, so that a recovery is not m
     ],
   ]);
   expect(played.acts).toEqual([]);
+});
+
+it('an island that merges back is not replaced before its data has a backup', async () => {
+  const { flaws } = await playHealed([
+    {
+      ...HEALTHY_FLEET,
+      nodes: 7,
+      bootMs: 150_000,
+      heartbeatMs: 20_000,
+      resyncMs: 45_000,
+      seed: 10,
+    },
+    [
+      { at: at(73), what: 'node', node: 1, fault: { kind: 'zombie', goodIn10: 4 } },
+      { at: at(115), what: 'node', node: 5, fault: { kind: 'pause', lastsMs: 12_000 } },
+      { at: at(120), what: 'answer', act: 'kill', as: 'failed', times: 1 },
+      { at: at(51), what: 'leftOut', node: 8, lastsMs: 1_000 },
+    ],
+  ]);
+  expect(flaws).toEqual([]);
 });
 
 it.each<[string, Partial<Fleet>, readonly Trouble[]]>([
@@ -65,6 +85,14 @@ it.each<[string, Partial<Fleet>, readonly Trouble[]]>([
     [
       { at: at(100), what: 'node', node: 0, fault: { kind: 'pause', lastsMs: 25_000 } },
       { at: at(101), what: 'leftOut', node: 0, lastsMs: 120_000 },
+    ],
+  ],
+  [
+    'a refused action backs off although the member recovers in between',
+    { nodes: 1, bootMs: 5_000, resyncMs: 2_000, seed: 1557880502, failover: 'rebuild' },
+    [
+      { at: at(26), what: 'node', node: 3, fault: { kind: 'zombie', goodIn10: 3 } },
+      { at: T0, what: 'answer', act: 'replace', as: 'deferred', times: NEVER },
     ],
   ],
   [

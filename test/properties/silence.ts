@@ -1,4 +1,4 @@
-/** Impact that lasts 30 s has produced a message. Impact is taken from the ground truth, and never from the controller's diagnosis. */
+/** Impact that lasts 30 s has produced a message, and a loss of quorum that lasts 60 s a page. Impact is taken from the ground truth, and never from the controller's diagnosis. */
 import { quorumOf } from '../../src/core/state.ts';
 import type { Report } from '../../src/loop/ports.ts';
 import { POLICY, T0 } from '../core/world.ts';
@@ -14,6 +14,8 @@ const NOTIFY_TICKS = 2;
 const INTERMITTENT_MS = 60_000;
 const isIntermittent = (node: Node): boolean => node.process === 'zombie' && node.goodIn10 > 0;
 const BACKUPS = 'backups are missing';
+const QUORUM = 'quorum is lost';
+const PAGE_MS = 60_000;
 
 export class Silence {
   /** Each impact that had no message in time, in words. */
@@ -24,6 +26,10 @@ export class Silence {
   /** People have had a message, and none yet that says that all is over. */
   isOpen = false;
   #toldAtMs = -Infinity;
+  /** The open incident has paged. */
+  #hasPaged = false;
+  /** A tolerance is observed time, so it starts again with the controller. `null`: the controller does not run. */
+  #runsSinceMs: number | null = -Infinity;
 
   constructor(truth: Truth) {
     this.#truth = truth;
@@ -32,6 +38,7 @@ export class Silence {
   /** A controller that does not run cannot notify. A CloudWatch alarm covers that time. */
   interrupt(): void {
     this.#lasting.clear();
+    this.#runsSinceMs = null;
   }
 
   /** Between two rare ticks an impact may end, and another one of its kind may begin. */
@@ -45,11 +52,13 @@ export class Silence {
     // A tick that lost its write sends nothing, and is repeated.
     if (outcome?.kind === 'prevented' && outcome.rail === 'lease') return;
     const { nowMs, groups, active } = this.#truth;
+    this.#runsSinceMs ??= nowMs;
     this.#hasHadQuorum ||=
       cluster.condition === 'Quorate' && seats >= quorumOf(groups[active].desired);
     if (message !== undefined) {
       this.isOpen = message.moment !== 'over';
       this.#toldAtMs = nowMs;
+      this.#hasPaged = this.isOpen && (this.#hasPaged || message.moment === 'person');
     }
     const before = this.#lasting;
     this.#lasting = new Map();
@@ -58,8 +67,9 @@ export class Silence {
       const isDue = nowMs - sinceMs >= (impact === BACKUPS ? NOTIFY_BACKUPS_MS : NOTIFY_MS);
       const isTold = this.isOpen || this.#toldAtMs >= sinceMs;
       this.#lasting.set(impact, { sinceMs, ticks: ticks + 1 });
-      if (!isDue || isTold || ticks + 1 < NOTIFY_TICKS) continue;
-      const flaw = `${(sinceMs - T0) / 1_000} s: no message although ${impact}`;
+      const isPageDue = impact === QUORUM && nowMs - sinceMs >= PAGE_MS && !this.#hasPaged;
+      if (ticks + 1 < NOTIFY_TICKS || !((isDue && !isTold) || isPageDue)) continue;
+      const flaw = `${(sinceMs - T0) / 1_000} s: no ${isTold ? 'page' : 'message'} although ${impact}`;
       if (!this.flaws.includes(flaw)) this.flaws.push(flaw);
     }
   }
@@ -70,24 +80,38 @@ export class Silence {
     const { desired, data } = truth.groups[truth.active];
     const staying = truth.staying();
     const ticksRarely = truth.policy.tickEveryMs > NOTIFY_MS;
+    // Two ticks may see nothing but the good answers of a zombie, or the late ones of a slow member.
+    const isElusive = (node: Node): boolean =>
+      ticksRarely && (isIntermittent(node) || node.process === 'up');
+    const badForMs = (node: Node, fromMs = -Infinity): number =>
+      nowMs - Math.max(node.badSinceMs ?? nowMs, fromMs);
+    // Behind a network partition every fault is silence to one of the probers.
+    const leastMs = truth.lasted('cut', nowMs - truth.policy.tickEveryMs)
+      ? truth.policy.silenceToleranceMs
+      : 0;
     const hurting = staying.filter(
       (node) =>
-        // Two ticks may see nothing but the good answers of a zombie, or the late ones of a slow member.
-        !(ticksRarely && (isIntermittent(node) || node.process === 'up')) &&
-        nowMs - Math.max(node.badSinceMs ?? nowMs, truth.leftOutUntilMs(node)) >=
-          toleranceOf(node, truth.policy) + (isIntermittent(node) ? INTERMITTENT_MS : 0) &&
+        !isElusive(node) &&
+        badForMs(node, Math.max(truth.leftOutUntilMs(node), this.#runsSinceMs ?? nowMs)) >=
+          Math.max(toleranceOf(node, truth.policy), leastMs) +
+            (isIntermittent(node) ? INTERMITTENT_MS : 0) &&
         (node.process === 'island' || truth.isListed(node)),
     );
     // A member counts until its tolerance is over, and so does one that a person has detached.
-    const healthy = data.members.filter(
-      (node) => nowMs - (node.badSinceMs ?? nowMs) < toleranceOf(node, truth.policy),
+    const mayLookHealthy = (node: Node): boolean => ticksRarely && isIntermittent(node);
+    const members =
+      data.members.length > 0
+        ? data.members
+        : staying.filter((node) => isAnswering(node) || mayLookHealthy(node));
+    const healthy = members.filter(
+      (node) => mayLookHealthy(node) || badForMs(node) < toleranceOf(node, truth.policy),
     );
     const failing = staying.filter(
       (node) => isAnswering(node) && applicationMs(node) > POLICY.probeDeadlineMs,
     );
     const isBlind = new Set(truth.lasting('blind').map(({ observer }) => observer)).size > 1;
     const impacts: readonly (readonly [boolean, string])[] = [
-      [healthy.length < (desired < 3 ? 1 : quorumOf(desired)), 'quorum is lost'],
+      [healthy.length < (desired < 3 ? 1 : quorumOf(desired)), QUORUM],
       [failing.length > 1, 'requests fail on several members'],
       [isBlind || truth.lasting('inventoryError').length > 0, 'Quorate cannot see'],
       [!data.isInSync && truth.reportsBackups, BACKUPS],
