@@ -222,9 +222,10 @@ const waitForBackups = (tick: Tick, retirement: GracefulReplacement): Planned =>
 const drain = (tick: Tick, retirement: GracefulReplacement, instance: Instance): Planned => {
   const { policy, state, observation } = tick;
   const isLate = observation.nowMs >= retirement.phaseSinceMs + policy.drainMs;
-  return isLate || isDrained(instance)
-    ? enterPhase(tick, retirement, 'stop')
-    : idlePlan(tick, state);
+  if (!isLate && !isDrained(instance)) return idlePlan(tick, state);
+  // systemd turns a stop into a kill when its own timeout passes, so the gate is asked before the stop is sent.
+  const holds = retirement.orderId === null ? blocksDestruction(tick, retirement.instanceId) : [];
+  return holds.length > 0 ? blockedPlan(tick, state, holds) : enterPhase(tick, retirement, 'stop');
 };
 
 /**

@@ -89,7 +89,7 @@ const victimOf = ({ state, nodes }: Situation, act: Act): InstanceId | null => {
     case 'fence':
       // A fence that has begun is completed and renewed: half of one would split the cluster (docs/adr/0006).
       return state.fences.some(({ fence }) => fence === act.fence) ? null : act.target.instanceId;
-    // A graceful stop hands the data over. `scale` and `dismiss` roll back a standby, or retire a group that
+    // A graceful stop hands the data over, and its planner asks the gate in case systemd cuts it short. `scale` and `dismiss` roll back a standby, or retire a group that
     // `mayRetireGroup` released. Every kind is listed, so that a new one has to be classified here.
     case 'stop':
     case 'scale':
@@ -127,9 +127,9 @@ export const mayRetireGroup = (
   old: GroupDiagnosis | null,
 ): boolean => {
   if (isCopyVerified(situation, failover)) return true;
-  if (!situation.policy.sessions)
-    return old?.nodes.every(({ condition }) => condition !== 'Stuck') ?? true;
   if (old === null) return false;
+  if (!situation.policy.sessions)
+    return old.nodes.every(({ suspicion }) => suspicion?.evidence !== 'stuck');
   const group = inventoryOf(situation, failover.from);
   if (group.ok && unprobedMembers(old.memory.nodes, group.value).length > 0) return false;
   const isEmpty = (instanceId: InstanceId): boolean => {

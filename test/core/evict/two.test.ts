@@ -87,7 +87,7 @@ describe('one of two members', () => {
     const impairments = [{ kind: 'scheduledEvent', code: 'retire', atMs: T0 + 9e8 }] as const;
     const scene = (s: number): w.Scene => {
       const lists = s < 60 ? BOTH : [1, 2, 3];
-      const sight = { ...w.works(...lists), canary: AT_WORK };
+      const sight = { ...w.inSync(...lists), canary: AT_WORK };
       const lifecycle = s < 2 ? 'InService' : 'Standby';
       const standing = w.instance(2, { impairments, lifecycle, target: 'unknown' });
       const spare = s < 60 ? [] : [w.instance(3, { launchedAtMs: T0 + 2_000 })];

@@ -117,6 +117,30 @@ it('a spare that is not running is taken back at once; as a member it would have
   );
 });
 
+describe('a graceful replacement, whose stop systemd may turn into a kill', () => {
+  const impairments = [
+    { kind: 'scheduledEvent', code: 'instance-retirement', atMs: null },
+  ] as const;
+  const replaced = (areBackupsInSync: boolean) =>
+    play({
+      nodes: { 4: { 10: 'healthy' } },
+      backups: () => areBackupsInSync,
+      instance: (s, n) =>
+        n === 3 && s >= 1
+          ? { impairments, ...(s >= 3 && { lifecycle: 'Standby', target: 'unused' }) }
+          : {},
+      untilS: 100,
+    });
+
+  it('stops a member whose data has a backup', () => {
+    expect(replaced(true).acts).toContainEqual(expect.stringContaining('stop 3'));
+  });
+
+  it('waits while the member may hold the last copy', () => {
+    expect(replaced(false)).toMatchObject({ acts: ['1 enterStandby 3'], blocks: ['I13 i-3'] });
+  });
+});
+
 describe('the old group after a failover', () => {
   const VERIFIED: ReplicationReport = {
     job: 1,
@@ -204,9 +228,9 @@ describe('the old group after a failover', () => {
     expect(mayGo({ passes: 0 }, responsive, { ...BEFORE_LAUNCH, wasCopied: true })).toBe(false);
   });
 
-  it('may go when the fleets file names no maps to copy, unless it is stalled', () => {
+  it('may go when the fleets file names no maps to copy, unless it is stalled or cannot be read', () => {
     const healthy = situationOf({ nodes: {}, untilS: 0 });
     const groups = [healthy, null, responsive];
-    expect(groups.map((old) => mayGo({ passes: 0 }, old, {}, false))).toEqual([true, true, false]);
+    expect(groups.map((old) => mayGo({ passes: 0 }, old, {}, false))).toEqual([true, false, false]);
   });
 });
