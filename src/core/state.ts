@@ -487,6 +487,8 @@ export const StoredFleetState = v.looseObject({
   failedLaunches: v.exactOptional(FailedLaunches),
   attempts: v.exactOptional(v.array(Attempt)),
   remedy: v.exactOptional(Remedy),
+  /** The last kill for the other symptom. */
+  earlierRemedy: v.exactOptional(Remedy),
   retirement: v.optional(v.nullable(GracefulReplacement), null),
   /** No graceful replacement starts before this time, because the last one could not get a spare. */
   retireAfterMs: v.optional(Ms, 0),

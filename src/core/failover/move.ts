@@ -189,6 +189,7 @@ const withGroupsSwapped = (state: State): State => {
   const ended = { evictions: [], aside: [], retirement: null };
   const {
     remedy: _remedy,
+    earlierRemedy: _earlierRemedy,
     retained: _retained,
     ...rest
   } = withGroupState(state, active, { seats });

@@ -5,7 +5,7 @@
  */
 import type { Situation } from '../acts.ts';
 import { isSame } from '../observation.ts';
-import { type Diagnosis, evictionsOf, isEvictable } from '../state.ts';
+import { type Diagnosis, evictionsOf, isEvictable, type State } from '../state.ts';
 
 /** A symptom has gone when no member has had it for this long. It equals the quiet time that ends an incident. */
 const GONE_AFTER_MS = 300_000;
@@ -18,28 +18,45 @@ export const symptomOf = ({ isResponsive, suspicion, condition }: Diagnosis): st
 };
 
 /** Why killing this member would not help; `null`: there is no evidence of that. */
-export const failedRemedy = ({ state: { remedy } }: Situation, node: Diagnosis): string | null => {
-  if (remedy === undefined || isSame(node)(remedy) || symptomOf(node) !== remedy.symptom)
-    return null;
+export const failedRemedy = ({ state }: Situation, node: Diagnosis): string | null => {
+  const remedy = remediesOf(state).find(({ symptom }) => symptom === symptomOf(node));
+  if (remedy === undefined || isSame(node)(remedy)) return null;
   const follows = remedy.symptom === 'stall' ? 'follows the data' : 'moves from member to member';
   return `${node.instanceId} ${node.suspicion?.cause}, after ${remedy.instanceId} was killed for the same symptom. The fault ${follows}, so another kill would not help`;
 };
 
-/** Records the last kill of a responsive member, and forgets it when its symptom has gone. */
+/** Records the last kill of a responsive member for each symptom, and forgets it when that symptom has gone. */
 export const withRemedy = (situation: Situation): Situation => {
-  const { nodes, cluster, observation } = situation;
-  const { nowMs } = observation;
-  const { remedy: before, ...state } = situation.state;
+  const { nodes, observation } = situation;
+  const { remedy: last, earlierRemedy: _, ...state } = situation.state;
   // After a crash between kill and record, only the victim shows that the kill happened.
   const [killed] = evictionsOf(state).flatMap(({ fence, instanceId, symptom, confirmedAtMs }) => {
     const isKilled =
       confirmedAtMs !== null || nodes.find(isSame({ instanceId }))?.isResponsive !== true;
-    return symptom !== undefined && fence > (before?.fence ?? 0) && isKilled
-      ? [{ fence, instanceId, symptom, seenAtMs: nowMs }]
+    return symptom !== undefined && fence > (last?.fence ?? 0) && isKilled
+      ? [{ fence, instanceId, symptom, seenAtMs: observation.nowMs }]
       : [];
   });
-  const remedy = killed ?? before;
-  if (remedy === undefined) return situation;
+  const known = remediesOf(situation.state).filter(({ symptom }) => symptom !== killed?.symptom);
+  const all = killed === undefined ? known : [killed, ...known];
+  if (all.length === 0) return situation;
+  const [remedy, earlierRemedy] = all.flatMap((each) => unlessGone(situation, each));
+  return {
+    ...situation,
+    state: { ...state, ...(remedy && { remedy }), ...(earlierRemedy && { earlierRemedy }) },
+  };
+};
+
+type Remedy = NonNullable<State['remedy']>;
+
+/** The newest first. There are two symptoms, so two records are enough. */
+const remediesOf = ({ remedy, earlierRemedy }: State): readonly Remedy[] =>
+  [remedy, earlierRemedy].filter((each) => each !== undefined);
+
+const unlessGone = (
+  { nodes, cluster, state, observation: { nowMs } }: Situation,
+  remedy: Remedy,
+): readonly Remedy[] => {
   const affected = nodes.filter((node) => symptomOf(node) === remedy.symptom);
   const seenAtMs = affected.some((node) => isEvictable(node, nowMs)) ? nowMs : remedy.seenAtMs;
   const isGone =
@@ -47,5 +64,5 @@ export const withRemedy = (situation: Situation): Situation => {
     affected.length === 0 &&
     cluster.core.length > 0 &&
     !evictionsOf(state).some(isSame(remedy));
-  return { ...situation, state: isGone ? state : { ...state, remedy: { ...remedy, seenAtMs } } };
+  return isGone ? [] : [{ ...remedy, seenAtMs }];
 };

@@ -22,6 +22,14 @@ describe('after a stalled member was killed and backups are in sync again', () =
   const second = (course: Story['nodes'][number], more: Partial<Story> = {}) =>
     play({ size: 7, nodes: { 2: { 1: STALLED }, 3: course }, untilS: 110, ...more });
 
+  it('a kill for another symptom does not end the check', () => {
+    const nodes = { 2: { 1: STALLED }, 4: { 50: 'island' }, 3: { 100: STALLED } } as const;
+    expect(second({}, { nodes })).toMatchObject({
+      kills: ['6 kill 2', '56 kill 4'],
+      blocks: ['I14 i-3'],
+    });
+  });
+
   it('a second stalled member is spared', () => {
     expect(second({ 100: STALLED })).toMatchObject({ kills: ['6 kill 2'], blocks: ['I14 i-3'] });
   });
