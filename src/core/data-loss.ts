@@ -48,6 +48,28 @@ export const dataLossAfter = (
   };
 };
 
+/**
+ * A loss that no other sign has opened an incident for: the cluster is healthy, and lists none of the processes that held the data.
+ * Between two ticks they may also have been replaced one at a time, without a loss.
+ */
+export const unseenLoss = (tick: Tick): Pick<Incident, 'holders' | 'loss'> | null => {
+  const { before, state, observation } = tick;
+  const side = activeGroupState(state);
+  const listed = side.core.flatMap((id) => side.nodes[id]?.view ?? []);
+  if (state.active !== before.active || listed.length === 0) return null;
+  const isListed = ({ instanceId, uuid }: Holders[number]): boolean => {
+    const node = side.nodes[instanceId];
+    return node !== undefined && listed.includes(node.address) && [node.uuid, ''].includes(uuid);
+  };
+  const holders = before.summary?.holders ?? holdersOf(activeGroupState(before));
+  if (holders.length === 0 || holders.some(isListed)) return null;
+  const detail = 'every member was replaced or restarted between two checks';
+  return {
+    holders: holdersOf(side).filter(isListed),
+    loss: { extent: 'unknown', detail, isUnseen: true, atMs: observation.nowMs },
+  };
+};
+
 /** The processes that the cluster lists or, if it has fallen apart, listed last. */
 export const holdersOf = ({ nodes, core }: GroupState): Holders => {
   const holders = Object.entries(nodes)

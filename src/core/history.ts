@@ -100,6 +100,8 @@ const DataLoss = v.looseObject({
   /** `all`, `some` or `unknown`. */
   extent: v.string(),
   detail: v.string(),
+  /** Nothing else shows that anything happened, so even an unknown extent is reported. */
+  isUnseen: v.exactOptional(v.literal(true)),
   atMs: Ms,
 });
 export type DataLoss = DataOf<typeof DataLoss>;

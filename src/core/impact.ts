@@ -93,7 +93,10 @@ export const impactSummaryOf = (situation: Situation, before: State): Partial<Su
   const [known, recent] = [summary?.impacts ?? [], (summary?.lapsed ?? []).filter(isRecent)];
   const impacts = impactsOf(situation, known, recent);
   const lapsed = [...known, ...recent].filter((each) => !impacts.some(isSameImpact(each)));
-  const dueAtMs = routingDueAtMs(situation, summary?.routingDueAtMs);
+  const isNewlyUnrouted = impacts.some(
+    ({ kind, sinceMs }) => kind === 'unrouted' && sinceMs === nowMs,
+  );
+  const dueAtMs = routingDueAtMs(situation, summary?.routingDueAtMs, isNewlyUnrouted);
   const needsHolders =
     before.incident === undefined && impacts.some(({ kind }) => kind === 'quorum');
   return {
@@ -353,21 +356,23 @@ const unrouted = (
       : known.find(({ kind }) => kind === 'unrouted')?.routedTo;
   const standby = oppositeGroup(state.active);
   const isOnStandby = routedTo === standby;
-  // An empty group has no targets. It is an outage only if the traffic goes to a group that Quorate does not watch.
-  return areAllUnused(inventory) || (inventory.desired === 0 && isOnStandby)
+  // Targets behind a weight of 0 are still checked, and an empty group has none: then only the routing shows the outage.
+  return areAllUnused(inventory) || isOnStandby
     ? [{ kind: 'unrouted', instanceIds: [], ...(isOnStandby && { routedTo: standby }) }]
     : [];
 };
 
-/** The routing costs several calls to AWS, and a group may stay empty all night. */
+/** The routing costs several calls to AWS. */
 const ROUTING_EVERY_MS = 60_000;
 
-/** When the routing is to be read next; `undefined` while the active group's targets show that it receives traffic. */
+/** When the routing is to be read next; `undefined`: the fleet has no standby, and so no permission to read it. */
 const routingDueAtMs = (
   { policy, observation: { inventory, move, nowMs } }: Situation,
   known: number | undefined,
+  isNewlyUnrouted: boolean,
 ): number | undefined => {
   if (!policy.standby || !inventory.ok) return undefined;
-  if (inventory.value.desired > 0 && !areAllUnused(inventory.value)) return undefined;
-  return move === null ? (known ?? nowMs) : nowMs + ROUTING_EVERY_MS;
+  if (move !== null) return nowMs + ROUTING_EVERY_MS;
+  // Targets that have just become unused are a reason to look at once.
+  return isNewlyUnrouted ? nowMs : (known ?? nowMs);
 };

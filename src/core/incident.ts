@@ -1,6 +1,6 @@
 /** Updates the record of the current incident in each tick. The record is for reporting; no action depends on it. */
 import type { Situation } from './acts.ts';
-import { dataLossAfter } from './data-loss.ts';
+import { dataLossAfter, unseenLoss } from './data-loss.ts';
 import type { Affected, Impact, Incident } from './history.ts';
 import { confirmedImpacts, isScaledToZero } from './impact.ts';
 import { isFailureUserVisible, requestsFailingSince } from './judge/request-failures.ts';
@@ -44,7 +44,10 @@ export const incidentAfter = (tick: TickRecord, impacts: readonly Impact[]): Inc
   const isJudged = cluster.condition !== 'Blind' && cluster.condition !== 'Unknown';
   const affected = isJudged ? affectedIn(tick, known?.members ?? []) : (known?.members ?? []);
   const isTrouble = confirmed.length > 0 || (isJudged && isTroubled(tick, affected));
-  if (known === null && !isTrouble) return null;
+  const isInDoubt = impacts.some(({ kind }) => kind === 'quorum' || kind === 'blind');
+  const isQuiet = known === null && !isTrouble && !isInDoubt;
+  const lost = isQuiet ? unseenLoss(tick) : null;
+  if (known === null && !isTrouble && lost === null) return null;
   const isFeltNow =
     confirmed.some(({ kind }) => USER_FACING_IMPACTS.includes(kind)) || areRequestsAffected(tick);
   const sinceMs = known?.sinceMs ?? beginningOf(tick, [...affected, ...confirmed]);
@@ -78,6 +81,7 @@ export const incidentAfter = (tick: TickRecord, impacts: readonly Impact[]): Inc
     ...(kinds.length > 0 && { impacts: kinds }),
     ...(failure !== null && { failoverFailure: failure.slice(0, TEXT_MAX) }),
   };
+  if (lost !== null) return { ...incident, ...lost };
   const holders = known?.holders ?? before.summary?.holders;
   return { ...incident, ...dataLossAfter(tick, { ...incident, ...(holders && { holders }) }) };
 };

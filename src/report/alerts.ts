@@ -148,9 +148,7 @@ const lostSessions = (
   nowMs: number,
 ): readonly Concern[] => {
   const loss = incident?.loss;
-  const isNews =
-    loss !== undefined && loss.extent !== 'unknown' && nowMs - loss.atMs < LOSS_NEWS_MS;
-  return isNews && !topics.includes(PAGED)
-    ? [{ topic: 'sessions', key: 'sessions', needsPerson: true }]
-    : [];
+  if (loss === undefined || nowMs - loss.atMs >= LOSS_NEWS_MS || topics.includes(PAGED)) return [];
+  if (loss.extent !== 'unknown') return [{ topic: 'sessions', key: 'sessions', needsPerson: true }];
+  return loss.isUnseen ? [{ topic: 'sessions', key: 'unseen loss', needsPerson: false }] : [];
 };

@@ -41,6 +41,20 @@ it('an ordered failover that copies no sessions pages for their loss', async () 
   expect(told.map(({ subject }) => subject)).toContain('api needs you: all sessions were lost');
 });
 
+it('traffic that weights send to the standby pages, although the active targets stay healthy', async () => {
+  const told = await toldOf(3, {
+    happens: (world) =>
+      world.at(T0 + MINUTE_MS, () => {
+        world.perform({ kind: 'switch', side: 'green' });
+        world.perform({ kind: 'preview', side: 'blue' });
+      }),
+  });
+
+  expect(told.map(({ subject }) => subject)).toEqual([
+    'api needs you: no listener forwards to the active group',
+  ]);
+});
+
 it.each([
   ['keeps its instances', false],
   ['is scaled to 0 as well', true],

@@ -121,6 +121,15 @@ describe('a cluster that loses quorum', () => {
     expect(told[1]?.text).toContain('Data: some sessions were probably lost: 2 of 3 members left');
   });
 
+  it('notifies when every process is new in the next tick', async () => {
+    const told = await toldOf({ scene: { sights: members(4, 5, 6) }, minutes: 2 });
+
+    expect(told.map(({ moment, subject }) => [moment, subject])).toEqual([
+      ['begun', expect.stringContaining('session loss is unknown')],
+      ['over', expect.stringContaining('session loss is unknown')],
+    ]);
+  });
+
   it('reports no loss when the same processes return', async () => {
     const told = await toldOf({ scene: LOST, minutes: 3, later: { 2: heals } });
 

@@ -55,7 +55,7 @@ export class Silence {
     this.#runsSinceMs ??= nowMs;
     this.#hasHadQuorum ||=
       cluster.condition === 'Quorate' && seats >= quorumOf(groups[active].desired);
-    if (message !== undefined) {
+    if (message !== undefined && message.moment !== 'advice') {
       this.isOpen = message.moment !== 'over';
       this.#toldAtMs = nowMs;
       this.#hasPaged = this.isOpen && (this.#hasPaged || message.moment === 'person');
