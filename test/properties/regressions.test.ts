@@ -96,6 +96,14 @@ it.each<[string, Partial<Fleet>, readonly Trouble[]]>([
     ],
   ],
   [
+    'one of two that stalls after a split is not killed',
+    { nodes: 2, bootMs: 30_000, heartbeatMs: 10_000, resyncMs: 45_000, failover: 'tell' },
+    [
+      { at: at(72), what: 'cut', zone: 'b', lastsMs: 58_000 },
+      { ...STRAIN, at: at(136), on: 'partition', node: 5, delayMs: NEVER, lastsMs: 60_000 },
+    ],
+  ],
+  [
     'a stall is reported although its tolerance starts again',
     { nodes: 2, heartbeatMs: 300_000 },
     [

@@ -3,7 +3,7 @@ import { quorumOf } from '../../src/core/state.ts';
 import type { Report } from '../../src/loop/ports.ts';
 import { POLICY, T0 } from '../core/world.ts';
 import { toleranceOf } from './judge.ts';
-import { applicationMs, isAnswering, type Node } from './node.ts';
+import { applicationMs, isAnswering, isBooted, type Node } from './node.ts';
 import type { Truth } from './truth.ts';
 
 const NOTIFY_MS = 30_000;
@@ -99,10 +99,11 @@ export class Silence {
     );
     // A member counts until its tolerance is over, and so does one that a person has detached.
     const mayLookHealthy = (node: Node): boolean => ticksRarely && isIntermittent(node);
+    const isAlone = (node: Node): boolean => node.process === 'up' && isBooted(node, nowMs);
     const members =
       data.members.length > 0
         ? data.members
-        : staying.filter((node) => isAnswering(node) || mayLookHealthy(node));
+        : staying.filter((node) => isAnswering(node) || isAlone(node) || mayLookHealthy(node));
     const healthy = members.filter(
       (node) => mayLookHealthy(node) || badForMs(node) < toleranceOf(node, truth.policy),
     );

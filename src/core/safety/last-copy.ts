@@ -21,6 +21,13 @@ export const lastCopyRisk = (situation: Situation, node: Diagnosis): string | nu
   );
   if (!isMember && !backups.covered.includes(node.instanceId))
     return 'backups were not confirmed in sync while it was a member';
+  // In a split of two, neither member is the island: each may have served users alone.
+  if (
+    isMember &&
+    backups.members.length === 2 &&
+    side.nodes[node.instanceId]?.listedSinceMs === null
+  )
+    return 'it ran apart from the only other member';
   return otherLoss(situation, node, healthyMembers(situation)) ?? unstablePeer(situation, node);
 };
 
