@@ -120,7 +120,9 @@ const surprises = async (
   run: Run,
   { cast, faultAtMs, launched, census }: Outcome & { readonly census: Census },
 ): Promise<readonly string[]> => {
-  const { scenario, ticks, calls } = run;
+  const { scenario, options, ticks, calls } = run;
+  // Expectations assume the scenario's own settings and end, and some act on instances that are gone after a fixed watch.
+  if (options.watchMs !== undefined) return denials(stage, run);
   const sentences = ticks.filter(({ atMs }) => atMs >= faultAtMs).map(({ sentence }) => sentence);
   const unexpected =
     (await scenario.expect?.({

@@ -2,9 +2,10 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { DEFAULT_MIX } from './clients/clients.ts';
 import { createOtherRule } from './cloud/world/world-balancing.ts';
 import { WATCHES } from './controllers.ts';
-import { isGoing, watchCure } from './cure.ts';
+import { type Cure, isGoing, watchCure } from './cure.ts';
 import { fractionOf } from './fraction.ts';
 import { judge } from './judge.ts';
 import type { ScenarioResult } from './measure/result.ts';
@@ -59,7 +60,7 @@ export const play = async (scenario: Scenario, options: PlayOptions): Promise<Sc
     ...(drainS !== undefined && { drainS }),
     hasVault,
     hasElbChecks,
-    ...(load && { load }),
+    load: { ...load, ...(options.watchMs !== undefined && { mix: { ...DEFAULT_MIX, logout: 0 } }) },
     ...(javaOptions !== undefined && { javaOptions }),
     onCalls: (calls) => {
       run.calls.push(...calls);
@@ -142,6 +143,17 @@ const bringController = async (
   return async () => await Promise.resolve();
 };
 
+const durationOf = ({ scenario, options }: Run): Pick<Cure, 'watchMs' | 'capMs'> => {
+  if (options.watchMs !== undefined) {
+    const exactMs = (scenario.latentMs ?? 0) + options.watchMs;
+    return { watchMs: exactMs, capMs: exactMs };
+  }
+  return {
+    watchMs: scenario.watchMs ?? 0,
+    capMs: options.controller === 'on' ? (scenario.cureCapMs ?? CURE_CAP_MS) : options.offCapMs,
+  };
+};
+
 const strikeAndWatch = async (stage: Stage, run: Run): Promise<Outcome> => {
   const { scenario, options, story, ticks, calls } = run;
   const isQuorate = options.controller === 'on';
@@ -162,9 +174,8 @@ const strikeAndWatch = async (stage: Stage, run: Run): Promise<Outcome> => {
     isPassing: scenario.passes !== undefined || scenario.serves === true,
     faultAtMs: struck.faultAtMs,
     lastsMs: scenario.passes?.afterMs ?? 0,
-    watchMs: scenario.watchMs ?? 0,
+    ...durationOf(run),
     size: scenario.sizeAfter ?? scenario.size ?? SIZE,
-    capMs: isQuorate ? (scenario.cureCapMs ?? CURE_CAP_MS) : options.offCapMs,
     calls,
     newcomers,
     isQuiet: () =>

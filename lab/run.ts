@@ -29,6 +29,11 @@ export interface PlayOptions {
   readonly seed: number;
   /** How long a run without Quorate is watched after the fault. */
   readonly offCapMs: number;
+  /**
+   * Makes runs comparable: with any controller, the run lasts exactly this long after the fault and its `latentMs`. Users do not
+   * log out by themselves, because a long outage would otherwise end with fewer sessions left to lose.
+   */
+  readonly watchMs?: number;
   readonly logs: string;
   /** How soon EC2 and Auto Scaling act; AWS's pace where nothing else is said. */
   readonly pace?: Partial<Pace>;

@@ -1,5 +1,6 @@
 /** From what a scenario left behind to its result. Pure. Times come in since the epoch and go out from the scenario's start. */
 import type { Call, Census } from '../clients/call.ts';
+import { impactOf } from './impact.ts';
 import { mitigatedAt } from './mitigation.ts';
 import type { ScenarioResult } from './result.ts';
 import { forcedLogouts, type SessionTruth, sessionFates } from './sessions.ts';
@@ -106,6 +107,7 @@ export const measure = (evidence: Evidence): ScenarioResult => {
     calls: callCounts(calls, marks),
     sessions: sessionFates(census, faultAtMs ?? marks.startedAtMs, truth),
     forcedLogouts: forcedLogouts(census),
+    impact: impactOf(calls, census, faultAtMs ?? marks.startedAtMs, marks.endedAtMs),
     acts: acts.map(({ atMs, kind, target, outcome }) => ({
       tMs: Math.round(atMs - marks.startedAtMs),
       kind,

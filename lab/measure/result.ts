@@ -54,6 +54,19 @@ const resultSchema = v.strictObject({
     lost: count,
   }),
   forcedLogouts: count,
+  /** What the fault cost the users (impact.ts). Results before 0.2.0 have none. */
+  impact: v.exactOptional(
+    v.strictObject({
+      /** The total length of all outages; `null`: requests still failed at the end. */
+      outageMs: maybeMs,
+      /** Requests that failed since the fault. */
+      failed: count,
+      /** Users who lost a session, whether or not a copy of it was left. */
+      loggedOut: count,
+      /** Other users whose session could not be read at the end. */
+      lockedOut: count,
+    }),
+  ),
   acts: v.array(
     v.strictObject({ tMs: ms, kind: v.string(), target: v.string(), outcome: v.string() }),
   ),

@@ -112,6 +112,7 @@ const leakingMember: Scenario = {
   strike: async ({ faults }, { victim }) => await faults.leak(victim.instanceId, FULL_AFTER_S),
   drainS: DRAIN_S,
   cureCapMs: 1_000 * FULL_AFTER_S,
+  latentMs: 1_000 * FULL_AFTER_S,
   offCapS: FULL_AFTER_S + 60,
   expect: (played) => [
     ...named(played, 'Impaired: responds, but runs out of Metaspace in'),

@@ -117,6 +117,8 @@ export interface Scenario {
   readonly javaOptions?: string;
   /** How long a run without a controller must last to see how it ends, where that is longer than the lab's usual minute. */
   readonly offCapS?: number;
+  /** How long the fault takes to start hurting users if nothing is done; 0 when absent. */
+  readonly latentMs?: number;
   /** A controller must leave all members alone. */
   readonly mustSpare?: true;
   /** The victim serves its users all the time: removing it is wrong at any time. */

@@ -65,7 +65,7 @@ export interface StageOptions {
   /** A bucket for the sessions; there is none when absent. */
   readonly hasVault?: boolean;
   /** How many users call how often; the lab's usual ones when absent. */
-  readonly load?: Pick<ClientsOptions, 'users' | 'perSecond'>;
+  readonly load?: Pick<ClientsOptions, 'users' | 'perSecond' | 'mix'>;
   /** Whether users who are logged out rest before they try again (clients/back-off.ts). */
   readonly backsOff?: boolean;
   readonly onCalls: (calls: readonly Call[]) => void;

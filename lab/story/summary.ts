@@ -81,7 +81,7 @@ const ROWS: readonly Row[] = [
   { label: 'recovered (all healthy)', cell: afterFault((result) => result.recoveredAtMs) },
   { label: 'sessions kept or moved', cell: sessionsLeft },
   { label: 'sessions with no copy left', cell: (result) => plain(grouped(gone(result))) },
-  { label: 'sessions lost', cell: harm((result) => result.sessions.lost) },
+  { label: 'sessions lost despite a copy', cell: harm((result) => result.sessions.lost) },
   { label: 'sessions unreachable', cell: harm((result) => result.sessions.unreachable) },
   { label: 'forced logouts', cell: loggedOut },
   { label: 'wrongly evicted', cell: harm((result) => result.wronglyEvicted) },

@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import type { Call, Census, Session, SessionEnd } from '../../lab/clients/call.ts';
+import { impactOf } from '../../lab/measure/impact.ts';
 import { type Evidence, measure, median } from '../../lab/measure/measure.ts';
 import { mitigatedAt } from '../../lab/measure/mitigation.ts';
 import { validate, writeResults } from '../../lab/measure/result.ts';
@@ -128,6 +129,39 @@ describe('sessions', () => {
         lost: 0,
       },
     );
+  });
+});
+
+describe('the impact on users', () => {
+  const calm = steady(0, 60_000);
+
+  it.each([
+    ['is none when only calls before the fault failed', [call(1_000, true)], 0],
+    ['counts from the fault for a call that hung through it', [call(4_000, true, 2_000)], 1_001],
+    ['counts from the first failure when that comes late', steady(30_000, 34_000, true), 3_906],
+    ['adds a relapse', [...steady(5_000, 9_000, true), call(40_000, true, 2_000)], 5_907],
+    ['adds a stray failure at the end', [call(59_000, true)], 1_000],
+    [
+      'is unmitigated after a lasting relapse',
+      [call(5_000, true), ...steady(45_000, 60_000, true)],
+      null,
+    ],
+  ])('%s', (_, failures, outageMs) => {
+    expect(impactOf([...calm, ...failures], census, 5_000, 60_000).outageMs).toBe(outageMs);
+  });
+
+  it('counts each user once, as logged out or else as locked out', () => {
+    const sessions = [
+      session('a', { user: 1, end: end('forced', 6_000) }),
+      session('b', { user: 1, end: end('forced', 7_000) }),
+      session('c', { user: 1 }),
+      session('d', { user: 2 }),
+      session('e', { user: 3, end: end('own', 6_000) }),
+    ];
+    const calls = [call(1_000, true), call(6_000, true), ...calm];
+    expect(
+      impactOf(calls, { ...census, sessions, unreachable: ['c', 'd'] }, 5_000, 60_000),
+    ).toMatchObject({ failed: 1, loggedOut: 1, lockedOut: 1 });
   });
 });
 

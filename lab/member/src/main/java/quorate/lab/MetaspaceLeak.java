@@ -32,16 +32,16 @@ final class MetaspaceLeak {
 
   /** @return when the first allocation failed, in ms since the epoch */
   long exhaust() throws InterruptedException {
-    start();
+    start(this::leak);
     exhausted.await();
     return exhaustedAtMs;
   }
 
-  private synchronized void start() {
+  private synchronized void start(Runnable work) {
     if (!started) {
       started = true;
       for (int i = 0; i < THREADS; i++) {
-        Thread thread = new Thread(this::leak, "metaspace-leak-" + i);
+        Thread thread = new Thread(work, "metaspace-leak-" + i);
         thread.setDaemon(true);
         thread.start();
       }
@@ -50,10 +50,12 @@ final class MetaspaceLeak {
 
   /**
    * Leaks evenly until Metaspace is full after so many seconds, as a bad release does over days.
+   * From then on it leaks like {@link #exhaust}. Those threads start now, while classes can be loaded.
    *
    * @return since when, in ms since the epoch
    */
   long fillWithin(int seconds) {
+    start(this::leakOnceFull);
     MemoryPoolMXBean metaspace = metaspace();
     MemoryUsage before = metaspace.getUsage();
     long beganAtMs = System.currentTimeMillis();
@@ -63,7 +65,7 @@ final class MetaspaceLeak {
               while (true) {
                 long due = (before.getMax() - before.getUsed()) * (System.currentTimeMillis() - beganAtMs);
                 if (metaspace.getUsage().getUsed() < before.getUsed() + due / (1000L * seconds)) {
-                  kept.add(leakedObject());
+                  leakOne();
                 } else {
                   pause();
                 }
@@ -90,13 +92,26 @@ final class MetaspaceLeak {
     }
   }
 
+  private void leakOnceFull() {
+    try {
+      exhausted.await();
+      leak();
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
   private void leak() {
     while (true) {
-      try {
-        kept.add(leakedObject());
-      } catch (OutOfMemoryError error) {
-        remember();
-      }
+      leakOne();
+    }
+  }
+
+  private void leakOne() {
+    try {
+      kept.add(leakedObject());
+    } catch (OutOfMemoryError error) {
+      remember();
     }
   }
 

@@ -1,0 +1,50 @@
+/** What a fault cost the users, over the whole run. Pure. */
+import type { Call, Census, Session } from '../clients/call.ts';
+import { mitigatedAt } from './mitigation.ts';
+import type { ScenarioResult } from './result.ts';
+
+/** An outage that the end of the run cuts off must last this long to count as unmitigated, so that one stray timeout does not. */
+const LASTING_MS = 10_000;
+
+/**
+ * Adds up all outages, each from its first failed request until its mitigation. The first calm period alone would miss a fault
+ * that hurts only later, such as a leak, and a relapse, such as a merge.
+ * @returns `null` when requests still failed at the end
+ */
+const outageMsOf = (calls: readonly Call[], faultAtMs: number, endMs: number): number | null => {
+  let totalMs = 0;
+  let calmSinceMs = faultAtMs;
+  for (const call of calls.filter(({ failed }) => failed).sort((a, b) => a.startMs - b.startMs)) {
+    if (call.startMs + call.durationMs < calmSinceMs) continue;
+    const fromMs = Math.max(call.startMs, faultAtMs);
+    const untilMs = mitigatedAt(calls, fromMs, endMs);
+    if (untilMs === null) {
+      return endMs - fromMs >= LASTING_MS ? null : totalMs + Math.max(0, endMs - fromMs);
+    }
+    totalMs += untilMs - fromMs;
+    calmSinceMs = untilMs;
+  }
+  return totalMs;
+};
+
+const usersOf = (sessions: readonly Session[]): ReadonlySet<number> =>
+  new Set(sessions.map(({ user }) => user));
+
+export const impactOf = (
+  calls: readonly Call[],
+  { sessions, unreachable }: Census,
+  faultAtMs: number,
+  endMs: number,
+): NonNullable<ScenarioResult['impact']> => {
+  const loggedOut = usersOf(sessions.filter(({ end }) => end?.how === 'forced'));
+  const lockedOut = sessions.filter(
+    ({ id, user }) => unreachable.includes(id) && !loggedOut.has(user),
+  );
+  return {
+    outageMs: outageMsOf(calls, faultAtMs, endMs),
+    failed: calls.filter((call) => call.failed && call.startMs + call.durationMs >= faultAtMs)
+      .length,
+    loggedOut: loggedOut.size,
+    lockedOut: usersOf(lockedOut).size,
+  };
+};
