@@ -67,11 +67,15 @@ const quoted = (text: string): string =>
   /^[\w./=:,-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
 
 /** A property of Hazelcast's. Where its configuration has it, a flag changes nothing. */
-const property = (name: string, value: number | string): Pick<Rule, 'remedy' | 'flags'> => ({
+const property = (
+  name: string,
+  value: number | string,
+  caution = '',
+): Pick<Rule, 'remedy' | 'flags'> => ({
   remedy: (_, { configured }) =>
-    configured.includes(name)
+    (configured.includes(name)
       ? `set ${name} to ${value} in Hazelcast's configuration on every member, and restart them one at a time`
-      : ONE_BY_ONE,
+      : ONE_BY_ONE) + caution,
   flags: ({ configured }) => (configured.includes(name) ? [] : [`-D${name}=${value}`]),
 });
 
@@ -146,7 +150,11 @@ export const RULES: readonly Rule[] = [
     name: 'heart-beat time-out',
     of: 'heartbeatS',
     right: ({ heartbeatS }) => ({ heartbeatS: Math.min(heartbeatS, HEARTBEAT_S) }),
-    ...property('hazelcast.max.no.heartbeat.seconds', HEARTBEAT_S),
+    ...property(
+      'hazelcast.max.no.heartbeat.seconds',
+      HEARTBEAT_S,
+      '. A much shorter timeout risks split-brain: any pause that outlasts it splits the cluster',
+    ),
     source: 'docs/tuning.md, "Recommended settings"',
   },
   {
@@ -263,7 +271,7 @@ export const RULES: readonly Rule[] = [
             (arn) =>
               `aws elbv2 modify-target-group --target-group-arn ${arn} --health-check-path ${ownPage}`,
           ),
-    source: 'docs/benchmarks.md, "With and without Quorate"',
+    source: 'docs/tuning.md, "Recommended settings"',
   },
   {
     name: 'slow check',
