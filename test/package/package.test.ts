@@ -1,20 +1,14 @@
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { CelEngine, TemplateFile } from '@aws/cloudformation-validate';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { beforeAll, describe, expect, it } from 'vitest';
 import { readSettings } from '../../src/config/settings.ts';
 import { readDocument } from '../adapters/documents.ts';
 import { packaged } from './packaged.ts';
 import { Template } from './template.ts';
 
-const folder = mkdtempSync(join(tmpdir(), 'quorate-package-'));
 let template: Template;
 
 beforeAll(() => {
   template = new Template(packaged('three').out);
 });
-afterAll(() => rmSync(folder, { recursive: true }));
 
 const FUNCTIONS = [
   'ScheduleLambdaFunction',
@@ -61,23 +55,6 @@ describe('the template', () => {
       // Mails.
       'AWS::StepFunctions::StateMachine': 1,
     });
-  });
-
-  it('has no error in the eyes of the CloudFormation validator', () => {
-    const engine = new CelEngine();
-    const strict = join(folder, 'strict.json');
-    // The validator knows the form of real ids.
-    const text = readFileSync(template.file, 'utf8');
-    writeFileSync(strict, text.replaceAll(/subnet-zone-([ab])/g, 'subnet-0000000$1'));
-
-    const { diagnostics } = engine.validateStandard(new TemplateFile(strict));
-    engine.free();
-
-    const serious = diagnostics.filter(
-      ({ severity }) => severity === 'ERROR' || severity === 'FATAL',
-    );
-    expect(diagnostics.length).toBeGreaterThan(0);
-    expect(serious.map(({ ruleId, message }) => `${ruleId} ${message}`)).toEqual([]);
   });
 
   it('runs every function on Node 24 on arm64, in a role of its own, with logs that end', () => {

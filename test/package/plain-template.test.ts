@@ -1,7 +1,6 @@
 /** The template for teams that deploy with other tools than the Serverless Framework. */
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { CelEngine, TemplateFile } from '@aws/cloudformation-validate';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { packaged } from './packaged.ts';
 import { type Resource, Template } from './template.ts';
@@ -28,17 +27,6 @@ const functions = () =>
   Object.entries(plain.Resources).filter(([, { Type }]) => Type === 'AWS::Lambda::Function');
 
 describe('the plain template', () => {
-  it('has no error in the eyes of the CloudFormation validator', () => {
-    const engine = new CelEngine();
-    const { diagnostics } = engine.validateStandard(
-      new TemplateFile(join(folder, 'template.json')),
-    );
-    engine.free();
-
-    const serious = diagnostics.filter(({ severity }) => /ERROR|FATAL/.test(severity));
-    expect(serious.map(({ ruleId, message }) => `${ruleId} ${message}`)).toEqual([]);
-  });
-
   it('has all that the other one has, but for the bucket of the Serverless Framework', () => {
     const missing = Object.keys(original.resources).filter((id) => !(id in plain.Resources));
 

@@ -1,0 +1,38 @@
+/** All templates go through AWS's CloudFormation validator in this one file, because its engine takes 10 s of CPU to start. */
+import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { CelEngine, TemplateFile } from '@aws/cloudformation-validate';
+import { afterAll, beforeAll, describe, expect, inject, it } from 'vitest';
+import { TEMPLATE } from '../../lab/paths.ts';
+import { packaged } from './packaged.ts';
+
+let engine: InstanceType<typeof CelEngine>;
+
+beforeAll(() => {
+  engine = new CelEngine();
+});
+afterAll(() => engine.free());
+
+const errorsIn = (file: string): readonly string[] => {
+  const { diagnostics } = engine.validateStandard(new TemplateFile(file));
+  // Every template gets some advice, so none at all would mean that it was not read.
+  expect(diagnostics.length).toBeGreaterThan(0);
+  return diagnostics
+    .filter(({ severity }) => severity === 'ERROR' || severity === 'FATAL')
+    .map(({ ruleId, message }) => `${ruleId} ${message}`);
+};
+
+describe('the CloudFormation validator', () => {
+  it("finds no error in the Serverless Framework's template", () => {
+    const text = readFileSync(join(packaged('three').out, TEMPLATE), 'utf8');
+    const file = join(mkdtempSync(join(inject('scratch'), 'validator-')), TEMPLATE);
+    // The validator knows the form of real ids.
+    writeFileSync(file, text.replaceAll(/subnet-zone-([ab])/g, 'subnet-0000000$1'));
+
+    expect(errorsIn(file)).toEqual([]);
+  });
+
+  it.each(['three', 'plumbed'] as const)('finds no error in the plain template of %s', (fleets) => {
+    expect(errorsIn(join(packaged(fleets).out, 'cloudformation/template.json'))).toEqual([]);
+  });
+});
