@@ -7,7 +7,7 @@ import { timeCommand } from './bench/commands.ts';
 import { describeMachine } from './bench/machine.ts';
 import { commandOf, type Options, readOptions, USAGE } from './bench/options.ts';
 import { pageOf } from './bench/page.ts';
-import { keyOf, missingOf, type PlannedRun, planRuns } from './bench/plan.ts';
+import { keyOf, type PlannedRun, planRuns, remainingOf } from './bench/plan.ts';
 import { publish, readPublished } from './bench/published.ts';
 import { measureCalmTicks } from './bench/recorder/calm-ticks.ts';
 import { measureLargeReports } from './bench/recorder/large-reports.ts';
@@ -19,10 +19,12 @@ import {
   type Report,
   readReport,
   runsOf,
+  type Startup,
   writeReport,
 } from './bench/report.ts';
 import { estimateMs, playRuns } from './bench/runs.ts';
 import { measureStartup } from './bench/startup.ts';
+import { WATCH_S } from './bench/table/layout.ts';
 import { unmet } from './bench/verdict.ts';
 
 const CHECKOUT = resolve(import.meta.dirname, '..');
@@ -42,17 +44,21 @@ const benchRecorder = async (options: Options, before: readonly Report[]): Promi
   return recorderRows({ recorder }).every(({ isMet }) => isMet) ? 0 : 1;
 };
 
-const measureAll = async (
-  options: Options,
-  before: readonly Report[],
-  plan: readonly PlannedRun[],
-): Promise<Report> => {
-  const machine = await describeMachine();
+const isPartial = ({ only, sections, controllers }: Options): boolean =>
+  only.length + sections.length + controllers.length > 0;
+
+const measureImport = async (): Promise<Startup> => {
   await prepare();
-  const build = await packageQuorate({ profile: 'balanced', line: '5.7', hasStandby: false });
-  const startup = { machine, ...(await measureStartup(build)) };
-  const isPartial = options.only.length + options.sections.length + options.controllers.length > 0;
-  const recorder = isPartial ? undefined : await measureRecorder();
+  return await measureStartup(
+    await packageQuorate({ profile: 'balanced', line: '5.7', hasStandby: false }),
+  );
+};
+
+const measureAll = async (options: Options, before: readonly Report[]): Promise<Report> => {
+  const machine = await describeMachine();
+  const isAll = !isPartial(options) && options.from.length === 0;
+  const startup = { machine, ...(isAll ? await measureImport() : { proberImportMs: [] }) };
+  const recorder = isAll ? await measureRecorder() : undefined;
   const keep = async (
     runs: readonly PlayedRun[],
     commands: readonly CommandTime[],
@@ -64,7 +70,9 @@ const measureAll = async (
     if (options.publish) await publish(CHECKOUT, report);
     return report;
   };
-  const played = await playRuns(plan, createPackages(), async (sofar) => {
+  const remaining = (sofar: readonly PlayedRun[]): readonly PlannedRun[] =>
+    planOf(options, before, sofar);
+  const played = await playRuns(remaining, createPackages(), async (sofar) => {
     await keep(sofar, []);
   });
   const commands: CommandTime[] = [];
@@ -73,25 +81,32 @@ const measureAll = async (
   return await keep(played, commands);
 };
 
-/** Each run of the plan was played: one that came to no result is on the page as such. */
-const isWhole = (options: Options, report: Report): boolean => {
-  const played = new Set(runsOf(report).map(keyOf));
-  return planRuns({ runs: options.runs, only: [], sections: [], controllers: [] }).every((run) =>
-    played.has(keyOf(run)),
-  );
+/** A short run proves the tooling, but is no figure for the page. */
+const isShort = ({ settings, offCapMs }: PlayedRun): boolean =>
+  settings !== undefined && offCapMs < WATCH_S * 1_000;
+
+/** Each run of the table was played: one that came to no result is on the page as such. */
+const isWhole = (report: Report): boolean => {
+  const runs = runsOf(report);
+  const played = new Set(runs.filter((run) => !isShort(run)).map(keyOf));
+  const plan = planRuns({ runs: 1, only: [], sections: ['table'], controllers: [] }, runs);
+  return plan.every((run) => played.has(keyOf(run)));
 };
 
-const planOf = (options: Options, before: readonly Report[]): readonly PlannedRun[] => {
-  if (options.missing) return missingOf(planRuns(options), before.flatMap(runsOf));
-  const isTold = [options.only, options.sections, options.controllers].some(
-    (chosen) => chosen.length > 0,
-  );
-  return options.from.length > 0 && !isTold ? [] : planRuns(options);
+const planOf = (
+  options: Options,
+  before: readonly Report[],
+  played: readonly PlayedRun[],
+): readonly PlannedRun[] => {
+  const isOnlyMerging = options.from.length > 0 && !options.missing && !isPartial(options);
+  return isOnlyMerging ? [] : remainingOf(options, before.flatMap(runsOf), played);
 };
 
 const tellPlan = (plan: readonly PlannedRun[]): void => {
   const minutes = Math.ceil(estimateMs(plan) / 60_000);
-  console.log(`${plan.length} runs, about ${minutes} min`);
+  const mayGrow = plan.some(({ settings, seed }) => settings !== undefined && seed === 1);
+  const more = mayGrow ? '; each close pair of cells adds 4 runs' : '';
+  console.log(`${plan.length} runs, about ${minutes} min${more}`);
 };
 
 const main = async (argv: readonly string[]): Promise<number> => {
@@ -103,6 +118,11 @@ const main = async (argv: readonly string[]): Promise<number> => {
       ...(options.publish ? await readPublished(CHECKOUT) : []),
       ...(await Promise.all(options.from.map(readReport))),
     ];
+    if (options.publish && before.flatMap(runsOf).some(isShort)) {
+      throw new Error(
+        `--from has runs that were watched for less than ${WATCH_S} s: omit --publish`,
+      );
+    }
   } catch (error) {
     console.error(error instanceof Error ? error.message : error);
     return 2;
@@ -112,17 +132,15 @@ const main = async (argv: readonly string[]): Promise<number> => {
     return 0;
   }
   if (options.recorder) return await benchRecorder(options, before);
-  const plan = planOf(options, before);
+  const plan = planOf(options, before, []);
   tellPlan(plan);
   if (options.plan) {
-    for (const { scenario, controller, profile, seed } of plan) {
-      console.log(`${scenario} ${controller} ${profile} ${seed}`);
-    }
+    for (const run of plan) console.log(keyOf(run));
     return 0;
   }
   if (!canRehearse()) return 2;
-  const report = await measureAll(options, before, plan);
-  if (options.publish || isWhole(options, report)) await publish(CHECKOUT, report);
+  const report = await measureAll(options, before);
+  if (options.publish || isWhole(report)) await publish(CHECKOUT, report);
   else console.log(pageOf(report));
   const missed = unmet(report);
   for (const what of missed) console.error(`goal not met: ${what}`);

@@ -1,7 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { ScenarioResult } from '../../lab/measure/result.ts';
 import { pageOf } from '../../tools/bench/page.ts';
-import { runsOf } from '../../tools/bench/report.ts';
 import { unmet } from '../../tools/bench/verdict.ts';
 import { cured, MACHINE, report, untouched } from './results.ts';
 
@@ -19,18 +18,13 @@ const rows = (page: string, name: string): readonly Record<string, string>[] => 
 };
 const row = (page: string, name: string): Record<string, string> => rows(page, name)[0] ?? {};
 
-describe('one sick member', () => {
+describe('a scenario outside the table', () => {
   it('shows medians with their range', () => {
     const runs = report([cured(13_000), cured(15_500), cured(14_000)]);
     expect(row(pageOf(runs), 'hung-member')).toMatchObject({
-      runs: '3 of 3',
-      tolerance: '10 s',
-      goal: '16 s',
+      runs: '3',
       mitigated: '14.0 s (13.0-15.5)',
       'failed requests': '400 (400-400)',
-      evicted: '13.0 s (13.0-13.0)',
-      'wrongly removed': '0',
-      avoidably: '0',
       commit: 'abc1234',
       'goal met': 'yes',
     });
@@ -62,14 +56,17 @@ describe('one sick member', () => {
   it('has two more seconds where the peers must fence the victim', () => {
     const slow = cured(17_900, { scenario: 'host-vanishes' });
     expect(row(pageOf(report([slow])), 'host-vanishes')).toMatchObject({
-      goal: '18 s',
       'goal met': 'yes',
     });
   });
 
-  it('is left out where only the run without Quorate was played, and counts no failure for it', () => {
+  it('has no goal without Quorate', () => {
     const only = report([untouched()]);
-    expect(row(pageOf(only), 'hung-member')).toEqual({});
+    expect(row(pageOf(only), 'hung-member')).toMatchObject({
+      controller: 'off',
+      mitigated: 'never',
+      'goal met': 'no goal',
+    });
     expect(unmet(only)).toEqual([]);
   });
 
@@ -88,14 +85,14 @@ describe('one sick member', () => {
     expect(pageOf(broken)).toContain(
       '- hung-member, controller on, seed 2: came to no result (it ended with code 1)',
     );
-    expect(row(pageOf(broken), 'hung-member')).toMatchObject({
-      runs: '1 of 2',
+    expect(rows(pageOf(broken), 'hung-member')[1]).toMatchObject({
+      runs: '1',
       'goal met': '**no**',
     });
     expect(unmet(broken)).toEqual(['hung-member']);
   });
 
-  it('gives the eager profile a table and a goal of its own', () => {
+  it('gives the eager profile a row and a goal of its own', () => {
     const eager = [9_000, 10_100, 9_500].map((ms) =>
       cured(ms, { profile: 'eager', toleranceMs: 4_000 }),
     );
@@ -109,50 +106,13 @@ describe('one sick member', () => {
   });
 });
 
-describe('beside what teams have today', () => {
-  const page = pageOf(
-    report([
-      untouched(),
-      untouched({ controller: 'aws-only', mitigatedAtMs: 131_000 }),
-      untouched({ controller: 'aws-only-deep', wronglyKilled: 2, wronglyEvicted: 2 }),
-      cured(13_000),
-      cured(15_000),
-      cured(14_000),
-    ]),
-  );
-
-  it('names each controller, and how long it was watched without relief', () => {
-    const beside = rows(page, 'hung-member').filter((each) => 'controller' in each);
-    expect(beside.map((each) => [each['controller'], each['mitigated']])).toEqual([
-      ['no controller', 'not within 60 s'],
-      ['Auto Scaling, check on `/health`', '111.0 s'],
-      ['Auto Scaling, check on `/hazelcast/health`', 'not within 360 s'],
-      ['**Quorate**', '14.0 s (13.0-15.0)'],
-    ]);
-  });
-
-  it('counts the healthy members that it cost', () => {
-    expect(rows(page, 'hung-member').map((each) => each['wrongly removed'])).toEqual([
-      '0',
-      '0',
-      '0',
-      '4',
-      '0',
-    ]);
-  });
-
-  it('is not shown where no baseline was played', () => {
-    expect(pageOf(report([cured(13_000)]))).not.toContain('## With and without Quorate');
-  });
-});
-
 describe('a lost quorum', () => {
   it.each([
     ['yes', 72_000],
     ['**no**', 72_001],
   ])('is whole in time or not, above the boot of a newcomer: %s', (met, recoveredAtMs) => {
     const page = pageOf(report([cured(30_000, { scenario: 'quorum-loss', recoveredAtMs })]));
-    expect(row(page, 'quorum-loss')).toMatchObject({ goal: 'boot + 50 s', 'goal met': met });
+    expect(row(page, 'quorum-loss')).toMatchObject({ 'goal met': met });
   });
 });
 
@@ -162,7 +122,7 @@ it('counts every forced logout, also where no copy of the session was left', () 
     report([cured(43_000, { scenario: 'rebuild', sessions, forcedLogouts: 54 })]),
   );
 
-  expect(row(page, 'rebuild')).toMatchObject({ 'logged out': '54', avoidably: '0' });
+  expect(row(page, 'rebuild')).toMatchObject({ 'forced logouts': '54' });
 });
 
 describe('scenarios without a goal', () => {
@@ -170,10 +130,10 @@ describe('scenarios without a goal', () => {
     const slow = cured(80_000, { scenario: 'late-ssm' });
     expect(row(pageOf(report([slow])), 'late-ssm')).toMatchObject({
       mitigated: '80.0 s',
-      'as expected': 'yes',
+      'goal met': 'yes',
     });
     const odd = report([{ ...slow, unexpected: ['the controller never said so'] }]);
-    expect(row(pageOf(odd), 'late-ssm')['as expected']).toBe('**no**');
+    expect(row(pageOf(odd), 'late-ssm')['goal met']).toBe('**no**');
     expect(pageOf(odd)).toContain(
       '- late-ssm, controller on, seed 1: the controller never said so',
     );
@@ -184,8 +144,7 @@ describe('scenarios without a goal', () => {
     const act = { tMs: 30_000, kind: 'kill', target: 'i-1', outcome: 'done' };
     const meddled = report([cured(0, { scenario: 'severed-link', acts: [act] })]);
     expect(row(pageOf(meddled), 'severed-link')).toMatchObject({
-      actions: '1',
-      'as expected': '**no**',
+      'goal met': '**no**',
     });
   });
 });
@@ -221,14 +180,5 @@ describe('the rest of the page', () => {
     });
     expect(row(page, '`npm test`, from start to end (exit code 1)')['met']).toBe('**no**');
     expect(unmet(heavy)).toEqual(['memory of watcher', 'import time', 'npm test']);
-  });
-
-  it('names the runs with their date and commit, and start-up when it came later', () => {
-    const first = report([cured(13_000)]);
-    const later = { ...MACHINE, date: '2026-11-24T09:00:00.000Z', commit: 'def5678' };
-    const page = pageOf({ ...first, startup: { ...first.startup, machine: later } });
-    expect(page).toContain('\n1 run, 2026-11-23 (commit abc1234). ');
-    expect(page).toContain('measured on 2026-11-24 (commit def5678)');
-    expect(runsOf(first)).toHaveLength(1);
   });
 });

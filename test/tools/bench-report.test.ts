@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { SCENARIOS } from '../../lab/scenarios/all.ts';
 import { readOptions } from '../../tools/bench/options.ts';
-import { missingOf, planRuns } from '../../tools/bench/plan.ts';
+import { missingOf, planRuns, SECTIONS } from '../../tools/bench/plan.ts';
 import { publish, readPublished } from '../../tools/bench/published.ts';
 import { merge, readReport, runsOf, writeReport } from '../../tools/bench/report.ts';
 import { cured, MACHINE, report, untouched } from './results.ts';
@@ -73,6 +73,8 @@ describe('merging', () => {
   it('keeps the newest start-up, and commands that were not timed again', () => {
     const merged = merge([first], second);
     expect(merged.startup.machine.commit).toBe('def5678');
+    const unmeasured = report([], { startup: { machine: MACHINE, proberImportMs: [] } });
+    expect(merge([merged], unmeasured).startup).toEqual(second.startup);
     expect(merged.commands.map(({ command }) => command)).toEqual(['npm start']);
   });
 
@@ -136,13 +138,14 @@ describe('the plan', () => {
       run.seed === 2 ? { ...run, result: null } : run,
     );
     expect(missingOf(plan, played).map(({ controller, seed }) => [controller, seed])).toEqual([
-      ['on', 2],
       ['off', 1],
+      ['on', 2],
     ]);
   });
 
-  it('plays every scenario there is', () => {
-    const played = new Set(planRuns(readOptions([])).map(({ scenario }) => scenario));
+  it('has every scenario in a section', () => {
+    const all = readOptions(SECTIONS.flatMap((name) => ['--section', name]));
+    const played = new Set(planRuns(all).map(({ scenario }) => scenario));
     expect([...played].sort()).toEqual(SCENARIOS.map(({ name }) => name).sort());
   });
 });

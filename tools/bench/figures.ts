@@ -2,12 +2,7 @@
 import { median } from '../../lab/measure/measure.ts';
 import type { ScenarioResult } from '../../lab/measure/result.ts';
 
-export type Moment =
-  | 'detectedAtMs'
-  | 'evictedAtMs'
-  | 'mitigatedAtMs'
-  | 'replacedAtMs'
-  | 'recoveredAtMs';
+type Moment = 'mitigatedAtMs' | 'recoveredAtMs';
 
 /** From the fault; `null`: never. */
 export const sinceFaultMs = (result: ScenarioResult, moment: Moment): number | null => {
@@ -30,6 +25,7 @@ interface Unit {
 
 export const SECONDS: Unit = { digits: (ms) => (ms / 1_000).toFixed(1), unit: ' s' };
 export const MILLISECONDS: Unit = { digits: (ms) => ms.toFixed(0), unit: ' ms' };
+export const seconds = (ms: number): string => SECONDS.digits(ms) + SECONDS.unit;
 export const COUNT: Unit = { digits: String, unit: '' };
 
 /** `14.0 s (13.2-15.1)`: median, least and most; of one value, that value alone. `null` is never. */
@@ -43,11 +39,6 @@ export const spread = (values: readonly (number | null)[], { digits, unit }: Uni
   const middle = write(median(values), unit);
   return sorted.length === 1 ? middle : `${middle} (${write(first, '')}-${write(last, '')})`;
 };
-
-export const total = (
-  results: readonly ScenarioResult[],
-  count: (result: ScenarioResult) => number,
-): number => results.reduce((sum, result) => sum + count(result), 0);
 
 /** A Markdown table. */
 export const table = (

@@ -1,10 +1,11 @@
 /** What the figures were measured on and with: without it they mean nothing. */
 
-import { availableParallelism, cpus, release, totalmem, type } from 'node:os';
+import { availableParallelism, cpus, loadavg, release, totalmem, type } from 'node:os';
 import { join, resolve } from 'node:path';
 import { mustRun, run } from '../../lab/command.ts';
 import { findJdk } from '../../lab/tools.ts';
-import type { Machine } from './report.ts';
+import { PAGE, RUNS } from './published.ts';
+import type { Machine, PlayedRun } from './report.ts';
 
 const CHECKOUT = resolve(import.meta.dirname, '../..');
 
@@ -20,12 +21,32 @@ export const describeMachine = async (): Promise<Machine> => ({
   java: await java(),
 });
 
+/** Linux updates the load average every 5 s. */
+const LOAD_EVERY_MS = 5_000;
+
+/** Samples the one-minute load average. @returns a function that stops, and returns the figures */
+export const watchLoad = (): (() => NonNullable<PlayedRun['load']>) => {
+  const samples: number[] = [];
+  const sample = (): void => void samples.push(loadavg()[0] ?? 0);
+  const timer = setInterval(sample, LOAD_EVERY_MS);
+  const rounded = (load: number): number => Number(load.toFixed(1));
+  return () => {
+    clearInterval(timer);
+    sample();
+    const mean = samples.reduce((sum, load) => sum + load) / samples.length;
+    return { mean: rounded(mean), peak: rounded(Math.max(...samples)) };
+  };
+};
+
 /** With a `+` when something was changed since. */
 const commit = async (): Promise<string | null> => {
   const options = { cwd: CHECKOUT };
   const head = await run('git', ['rev-parse', '--short', 'HEAD'], options).catch(() => null);
   if (head?.exitCode !== 0) return null;
-  const changed = await mustRun('git', ['status', '--porcelain', '--untracked-files=no'], options);
+  // The benchmark's own output is no change: a resumed benchmark measures the same code.
+  const paths = ['.', `:!${RUNS}`, `:!${PAGE}`];
+  const status = ['status', '--porcelain', '--untracked-files=no', '--', ...paths];
+  const changed = await mustRun('git', status, options);
   return head.stdout.trim() + (changed === '' ? '' : '+');
 };
 

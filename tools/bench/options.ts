@@ -3,19 +3,23 @@ import { parseArgs } from 'node:util';
 import { CONTROLLERS, type Controller } from '../../lab/controllers.ts';
 import { findScenario, SCENARIOS } from '../../lab/scenarios/all.ts';
 import { SECTIONS, type Section } from './plan.ts';
+import { WATCH_S } from './table/layout.ts';
 
 export const USAGE = `npm run bench -- [OPTION]...
-A whole benchmark writes docs/benchmarks.md; a part of it is printed. Exit 1 when a goal was not met.
+Measures the comparison table, startup and the recorder, and writes docs/benchmarks.md. A part is printed instead.
+Exit 1 when a goal was not met. To fill the table, or to resume: npm run bench -- --section table --publish --missing
 
   --plan            say what would be played, and for how long
-  --runs N          of each scenario with a goal (default 5)
+  --runs N          of each scenario with a goal, outside the table (default 5)
   --section NAME    play only that: ${SECTIONS.join(', ')}
-  --only SCENARIO   play only that (npm run lab -- list)
+  --only SCENARIO   play only that: its row of the table, if it has one (npm run lab -- list)
   --controller WHO  play only that: ${CONTROLLERS.join(', ')}
   --publish         add to the runs that the page is made of, and write it after each run
   --json FILE       write all that was measured
   --from FILE       take the runs of such a file, newest last; play only what is named
   --missing         play only what --publish or --from has no result of
+  --limit N         stop after N runs
+  --watch S         watch each run of the table for S seconds (default ${WATCH_S}); shorter runs cannot be published
   --recorder        measure only the recorder and reports; needs no lab
   --start, --test   also time npm start, npm test`;
 
@@ -24,6 +28,8 @@ export interface Options {
   /** Earlier reports, the newest last. */
   readonly from: readonly string[];
   readonly runs: number;
+  readonly limit: number;
+  readonly watchS: number;
   readonly only: readonly string[];
   readonly sections: readonly Section[];
   readonly controllers: readonly Controller[];
@@ -47,6 +53,8 @@ export const readOptions = (argv: readonly string[]): Options => {
       json: { type: 'string' },
       from: { type: 'string', multiple: true, default: [] },
       runs: { type: 'string', default: '5' },
+      limit: { type: 'string' },
+      watch: { type: 'string', default: String(WATCH_S) },
       only: { type: 'string', multiple: true, default: [] },
       section: { type: 'string', multiple: true, default: [] },
       controller: { type: 'string', multiple: true, default: [] },
@@ -59,21 +67,33 @@ export const readOptions = (argv: readonly string[]): Options => {
       help: { type: 'boolean', default: false },
     },
   });
-  const runs = Number(values.runs);
-  if (!Number.isInteger(runs) || runs < 1) throw new Error(`--runs ${values.runs}: 1 or more`);
+  const watchS = countOf(values.watch, '--watch');
+  if (values.publish && watchS !== WATCH_S) {
+    throw new Error(
+      `--watch ${watchS}: published runs are watched for ${WATCH_S} s; use --json instead of --publish`,
+    );
+  }
   const unknown = values.only.find((name) => findScenario(name) === undefined);
   if (unknown !== undefined) {
     const names = SCENARIOS.map(({ name }) => name).join(', ');
     throw new Error(`--only ${unknown}: there are ${names}`);
   }
-  const { section, controller, json, ...others } = values;
+  const { section, controller, json, runs, limit, watch: _, ...others } = values;
   return {
     ...others,
     json,
-    runs,
+    runs: countOf(runs, '--runs'),
+    limit: limit === undefined ? Infinity : countOf(limit, '--limit'),
+    watchS,
     sections: section.map((name) => oneOf(SECTIONS, name, '--section')),
     controllers: controller.map((name) => oneOf(CONTROLLERS, name, '--controller')),
   };
+};
+
+const countOf = (text: string, option: string): number => {
+  const count = Number(text);
+  if (!Number.isInteger(count) || count < 1) throw new Error(`${option} ${text}: 1 or more`);
+  return count;
 };
 
 const oneOf = <Name extends string>(
@@ -87,10 +107,11 @@ const oneOf = <Name extends string>(
 };
 
 /** To repeat the run; without the paths of the machine. */
-export const commandOf = ({ runs, only, sections, controllers }: Options): string =>
+export const commandOf = ({ runs, only, sections, controllers, watchS }: Options): string =>
   [
     `npm run bench -- --runs ${runs}`,
     ...sections.map((name) => `--section ${name}`),
     ...only.map((name) => `--only ${name}`),
     ...controllers.map((name) => `--controller ${name}`),
+    ...(watchS === WATCH_S ? [] : [`--watch ${watchS}`]),
   ].join(' ');

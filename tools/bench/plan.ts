@@ -1,4 +1,4 @@
-/** Which runs a benchmark consists of, by section of the page. */
+/** Which runs a benchmark consists of: the comparison table, and on request the lab's scenarios by section. */
 import type { Controller } from '../../lab/controllers.ts';
 import type { ScenarioResult } from '../../lab/measure/result.ts';
 import { OFF_CAP_S, refusalOf } from '../../lab/options.ts';
@@ -9,6 +9,9 @@ import { INCIDENT } from '../../lab/scenarios/incident.ts';
 import { MOVING } from '../../lab/scenarios/moving.ts';
 import { QUORUM } from '../../lab/scenarios/quorum.ts';
 import { totalLossVault } from '../../lab/scenarios/vault.ts';
+import type { PlayedRun } from './report.ts';
+import { seedsOf } from './table/cells.ts';
+import { CELLS, type Settings, WATCH_S } from './table/layout.ts';
 
 export const SECTIONS = [
   'goal',
@@ -19,16 +22,20 @@ export const SECTIONS = [
   'doors',
   'quorum',
   'spared',
+  'table',
 ] as const;
 export type Section = (typeof SECTIONS)[number];
+type TestSection = Exclude<Section, 'table'>;
 
 export interface PlannedRun {
   readonly scenario: string;
   readonly controller: Controller;
   readonly profile: ScenarioResult['profile'];
   readonly seed: number;
-  /** How long it is watched after the fault; a run with Quorate ends by itself. */
+  /** How long it is watched after the fault; outside the table, a run with Quorate ends by itself. */
   readonly offCapMs: number;
+  /** Only runs of the comparison table have it. */
+  readonly settings?: Settings;
 }
 
 const namesOf = (isMeant: (scenario: (typeof SCENARIOS)[number]) => boolean): readonly string[] =>
@@ -49,7 +56,7 @@ const BASELINES: Readonly<Record<string, readonly Controller[]>> = {
   // Also with the check that asks the whole cluster.
   'hung-member': ['off', 'aws-only', 'aws-only-deep'],
 };
-export const BASELINE_SCENARIOS: readonly string[] = Object.keys(BASELINES);
+const BASELINE_SCENARIOS: readonly string[] = Object.keys(BASELINES);
 /** More than one member is gone, or all are to go elsewhere. */
 export const QUORUM_SCENARIOS: readonly string[] = [
   ...QUORUM,
@@ -57,22 +64,22 @@ export const QUORUM_SCENARIOS: readonly string[] = [
   ...MOVING,
   ...BALANCERS,
 ].map(({ name }) => name);
-export const SPARED_SCENARIOS: readonly string[] = namesOf(
+const SPARED_SCENARIOS: readonly string[] = namesOf(
   ({ name, mustSpare, mustNotFail }) =>
     (mustSpare === true || mustNotFail === true) && !QUORUM_SCENARIOS.includes(name),
 );
 /** Without a watcher, until an alarm or a person calls: the question is whether Quorate comes. */
-export const DOOR_SCENARIOS: readonly string[] = DOORS.map(({ name }) => name).filter(
+const DOOR_SCENARIOS: readonly string[] = DOORS.map(({ name }) => name).filter(
   (name) => !SPARED_SCENARIOS.includes(name),
 );
 /** Something else fails as well: whether the cure comes is the question, not when. */
-export const DISTURBED_SCENARIOS: readonly string[] = namesOf(
+const DISTURBED_SCENARIOS: readonly string[] = namesOf(
   ({ name, goalMs }) =>
     goalMs === undefined &&
     ![...SPARED_SCENARIOS, ...QUORUM_SCENARIOS, ...DOOR_SCENARIOS].includes(name),
 );
 
-export const SCENARIOS_OF: Readonly<Record<Section, readonly string[]>> = {
+const SCENARIOS_OF: Readonly<Record<TestSection, readonly string[]>> = {
   goal: GOAL_SCENARIOS,
   eager: EAGER_SCENARIOS,
   incident: INCIDENT_SCENARIOS,
@@ -114,7 +121,9 @@ const beside = (scenario: string, controllers: readonly Controller[]): readonly 
 /** That the same path holds with shorter waits is shown by fewer runs. */
 const EAGER_RUNS = 3;
 
-const RUNS: Readonly<Record<Section, (scenario: string, runs: number) => readonly PlannedRun[]>> = {
+const RUNS: Readonly<
+  Record<TestSection, (scenario: string, runs: number) => readonly PlannedRun[]>
+> = {
   goal: (scenario, runs) =>
     withQuorate(scenario, findScenario(scenario)?.isVariant === true ? 1 : runs),
   eager: (scenario, runs) => withQuorate(scenario, Math.min(runs, EAGER_RUNS), 'eager'),
@@ -131,42 +140,98 @@ export interface Choice {
   readonly runs: number;
   /** These scenarios; all when empty. */
   readonly only: readonly string[];
-  /** These sections; all when empty. */
+  /** These sections. When empty: the table, and whatever `only` and `controllers` name that it lacks. */
   readonly sections: readonly Section[];
   /** With these controllers; all when empty. */
   readonly controllers: readonly Controller[];
+  /** How long a run of the table is watched, in s; `WATCH_S` when absent. */
+  readonly watchS?: number;
 }
 
-/** A run that two sections want is played once. What is asked for by scenario and controller is played, wanted or not. */
-export const planRuns = ({ runs, only, sections, controllers }: Choice): readonly PlannedRun[] => {
-  const chosen = SECTIONS.filter((each) => sections.length === 0 || sections.includes(each));
-  const wanted = chosen.flatMap((section) =>
-    SCENARIOS_OF[section]
-      .filter((name) => only.length === 0 || only.includes(name))
-      .flatMap((name) => RUNS[section](name, runs))
-      .filter(({ controller }) => controllers.length === 0 || controllers.includes(controller)),
-  );
-  const named = only.flatMap((name) => beside(name, controllers));
+/** First runs come before all repeats, so that an interrupted benchmark has as many cells as possible. */
+const tableRuns = (known: readonly PlayedRun[], watchS: number): readonly PlannedRun[] =>
+  CELLS.flatMap((cell) =>
+    seedsOf(known, cell).map(
+      (seed): PlannedRun => ({ ...cell, profile: 'balanced', seed, offCapMs: watchS * 1_000 }),
+    ),
+  ).sort((a, b) => Number(a.seed > 1) - Number(b.seed > 1));
+
+const testRuns = ({ runs, only, sections, controllers }: Choice): readonly PlannedRun[] => {
+  const lacks = (key: 'scenario' | 'controller', run: PlannedRun): boolean =>
+    CELLS.every((cell) => cell[key] !== run[key]);
+  const isAsked = (run: PlannedRun): boolean =>
+    (only.length > 0 && lacks('scenario', run)) ||
+    (controllers.length > 0 && lacks('controller', run));
+  const of = (section: Section): readonly PlannedRun[] =>
+    section === 'table' ? [] : SCENARIOS_OF[section].flatMap((name) => RUNS[section](name, runs));
+  return sections.length > 0
+    ? SECTIONS.filter((each) => sections.includes(each)).flatMap(of)
+    : SECTIONS.flatMap(of).filter(isAsked);
+};
+
+/**
+ * A run that two sections want is played once. What is asked for by scenario and controller is played, wanted or not.
+ * @param known the runs so far, oldest first; they decide which cells of the table are repeated
+ */
+export const planRuns = (
+  choice: Choice,
+  known: readonly PlayedRun[] = [],
+): readonly PlannedRun[] => {
+  const { only, sections, controllers, watchS = WATCH_S } = choice;
+  const hasTable = sections.length === 0 || sections.includes('table');
+  const wanted = [...(hasTable ? tableRuns(known, watchS) : []), ...testRuns(choice)]
+    .filter(({ scenario }) => only.length === 0 || only.includes(scenario))
+    .filter(({ controller }) => controllers.length === 0 || controllers.includes(controller));
+  const named = only
+    .flatMap((name) => beside(name, controllers))
+    .filter(
+      (run) =>
+        !wanted.some(
+          (each) => each.scenario === run.scenario && each.controller === run.controller,
+        ),
+    );
   return [...new Map([...wanted, ...named].map((run) => [keyOf(run), run])).values()];
 };
 
-/** Without what was played already, to a result, and watched as long. */
+/** Without what was played already, to a result, and watched as long. Runs that failed come last, so that they block no other. */
 export const missingOf = (
   plan: readonly PlannedRun[],
-  played: readonly (PlannedRun & { readonly result: unknown })[],
-): readonly PlannedRun[] =>
-  plan.filter(
-    (run) =>
-      !played.some(
-        (other) =>
-          keyOf(other) === keyOf(run) && other.result !== null && other.offCapMs >= run.offCapMs,
-      ),
-  );
+  played: readonly PlayedRun[],
+): readonly PlannedRun[] => {
+  const tries = (run: PlannedRun): readonly PlayedRun[] =>
+    played.filter((other) => keyOf(other) === keyOf(run) && other.offCapMs >= run.offCapMs);
+  return plan
+    .filter((run) => tries(run).every(({ result }) => result === null))
+    .sort((a, b) => tries(a).length - tries(b).length);
+};
+
+/** A run of the table that comes to no result is tried once more, so that one accident of the lab leaves no gap. */
+const TABLE_TRIES = 2;
+
+/**
+ * The runs that are still to be played. The list grows when first runs turn out to be close.
+ * @param earlier the runs of earlier benchmarks; they are played again unless `missing` is set
+ * @param played the runs of this benchmark so far
+ */
+export const remainingOf = (
+  choice: Choice & { readonly missing: boolean; readonly limit: number },
+  earlier: readonly PlayedRun[],
+  played: readonly PlayedRun[],
+): readonly PlannedRun[] => {
+  const known = [...earlier, ...played];
+  const hasTriesLeft = (run: PlannedRun): boolean =>
+    played.filter((other) => keyOf(other) === keyOf(run)).length <
+    (run.settings === undefined ? 1 : TABLE_TRIES);
+  return missingOf(planRuns(choice, known), choice.missing ? known : played)
+    .filter(hasTriesLeft)
+    .slice(0, choice.limit - played.length);
+};
 
 /** Two runs with the same key are the same run, played twice. */
-export const keyOf = ({
-  scenario,
-  controller,
-  profile,
-  seed,
-}: Omit<PlannedRun, 'offCapMs'>): string => [scenario, controller, profile, seed].join(' ');
+export const keyOf = ({ scenario, controller, profile, seed, settings }: PlannedRun): string =>
+  [scenario, controller, profile, seed, settings ?? []].flat().join(' ');
+
+export const nameOf = ({ scenario, controller, profile, seed, settings }: PlannedRun): string => {
+  const who = profile === 'balanced' ? controller : `${controller} (${profile})`;
+  return [scenario, settings ?? [], `controller ${who}`, `seed ${seed}`].flat().join(', ');
+};

@@ -1,11 +1,12 @@
 /** The runs behind docs/benchmarks.md are kept with it: a whole benchmark takes hours, and this way a part of it can be measured anew. */
 import { existsSync } from 'node:fs';
-import { writeFile } from 'node:fs/promises';
+import { rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { pageOf } from './page.ts';
 import { type Report, readReport } from './report.ts';
 
-const RUNS = 'tools/bench/published.json';
+export const RUNS = 'tools/bench/published.json';
+export const PAGE = 'docs/benchmarks.md';
 
 /** None when the file was deleted to begin anew. */
 export const readPublished = async (checkout: string): Promise<readonly Report[]> => {
@@ -15,8 +16,11 @@ export const readPublished = async (checkout: string): Promise<readonly Report[]
 
 /** Writes the runs and the page. */
 export const publish = async (checkout: string, report: Report): Promise<void> => {
-  await writeFile(join(checkout, RUNS), linesOf(report));
-  await writeFile(join(checkout, 'docs/benchmarks.md'), pageOf(report));
+  const file = join(checkout, RUNS);
+  // The rename is atomic, so an interruption cannot destroy hours of results.
+  await writeFile(`${file}.new`, linesOf(report));
+  await rename(`${file}.new`, file);
+  await writeFile(join(checkout, PAGE), pageOf(report));
 };
 
 /** One run a line, for diffs. Without the roles' rights: they are most of a result, and no figure is made of them. */

@@ -4,6 +4,7 @@ import * as v from 'valibot';
 import { CONTROLLERS } from '../../lab/controllers.ts';
 import { validate } from '../../lab/measure/result.ts';
 import { keyOf } from './plan.ts';
+import { SETTINGS } from './table/layout.ts';
 
 const machineSchema = v.object({
   /** ISO 8601, UTC, when the measurement began. */
@@ -24,6 +25,10 @@ const runSchema = v.object({
   profile: v.picklist(['careful', 'balanced', 'eager']),
   seed: v.number(),
   offCapMs: v.number(),
+  /** Only runs of the comparison table have it. */
+  settings: v.exactOptional(v.picklist(SETTINGS)),
+  /** The machine's one-minute load average during the run, including the lab's own. */
+  load: v.exactOptional(v.object({ mean: v.number(), peak: v.number() })),
   /** `null`: it came to no result, and `why` says why. */
   result: v.nullable(v.pipe(v.unknown(), v.transform(validate))),
   why: v.nullable(v.string()),
@@ -85,8 +90,8 @@ export const readReport = async (file: string): Promise<Report> => {
 };
 
 /**
- * Several reports as one: of a run that was played twice the newer one counts, and so does each newer command; start-up is
- * that of the newest.
+ * Several reports as one: of a run that was played twice the newer one counts, and so does each newer measurement of start-up,
+ * the recorder and a command.
  * @param before oldest first
  */
 export const merge = (before: readonly Report[], now: Report): Report => {
@@ -104,7 +109,8 @@ export const merge = (before: readonly Report[], now: Report): Report => {
   const recorder = reports.findLast((each) => each.recorder !== undefined)?.recorder;
   return {
     sessions,
-    startup: now.startup,
+    startup:
+      reports.findLast(({ startup }) => startup.proberImportMs.length > 0)?.startup ?? now.startup,
     ...(recorder && { recorder }),
     commands: [...commands.values()],
   };

@@ -2,16 +2,26 @@
 import type { ScenarioResult } from '../../lab/measure/result.ts';
 import { runOptionsOf } from '../../lab/options.ts';
 import type { Packages } from '../../lab/packages.ts';
-import { rehearse } from '../../lab/rehearse.ts';
-import { packageOf } from '../../lab/scenarios/all.ts';
+import { type RunOptions, rehearse } from '../../lab/rehearse.ts';
+import { findScenario, packageOf } from '../../lab/scenarios/all.ts';
 import { shortcomings } from '../../lab/verdict.ts';
-import { GOAL_SCENARIOS, INCIDENT_SCENARIOS, type PlannedRun, QUORUM_SCENARIOS } from './plan.ts';
+import { seconds } from './figures.ts';
+import { watchLoad } from './machine.ts';
+import {
+  GOAL_SCENARIOS,
+  INCIDENT_SCENARIOS,
+  keyOf,
+  nameOf,
+  type PlannedRun,
+  QUORUM_SCENARIOS,
+} from './plan.ts';
 import type { PlayedRun } from './report.ts';
+import { DEFAULT_HEARTBEAT_S } from './table/layout.ts';
 
 /** Published with every figure: SSM takes so long to dispatch a command, and again to report it. */
 const SSM_DELAY_MS = 1_500;
 /** Boot, calm, and census; a run with Quorate also is as long as its cure. */
-const AROUND_MS = 35_000;
+const AROUND_MS = 50_000;
 const CURE_MS = 35_000;
 /** Until the old side is gone as well. */
 const MOVE_MS = 90_000;
@@ -19,30 +29,47 @@ const MOVE_MS = 90_000;
 /** Where a time is promised, Auto Scaling believes the load balancer's checks: most fleets are set up so, and it is harder. */
 const HAS_ELB_CHECKS: ReadonlySet<string> = new Set([...GOAL_SCENARIOS, ...INCIDENT_SCENARIOS]);
 
-/** @param onEach told all there is so far, after each run. */
+/**
+ * @param remaining asked before each run, because results can add runs to the plan
+ * @param onEach told the latest try of every run so far, after each run
+ */
 export const playRuns = async (
-  plan: readonly PlannedRun[],
+  remaining: (played: readonly PlayedRun[]) => readonly PlannedRun[],
   packages: Packages,
   onEach: (sofar: readonly PlayedRun[]) => Promise<void>,
 ): Promise<readonly PlayedRun[]> => {
   const played: PlayedRun[] = [];
-  for (const [at, run] of plan.entries()) {
-    console.log(headlineOf(run, at, plan));
-    played.push(await playOne(run, packages));
-    await onEach(played);
+  const latest = new Map<string, PlayedRun>();
+  for (;;) {
+    const plan = remaining(played);
+    const [run] = plan;
+    if (run === undefined) return [...latest.values()];
+    console.log(headlineOf(run, played.length, plan));
+    const stopLoad = watchLoad();
+    const ended = { ...(await playOne(run, packages)), load: stopLoad() };
+    played.push(ended);
+    latest.set(keyOf(run), ended);
+    await onEach([...latest.values()]);
   }
-  return played;
+};
+
+export const labOptionsOf = (run: PlannedRun): Omit<RunOptions, 'build'> => {
+  const { scenario, controller, profile, seed, offCapMs, settings } = run;
+  const asked = { controller, profile, seed, ssmDelay: SSM_DELAY_MS, cap: offCapMs / 1_000 };
+  if (settings === undefined) {
+    const elb = controller === 'on' && HAS_ELB_CHECKS.has(scenario);
+    return runOptionsOf(scenario, { ...asked, elb }, 0);
+  }
+  const members = settings === 'tuned' ? { tuned: true } : { heartbeat: DEFAULT_HEARTBEAT_S };
+  return { ...runOptionsOf(scenario, { ...asked, ...members, elb: true }, 0), watchMs: offCapMs };
 };
 
 /** Never rejects. */
 const playOne = async (run: PlannedRun, packages: Packages): Promise<PlayedRun> => {
-  const { scenario, controller, profile, seed, offCapMs } = run;
+  const { scenario, controller, profile } = run;
   try {
     const build = await packages.for({ controller, profile, ...packageOf(scenario) });
-    const elb = controller === 'on' && HAS_ELB_CHECKS.has(scenario);
-    const asked = { controller, profile, seed, elb, ssmDelay: SSM_DELAY_MS, cap: offCapMs / 1_000 };
-    const options = { ...runOptionsOf(scenario, asked, 0), build };
-    const result = await rehearse(scenario, options, 'file');
+    const result = await rehearse(scenario, { ...labOptionsOf(run), build }, 'file');
     console.log(`  ${tale(result)}`);
     return { ...run, result, why: null };
   } catch (error) {
@@ -52,8 +79,9 @@ const playOne = async (run: PlannedRun, packages: Packages): Promise<PlayedRun> 
   }
 };
 
-/** What a run is expected to take; one without Quorate may end sooner, if it is cured by itself. */
-const usualMs = ({ scenario, controller, offCapMs }: PlannedRun): number => {
+/** What a run is expected to take; outside the table, one without Quorate may end sooner, if it is cured by itself. */
+const usualMs = ({ scenario, controller, offCapMs, settings }: PlannedRun): number => {
+  if (settings !== undefined) return AROUND_MS + (findScenario(scenario)?.latentMs ?? 0) + offCapMs;
   const cureMs = QUORUM_SCENARIOS.includes(scenario) ? MOVE_MS : CURE_MS;
   return AROUND_MS + (controller === 'on' ? cureMs : offCapMs);
 };
@@ -62,21 +90,18 @@ const usualMs = ({ scenario, controller, offCapMs }: PlannedRun): number => {
 export const estimateMs = (plan: readonly PlannedRun[]): number =>
   plan.reduce((sum, run) => sum + usualMs(run), 0);
 
-const headlineOf = (run: PlannedRun, at: number, plan: readonly PlannedRun[]): string => {
-  const { scenario, controller, profile, seed } = run;
-  const left = Math.ceil(estimateMs(plan.slice(at)) / 60_000);
+const headlineOf = (run: PlannedRun, done: number, remaining: readonly PlannedRun[]): string => {
+  const left = Math.ceil(estimateMs(remaining) / 60_000);
   const about = `about ${Math.round(usualMs(run) / 1_000)} s, ${left} min to the end`;
-  const who = controller === 'on' && profile !== 'balanced' ? `on (${profile})` : controller;
-  return `[${at + 1} of ${plan.length}] ${scenario}, controller ${who}, seed ${seed}: ${about}`;
+  return `[${done + 1} of ${done + remaining.length}] ${nameOf(run)}: ${about}`;
 };
 
 const tale = (result: ScenarioResult): string => {
-  const { faultAtMs, mitigatedAtMs, calls } = result;
-  const relief =
-    mitigatedAtMs === null || faultAtMs === null
-      ? 'no relief'
-      : `relief after ${((mitigatedAtMs - faultAtMs) / 1_000).toFixed(1)} s`;
-  return [`${relief}, ${calls.failed} failed calls`, ...shortcomings(result)].join('; ');
+  if (result.impact === undefined) return 'no figures';
+  const { outageMs, failed, loggedOut } = result.impact;
+  const outage = outageMs === null ? 'not mitigated' : `${seconds(outageMs)} of outage`;
+  const figures = `${outage}, ${failed} failed requests, ${loggedOut} users logged out`;
+  return [figures, ...shortcomings(result)].join('; ');
 };
 
 /** From the outermost, which names the logs, to the first cause. */

@@ -5,10 +5,11 @@ import { median } from '../../lab/measure/measure.ts';
 import type { ScenarioResult } from '../../lab/measure/result.ts';
 import { findScenario } from '../../lab/scenarios/all.ts';
 import { shortcomings } from '../../lab/verdict.ts';
-import { medianSinceFaultMs, total } from './figures.ts';
-import { EAGER_SCENARIOS } from './plan.ts';
+import { medianSinceFaultMs } from './figures.ts';
+import { EAGER_SCENARIOS, nameOf } from './plan.ts';
 import { recorderRows } from './recorder/section.ts';
 import { type CommandTime, type PlayedRun, type Report, runsOf, type Startup } from './report.ts';
+import { missesOf } from './table/goal.ts';
 
 /** A function needs headroom for larger fleets than the lab's three members. */
 export const MEMORY_MAX_SHARE = 0.8;
@@ -16,23 +17,14 @@ export const IMPORT_MAX_MS = 100;
 /** Of the eager profile. */
 const EAGER_GOAL_MS = 10_000;
 /** From relief until the fleet is whole, above the boot of its newcomer. */
-export const WHOLE_AFTER_RELIEF_MS = 30_000;
+const WHOLE_AFTER_RELIEF_MS = 30_000;
 
 /** Within which time of the fault users' calls must succeed again, at the median; `null`: no time is promised. */
-export const goalMs = ({ scenario, profile, toleranceMs }: ScenarioResult): number | null => {
+const goalMs = ({ scenario, profile, toleranceMs }: ScenarioResult): number | null => {
   if (profile === 'eager' && EAGER_SCENARIOS.includes(scenario)) return EAGER_GOAL_MS;
   const above = findScenario(scenario)?.goalMs;
   return above === undefined ? null : toleranceMs + above;
 };
-
-export const wronglyRemoved = (results: readonly ScenarioResult[]): number =>
-  total(results, ({ wronglyEvicted, wronglyKilled }) => wronglyEvicted + wronglyKilled);
-
-export const sessionsLost = (results: readonly ScenarioResult[]): number =>
-  total(results, ({ sessions }) => sessions.lost);
-
-export const loggedOut = (results: readonly ScenarioResult[]): number =>
-  total(results, ({ forcedLogouts }) => forcedLogouts);
 
 /** The commits on which the runs of a series were measured. */
 export const commitsOf = ({ sessions }: Report, series: Series): string => {
@@ -40,28 +32,27 @@ export const commitsOf = ({ sessions }: Report, series: Series): string => {
   return [...new Set(measured.map(({ machine }) => machine.commit ?? 'unknown'))].join(', ');
 };
 
-/** Which runs of a scenario belong together. */
+/** Which runs of a scenario belong together, outside the comparison table. */
 export interface Series {
   readonly scenario: string;
   readonly controller: Controller;
   readonly profile: ScenarioResult['profile'];
 }
 
-/** A scenario with Quorate in its balanced profile. */
-export const balanced = (scenario: string): Series => ({
-  scenario,
-  controller: 'on',
-  profile: 'balanced',
-});
+export const allSeries = (report: Report): readonly Series[] => {
+  const runs = runsOf(report).filter(({ settings }) => settings === undefined);
+  return runs.filter((run) => runs.find(isOf(run)) === run);
+};
 
 const isOf =
   (series: Series) =>
-  (run: Series): boolean =>
+  (run: PlayedRun): boolean =>
+    run.settings === undefined &&
     run.scenario === series.scenario &&
     run.controller === series.controller &&
     run.profile === series.profile;
 
-export const seriesOf = (report: Report, series: Series): readonly PlayedRun[] =>
+const seriesOf = (report: Report, series: Series): readonly PlayedRun[] =>
   runsOf(report).filter(isOf(series));
 
 export const resultsOf = (report: Report, series: Series): readonly ScenarioResult[] =>
@@ -98,7 +89,7 @@ export const meetsGoal = (report: Report, series: Series): boolean => {
 };
 
 /** Every run came to a result, and none has a shortcoming. */
-export const isAsExpected = (report: Report, series: Series): boolean =>
+const isAsExpected = (report: Report, series: Series): boolean =>
   seriesOf(report, series).every(
     ({ result }) => result !== null && shortcomings(result).length === 0,
   );
@@ -106,16 +97,16 @@ export const isAsExpected = (report: Report, series: Series): boolean =>
 /** What was not met, in words; empty when all is well. Runs without Quorate promise nothing. */
 export const unmet = (report: Report): readonly string[] => {
   const { startup, commands } = report;
-  const series = new Map(
-    runsOf(report)
-      .filter(({ controller }) => controller === 'on')
-      .map(({ scenario, controller, profile }) => [
-        profile === 'balanced' ? scenario : `${scenario} (${profile})`,
-        { scenario, controller, profile },
-      ]),
-  );
   return [
-    ...[...series].filter(([, each]) => !meetsGoal(report, each)).map(([name]) => name),
+    ...missesOf(runsOf(report)),
+    ...runsOf(report)
+      .filter(({ settings, result }) => settings !== undefined && result === null)
+      .map((run) => `${nameOf(run)}: no result`),
+    ...allSeries(report)
+      .filter((series) => series.controller === 'on' && !meetsGoal(report, series))
+      .map(({ scenario, profile }) =>
+        profile === 'balanced' ? scenario : `${scenario} (${profile})`,
+      ),
     ...peakMemory(report)
       .filter((each) => !hasHeadroom(each))
       .map(({ name }) => `memory of ${name}`),

@@ -1,0 +1,74 @@
+/** The rows and columns of the comparison table. */
+
+/** Long enough for Hazelcast's first merge attempt, which comes 300 s after a member starts or splits off. */
+export const WATCH_S = 360;
+
+export const ROWS = [
+  {
+    fault: 'Hang',
+    scenario: 'hung-member',
+    what: 'One JVM stops for good, with its connections open.',
+  },
+  { fault: 'Long pause', scenario: 'long-gc', what: 'One JVM stops for 20 s and then continues.' },
+  {
+    fault: 'Out of Metaspace',
+    scenario: 'metaspace-zombie',
+    what: 'One JVM fills its Metaspace within seconds, and keeps trying to load classes.',
+  },
+  {
+    fault: 'Slow leak',
+    scenario: 'leaking-member',
+    what: 'The same over 8 min, which are watched in addition. The deregistration delay is 10 s.',
+  },
+  {
+    fault: 'Stuck threads',
+    scenario: 'stuck-member',
+    what: "All of one member's partition threads block. It still sends heartbeats.",
+  },
+  {
+    fault: 'Host vanishes',
+    scenario: 'host-vanishes',
+    what: 'All packets to and from one host are dropped, including those of SSM.',
+  },
+  {
+    fault: 'Two of three lost',
+    scenario: 'quorum-loss',
+    what: 'Two JVMs hang, including the master. Quorate may fail over to an empty standby group.',
+  },
+  {
+    fault: 'Total loss',
+    scenario: 'rebuild',
+    what: 'All three JVMs are killed. There is no standby group and no session snapshot.',
+  },
+] as const;
+export type Row = (typeof ROWS)[number];
+
+export const SETTINGS = ['defaults', 'tuned'] as const;
+export type Settings = (typeof SETTINGS)[number];
+
+/** Hazelcast's default since 3.9. The lab's own default is the 300 s of the original incident. */
+export const DEFAULT_HEARTBEAT_S = 60;
+
+export interface Cell {
+  readonly scenario: string;
+  readonly controller: 'aws-only' | 'on';
+  readonly settings: Settings;
+}
+
+export const COLUMNS = [
+  { head: 'Defaults', controller: 'aws-only', settings: 'defaults' },
+  { head: 'Tuned', controller: 'aws-only', settings: 'tuned' },
+  { head: 'Defaults with Quorate', controller: 'on', settings: 'defaults' },
+  { head: 'Tuned with Quorate', controller: 'on', settings: 'tuned' },
+] as const;
+
+export const cellsOf = ({ scenario }: Row): readonly Cell[] =>
+  COLUMNS.map(({ controller, settings }) => ({ scenario, controller, settings }));
+
+export const CELLS: readonly Cell[] = ROWS.flatMap(cellsOf);
+
+/** The cell that a cell is compared with: the same fault and settings, with Quorate if it is without, and the reverse. */
+export const rivalOf = (cell: Cell): Cell => ({
+  ...cell,
+  controller: cell.controller === 'on' ? 'aws-only' : 'on',
+});
