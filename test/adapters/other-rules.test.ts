@@ -86,6 +86,12 @@ describe('a path rule that leads to the same side', () => {
     });
   });
 
+  it('does not stop the switch when it is deleted in the middle of it', async () => {
+    answer({ ...withPath, ...tagged, ModifyRule: xmlError('RuleNotFound', 'not found') });
+    expect(await perform(toGreen)).toMatchObject({ outcome: 'done' });
+    expect(changes()).toEqual([PATH_RULE, LISTENER]);
+  });
+
   it('keeps users where they are when it cannot be changed', async () => {
     answer({ ...withPath, ...tagged, ModifyRule: xmlError('AccessDenied', 'no', 403) });
     expect(await perform(toGreen)).toMatchObject({ outcome: 'failed' });

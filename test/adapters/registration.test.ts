@@ -15,6 +15,7 @@ import {
   willingAnswers,
 } from './wire-fleet.ts';
 import { type WireAnswer, xml, xmlError } from './wire-server.ts';
+import { groupsXml, TWO_SIDES } from './wire-sides.ts';
 
 const { clients, inputsOf, answer } = useWire(willingAnswers);
 
@@ -109,4 +110,14 @@ it('register has failed when the instance does not run any more, and says so', a
   const told = await perform({ kind: 'register', target });
   expect(told).toMatchObject({ outcome: 'failed' });
   expect(told.detail).toContain('not in a running state');
+});
+
+it("registers a member for a failback in its own group's target group, not in the active one's", async () => {
+  answer({ DescribeAutoScalingGroups: groupsXml() });
+  const parts = { fleet: TWO_SIDES, settings: SETTINGS, clients: clients(), clock };
+  const act: Act = { kind: 'register', target, side: 'blue' };
+  await createActuator(parts).perform(act, 'green', AbortSignal.timeout(10_000));
+  expect(inputsOf('RegisterTargets')).toMatchObject([
+    { TargetGroupArn: BLUE, 'Targets.member.1.Id': A },
+  ]);
 });

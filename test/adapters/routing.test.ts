@@ -7,7 +7,7 @@ import type { GroupAction } from '../../src/core/acts.ts';
 import type { Routing } from '../../src/core/observation.ts';
 import { useWire } from './use-wire.ts';
 import { BLUE, GREEN, SETTINGS } from './wire-fleet.ts';
-import { type WireAnswer, xmlError } from './wire-server.ts';
+import { type WireAnswer, xml, xmlError } from './wire-server.ts';
 import {
   AUTHENTICATE,
   groupsXml,
@@ -103,6 +103,36 @@ describe('where users are sent', () => {
     answer(answers);
     const reading = await read(BY_RULE);
     expect(reading.ok ? '' : reading.error).toMatch(error);
+  });
+
+  it.each([
+    ['verify', { cause: 'request', reason: 'the listener requires a client certificate' }],
+    ['passthrough', undefined],
+  ])('names mutual TLS in mode %s as an obstacle, or not', async (mode, obstacle) => {
+    const listener = `<ListenerArn>${LISTENER}</ListenerArn><MutualAuthentication><Mode>${mode}</Mode></MutualAuthentication>`;
+    answer({
+      DescribeListeners: xml(
+        'DescribeListeners',
+        `<Listeners><member>${listener}</member></Listeners>`,
+      ),
+    });
+    const routing = { kind: 'application', arn: LISTENER, port: 443, isSecure: true } as const;
+    expect(await read({ ...TWO_SIDES, routing })).toEqual({
+      ok: true,
+      value: { side: 'blue', preview: null, obstacle },
+    });
+  });
+
+  it.each([
+    ['/check', undefined],
+    [
+      '/earlier',
+      { cause: 'request', reason: expect.stringContaining('path to verify was changed') },
+    ],
+  ])('tells whether the request matches a verification rule for %s', async (path, obstacle) => {
+    const rule = { arn: PREVIEW, priority: '1', header: 'shop', weights: { [GREEN]: 1 }, path };
+    answer({ DescribeRules: rulesXml({}, rule) });
+    expect(await read()).toEqual({ ok: true, value: { side: 'blue', preview: 'green', obstacle } });
   });
 
   it('is not read in a fleet without routing', () => {
@@ -253,6 +283,20 @@ describe('preview', () => {
         'Tags.member.1.Value': 'shop',
       },
     ]);
+  });
+
+  it.each([
+    ['/', '/'],
+    ['/actuator/health?full=1', '/actuator/health'],
+    ['/a/../health', undefined],
+    ['/my%20shop', undefined],
+  ])('limits the rule for %s to the path %s', async (path, pattern) => {
+    await perform(act, { ...TWO_SIDES, application: { port: 8080, path } });
+    expect(
+      inputsOf('CreateRule').map(
+        (input) => input['Conditions.member.2.PathPatternConfig.Values.member.1'],
+      ),
+    ).toEqual([pattern]);
   });
 
   it.each([

@@ -49,6 +49,8 @@ interface RuleShape {
   readonly weights?: Readonly<Record<string, number>>;
   /** Whose header it wants; absent: none. */
   readonly header?: string;
+  /** A further condition. */
+  readonly path?: string;
   /** The rest of its actions, as they are on the wire. */
   readonly actions?: string;
   readonly sticky?: boolean;
@@ -59,6 +61,7 @@ const ruleXml = ({
   priority = 'default',
   weights = { [BLUE]: 1 },
   header,
+  path,
   actions = '',
   sticky = false,
 }: RuleShape): string => {
@@ -77,8 +80,14 @@ const ruleXml = ({
       : member(
           `<Field>http-header</Field><HttpHeaderConfig><HttpHeaderName>X-Quorate-Preview</HttpHeaderName><Values>${member(header)}</Values></HttpHeaderConfig>`,
         );
+  const pattern =
+    path === undefined
+      ? ''
+      : member(
+          `<Field>path-pattern</Field><PathPatternConfig><Values>${member(path)}</Values></PathPatternConfig>`,
+        );
   return member(
-    `<RuleArn>${arn}</RuleArn><Priority>${priority}</Priority><IsDefault>${priority === 'default'}</IsDefault><Conditions>${condition}</Conditions><Actions>${actions}${groups.length === 0 ? '' : forward}</Actions>`,
+    `<RuleArn>${arn}</RuleArn><Priority>${priority}</Priority><IsDefault>${priority === 'default'}</IsDefault><Conditions>${condition}${pattern}</Conditions><Actions>${actions}${groups.length === 0 ? '' : forward}</Actions>`,
   );
 };
 

@@ -27,7 +27,7 @@ export const placeForRule = ({
   rules: { all, users, previews },
   targets,
 }: Known): { readonly priority: number } | { readonly refusal: string } => {
-  // The verification rule matches every path, so it would also open the paths that another rule protects.
+  // Which rule protects the verification request's path cannot always be predicted, so any rule that authenticates counts.
   const ours = [...targets.blue, ...targets.green];
   const isProtected = (rule: Rule): boolean =>
     authenticates(rule) && forwardedTo(rule).some((arn) => ours.includes(arn));
@@ -68,8 +68,11 @@ const findInterception = async (
   signal: AbortSignal,
 ): Promise<string | null> => {
   const request = verificationRequestOf(fleet, routing);
-  const own = previews[0] === undefined ? freePriority : priorityOf(previews[0]);
-  const earlier = all.find((rule) => priorityOf(rule) < own && mayMatch(rule, request));
+  const [rule] = previews;
+  if (rule !== undefined && !mayMatch(rule, request))
+    return 'the path to verify was changed after the verification rule was created';
+  const own = rule === undefined ? freePriority : priorityOf(rule);
+  const earlier = all.find((each) => priorityOf(each) < own && mayMatch(each, request));
   if (earlier !== undefined) {
     return `the rule with priority ${earlier.Priority} may match the verification request first: free a priority before it, or change routing.verify`;
   }

@@ -13,12 +13,14 @@ import { balancerOf, isNetworkListener } from '../../../config/balancer-arn.ts';
 import { type Fleet, noSuchSide } from '../../../config/fleet.ts';
 import type { GroupColor } from '../../../core/observation.ts';
 import { PREVIEW_HEADER } from '../../preview-header.ts';
+import { verificationRequestOf } from '../../verification-request.ts';
 import { FLEET_TAG } from '../inventory/group.ts';
 import { done, failed, gone, knowing, mutate, type Result, worstOf } from '../sdk/act-result.ts';
 import { counterparts, type KnownRouting, readKnown } from './application-routing.ts';
 import { placeForRule } from './obstacles.ts';
 import type { OtherRule } from './other-rules.ts';
 import { type ByRules, forwardedTo, forwardTo, type KnownRules, readRules } from './routing.ts';
+import { onlyPathOf } from './rule-match.ts';
 
 type Parts = ByRules;
 
@@ -92,7 +94,7 @@ const lead = async (
   });
 };
 
-/** A rule before that of the users, for calls with our header alone. */
+/** Adds the verification rule before the rule that routes traffic. It matches only the verification request's header and path. */
 export const preview = async (
   parts: Parts,
   side: GroupColor,
@@ -111,7 +113,7 @@ export const preview = async (
   });
 
 const create = async (
-  { fleet, clients }: Parts,
+  { fleet, clients, routing }: Parts,
   side: GroupColor,
   { rules, others, pairs, wanted, priority }: Known & { readonly priority: number },
   abortSignal: AbortSignal,
@@ -130,6 +132,7 @@ const create = async (
         Field: 'http-header',
         HttpHeaderConfig: { HttpHeaderName: PREVIEW_HEADER, Values: [fleet.name] },
       },
+      ...onlyPathOf(verificationRequestOf(fleet, routing)),
     ],
     Actions: [forwardTo(wanted, wanted.length + idle.length > 1 ? STICKY : undefined, idle)],
     Tags: [{ Key: FLEET_TAG, Value: fleet.name }],

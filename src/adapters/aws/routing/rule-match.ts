@@ -2,6 +2,22 @@
 import type { Rule, RuleCondition } from '@aws-sdk/client-elastic-load-balancing-v2';
 import type { VerificationRequest } from '../../verification-request.ts';
 
+/**
+ * The condition that limits the verification rule to the request's path. That rule comes before the team's own, so without
+ * it the header would open pages that those rules block, or allow for some clients only.
+ */
+export const onlyPathOf = ({ path }: VerificationRequest): readonly RuleCondition[] => {
+  const [pathname = ''] = path.split('?');
+  return PLAIN_PATH.test(pathname) && pathname.length <= PATTERN_LENGTH_MAX
+    ? [{ Field: 'path-pattern', PathPatternConfig: { Values: [pathname] } }]
+    : [];
+};
+
+/** The load balancer normalizes other paths before it matches them, and a request that misses the rule reaches the old group. */
+const PLAIN_PATH = /^(\/[\w~-][\w.~-]*)*\/?$/;
+/** ELBv2's limit for a path pattern. */
+const PATTERN_LENGTH_MAX = 128;
+
 /** A condition that cannot be evaluated here, such as a source address or a regular expression, counts as a match. */
 export const mayMatch = ({ Conditions = [] }: Rule, request: VerificationRequest): boolean =>
   Conditions.every((condition) => mayHold(condition, request));
