@@ -23,7 +23,7 @@ export interface Rule {
   readonly source: string;
 }
 
-export const mendedBy = ({ of, right }: Rule, chain: Chain): Chain => ({
+export const withRemedy = ({ of, right }: Rule, chain: Chain): Chain => ({
   ...chain,
   ...(right === undefined ? { [of]: true } : right(chain)),
 });

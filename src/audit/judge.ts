@@ -1,6 +1,6 @@
 /** From settings to findings: pure. A finding costs what the worst cases lose once its setting is right. */
 import type { Chain } from './chain.ts';
-import { mendedBy, RULES, type Rule } from './findings.ts';
+import { RULES, type Rule, withRemedy } from './findings.ts';
 import type { Names, Told } from './part.ts';
 import { lossesOf } from './sessions.ts';
 import { FAULTS, type Fault, type WorstCase, withoutQuorate, worstCase } from './worst-cases.ts';
@@ -51,7 +51,7 @@ const ALONE = ' while Quorate cannot act';
 
 export const judge = ({ chain, told, names }: Subject): Judgement => {
   let best = chain;
-  for (const rule of RULES) best = mendedBy(rule, best);
+  for (const rule of RULES) best = withRemedy(rule, best);
   return {
     cases: FAULT_NAMES.map((fault) => ({
       ...worstCase(chain, fault),
@@ -78,16 +78,16 @@ interface Context extends Subject {
 const findingOf = (rule: Rule, { chain, best, told, names }: Context): readonly Finding[] => {
   const { name, source, of, remedy, commands = () => [], flags = () => [] } = rule;
   const read = told[of];
-  const mended = mendedBy(rule, chain);
-  if (read === undefined || isSame(mended[of], chain[of])) return [];
+  const remedied = withRemedy(rule, chain);
+  if (read === undefined || isSame(remedied[of], chain[of])) return [];
   // Where two settings each keep users waiting, neither helps alone: so each is tried in a chain that is right otherwise, too.
-  const spoilt = { ...best, [of]: chain[of] };
+  const onlyThisWrong = { ...best, [of]: chain[of] };
   const now = rule.effect
     ? [rule.effect]
-    : worstOf([...costsOf(chain, mended), ...costsOf(spoilt, best)]);
+    : worstOf([...costsOf(chain, remedied), ...costsOf(onlyThisWrong, best)]);
   const alone = worstOf([
-    ...costsOf(withoutQuorate(chain), withoutQuorate(mended)),
-    ...costsOf(withoutQuorate(spoilt), withoutQuorate(best)),
+    ...costsOf(withoutQuorate(chain), withoutQuorate(remedied)),
+    ...costsOf(withoutQuorate(onlyThisWrong), withoutQuorate(best)),
   ]);
   const costs = now.length > 0 ? now : alone.map((cost) => ({ ...cost, when: cost.when + ALONE }));
   if (costs.length === 0) return [];
@@ -100,8 +100,8 @@ const findingOf = (rule: Rule, { chain, best, told, names }: Context): readonly 
       severity: !isMuch ? 'low' : now.length > 0 ? 'high' : 'medium',
       read,
       costs,
-      remedy: typeof remedy === 'string' ? remedy : remedy(mended, names),
-      commands: commands(mended, names).map((command) => `${command} --region ${names.region}`),
+      remedy: typeof remedy === 'string' ? remedy : remedy(remedied, names),
+      commands: commands(remedied, names).map((command) => `${command} --region ${names.region}`),
       flags: flags(names),
       source,
     },
