@@ -1,7 +1,7 @@
 # Finds the Hazelcast member on this host for `quorate init`, prints one `name=value` a line, and changes nothing. It runs as root through
 # AWS-RunShellScript, because Quorate's own documents are not deployed yet. It connects only to ports of the member's JVM.
 #
-# The caller sets these variables above this text:
+# The caller puts documents/client-protocol.sh above this text, and sets these variables:
 #   peers      the addresses of the group's other instances
 #   endpoints  PROTOCOL:PORT of the load balancer's health check, and of its traffic
 #   path       the health check's path, or nothing
@@ -61,23 +61,6 @@ configured() {
 
 # -------------------------------------------------------------------------------------------------- the member
 
-# Hazelcast's Open Binary Client Protocol (4.0 and newer), as in documents/read-member.sh: a message is made of frames, each with a length
-# (4 bytes), flags (2) and content; numbers are little-endian.
-number() { # bytes, value
-  for ((byte = 0; byte < $1; byte++)); do printf "\\x$(printf %02x $(($2 >> (8 * byte) & 255)))"; done
-}
-
-frame() { number 4 $((${#2} + 6)); number 2 "$1"; printf %s "$2"; }
-
-request() { number 4 $(($2 + 6)); number 2 "$1"; number 4 "$3"; number 8 1; number 4 0xffffffff; }
-
-next_frame() {
-  set -- $(timeout 3 head -c 6 <&3 | od -An -v -tu1)
-  [ $# -eq 6 ] && size=$(($1 + ($2 << 8) + ($3 << 16) + ($4 << 24) - 6)) && is_last=$(($6 & 32))
-}
-
-content() { timeout 3 head -c "$size" <&3; }
-
 # Prints the remaining frames of a message, one a line. 1,000 frames describe 250 objects, more than SSM's output has room for.
 frames() {
   for ((count = 0; count < 1000 && is_last == 0; count++)); do
@@ -88,23 +71,7 @@ frames() {
 
 # Fails unless the member admits a client with this cluster name.
 ask_member() { # cluster
-  exec 3<>"/dev/tcp/$(address_of "$port")/$port" || return 1
-  {
-    printf CP2
-    # Client.Authentication: a UUID, serialization version 1, the cluster name, no user and no password.
-    request 0xC000 34 0x000100
-    number 1 0
-    number 8 $((RANDOM << 15 | RANDOM))
-    number 8 $$
-    number 1 1
-    frame 0 "$1"
-    frame 0x0400 ''
-    frame 0x0400 ''
-    for word in quorate 5.0.0 quorate; do frame 0 "$word"; done
-    frame 0x1000 ''
-    frame 0x2800 ''
-  } >&3
-  next_frame && [ "$(content | od -An -v -tu1 -j13 -N1 | tr -d ' ')" = 0 ] || return 1
+  authenticate "$(address_of "$port")" "$port" "$1" || return 1
   echo "cluster=$1"
   frames | sed -nE 's/^([0-9]+\.[0-9]+(\.[0-9]+)?)(-[A-Z0-9-]+)?$/version=\1/p'
   # Client.GetDistributedObjects lists a service and a name for each object.
@@ -118,7 +85,9 @@ ask_member() { # cluster
 }
 
 tell_member() {
-  read -r logged_name logged_version <<<"$(logged)"
+  found=$(logged)
+  logged_name=${found% *}
+  logged_version=${found#* }
   case $logged_version in [23].*) ;; *)
     named=$(options | sed -nE 's/^[A-Za-z_.-]*cluster[_.-]?name=//Ip')
     # The member logs a warning for each wrong name, so only a few are tried.
@@ -146,18 +115,19 @@ tell_health() {
   done
 }
 
+has_metrics() { # format, path, pattern of its page
+  get "$endpoint" "$2" | grep -q "$3" && echo "metrics=$1:${endpoint#*:}$2"
+}
+
 # The probers read metrics over HTTP only. 9404 is the usual port of the JMX exporter, 9464 of OpenTelemetry, 8778 of Jolokia.
 tell_metrics() {
   for endpoint in $endpoints http:9404 http:9464 http:8778; do
     [ "${endpoint%:*}" = http ] || continue
-    while read -r format each sign; do
-      get "$endpoint" "$each" | grep -q "$sign" && echo "metrics=$format:${endpoint#*:}$each" && return
-    done <<'KNOWN'
-prometheus /actuator/prometheus ^jvm_memory_
-prometheus /metrics ^jvm_memory_
-actuator /actuator/metrics jvm.memory.used
-jolokia /jolokia "agent"
-KNOWN
+    has_metrics prometheus /actuator/prometheus ^jvm_memory_ ||
+      has_metrics prometheus /metrics ^jvm_memory_ ||
+      has_metrics actuator /actuator/metrics jvm.memory.used ||
+      has_metrics jolokia /jolokia '"agent"' || continue
+    return
   done
 }
 

@@ -1,5 +1,5 @@
 # Prints how the member on this host is set up, one `name=value` a line, and changes nothing. Run by the SSM agent as root, behind
-# order.sh, processes.sh, containers.sh and counters.sh.
+# order.sh, processes.sh, containers.sh, counters.sh and client-protocol.sh.
 #
 # Of settings that are known by name it prints numbers and single words. Whatever else stands on a command line, in the environment or
 # in a configuration may be a secret.
@@ -65,59 +65,9 @@ tell_jvm() { # pid
 
 # ------------------------------------------------------------------------------------------------- the member
 
-# Since 4.0 a member tells its configuration to clients that it lets in, with every secret masked: `MC.getMemberConfig` of Hazelcast's Open
-# Binary Client Protocol. A message is made of frames: length (4 bytes), flags (2), content; all numbers little-endian.
-
-number() { # bytes, value
-  for ((byte = 0; byte < $1; byte++)); do printf "\\x$(printf %02x $(($2 >> (8 * byte) & 255)))"; done
-}
-
-frame() { # flags, text
-  number 4 $((${#2} + 6))
-  number 2 "$1"
-  printf %s "$2"
-}
-
-# The first frame of a request: 0xC000 says that the message is in one piece, 0x2000 that it ends here.
-request() { # flags, length, kind
-  number 4 $(($2 + 6))
-  number 2 "$1"
-  number 4 "$3"
-  number 8 1
-  number 4 0xffffffff
-}
-
-# Reads exactly so many bytes. The head of uutils 0.0.30 reads ahead, and would swallow the next frame.
-receive() { timeout 3 dd bs="$1" count=1 iflag=fullblock <&3 2>/dev/null; }
-
-# Sets `size` and `is_last`.
-next_frame() {
-  set -- $(receive 6 | od -An -v -tu1)
-  [ $# -eq 6 ] && size=$(($1 + ($2 << 8) + ($3 << 16) + ($4 << 24) - 6)) && is_last=$(($6 & 32))
-}
-
-content() { [ "$size" = 0 ] || receive "$size"; }
-
+# Since 4.0 a member sends its configuration to the clients that it admits, with every secret masked (`MC.getMemberConfig`).
 configuration_of_member() { # address
-  exec 3<>"/dev/tcp/$1/$SSM_Port" || return 1
-  {
-    printf CP2
-    # ClientAuthentication: a uuid (members fail without one), version 1 of the serialisation, the cluster's name, neither user nor password.
-    request 0xC000 34 0x000100
-    number 1 0
-    number 8 $((RANDOM << 15 | RANDOM))
-    number 8 $$
-    number 1 1
-    frame 0 "$SSM_Cluster"
-    frame 0x0400 ''
-    frame 0x0400 ''
-    for word in quorate 5.0.0 quorate; do frame 0 "$word"; done
-    frame 0x1000 ''
-    frame 0x2800 ''
-  } >&3
-  next_frame || return 1
-  # 0 is a welcome.
-  [ "$(content | od -An -v -tu1 -j13 -N1 | tr -d ' ')" = 0 ] || return 1
+  authenticate "$1" "$SSM_Port" "$SSM_Cluster" || return 1
   until [ "$is_last" != 0 ]; do next_frame && content >/dev/null || return 1; done
   request 0xE000 16 0x200500 >&3
   next_frame && content >/dev/null && next_frame && content

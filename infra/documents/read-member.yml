@@ -32,4 +32,5 @@ mainSteps:
         - ${file(infra/documents/containers.sh)}
         - ${file(infra/documents/counters.sh)}
         - ${file(infra/documents/can-fence.sh)}
+        - ${file(infra/documents/client-protocol.sh)}
         - ${file(infra/documents/read-member.sh)}

@@ -3,6 +3,7 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdir, readdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { discoveryScript } from '../../src/cli/setup/init/host.ts';
 import { DOCUMENTS, scriptOf } from './documents.ts';
 import { hasTool } from './has-tool.ts';
 import { createHost, createVictim, type Host, type Victim } from './victim.ts';
@@ -68,6 +69,9 @@ describe.skipIf(!canRun)('the kill script (needs Linux, ss and flock)', () => {
   });
 });
 
-it.each(DOCUMENTS)('%s has no here-document, which old bash writes to /tmp', (name) => {
-  expect(scriptOf(name)).not.toMatch(/<<[<-]?['"]?[A-Za-z$]|<<< /);
+it.each([
+  ...DOCUMENTS.map((name) => [name, scriptOf(name)]),
+  ["init's script", discoveryScript([], { endpoints: [], path: '' })],
+])('%s has no here-document, which old bash writes to /tmp', (_, script) => {
+  expect(script).not.toMatch(/<<[<-]?['"]?[A-Za-z$]|<<< /);
 });

@@ -25,6 +25,7 @@ export interface HostReport {
 export const UNREAD_HOST: HostReport = { maps: [] };
 
 const SCRIPT = 'infra/discover-member.sh';
+const CLIENT_PROTOCOL = 'infra/documents/client-protocol.sh';
 const AGENTS_DEADLINE_MS = 10_000;
 
 /** Asks for permission first. A host that cannot be read leaves a note. */
@@ -67,7 +68,8 @@ export const discoveryScript = (
   const variables = Object.entries({ peers, endpoints, path: [path] }).map(
     ([name, values]) => `${name}='${values.filter((value) => PLAIN.test(value)).join(' ')}'`,
   );
-  return ['#!/bin/bash', ...variables, readFileSync(join(HOME, SCRIPT), 'utf8')].join('\n');
+  const parts = [CLIENT_PROTOCOL, SCRIPT].map((file) => readFileSync(join(HOME, file), 'utf8'));
+  return ['#!/bin/bash', ...variables, ...parts].join('\n');
 };
 
 /** SSM cuts the output at 2,500 characters and marks that; the last line may then be half a name. */

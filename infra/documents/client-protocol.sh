@@ -1,0 +1,54 @@
+# Speaks Hazelcast's Open Binary Client Protocol (4.0 and newer) on file descriptor 3, for read-member.sh and ../discover-member.sh.
+# A message is made of frames: length (4 bytes), flags (2), content. All numbers are little-endian.
+
+number() { # bytes, value
+  for ((byte = 0; byte < $1; byte++)); do printf "\\x$(printf %02x $(($2 >> (8 * byte) & 255)))"; done
+}
+
+frame() { # flags, text
+  number 4 $((${#2} + 6))
+  number 2 "$1"
+  printf %s "$2"
+}
+
+# The first frame of a request: 0xC000 says that the message is in one piece, 0x2000 that it ends here.
+request() { # flags, length, kind
+  number 4 $(($2 + 6))
+  number 2 "$1"
+  number 4 "$3"
+  number 8 1
+  number 4 0xffffffff
+}
+
+# Reads exactly so many bytes. The head of uutils 0.0.30 reads ahead, and would swallow the next frame.
+receive() { timeout 3 dd bs="$1" count=1 iflag=fullblock <&3 2>/dev/null; }
+
+# Sets `size` and `is_last`.
+next_frame() {
+  set -- $(receive 6 | od -An -v -tu1)
+  [ $# -eq 6 ] && size=$(($1 + ($2 << 8) + ($3 << 16) + ($4 << 24) - 6)) && is_last=$(($6 & 32))
+}
+
+content() { [ "$size" = 0 ] || receive "$size"; }
+
+# Connects, and fails unless the member admits a client with this cluster name. Only the first frame of its response is read.
+authenticate() { # address, port, cluster
+  exec 3<>"/dev/tcp/$1/$2" || return 1
+  {
+    printf CP2
+    # Client.Authentication: a UUID (members fail without one), serialization version 1, the cluster name, no user and no password.
+    request 0xC000 34 0x000100
+    number 1 0
+    number 8 $((RANDOM << 15 | RANDOM))
+    number 8 $$
+    number 1 1
+    frame 0 "$3"
+    frame 0x0400 ''
+    frame 0x0400 ''
+    for word in quorate 5.0.0 quorate; do frame 0 "$word"; done
+    frame 0x1000 ''
+    frame 0x2800 ''
+  } >&3
+  # Status 0 means that the client is admitted.
+  next_frame && [ "$(content | od -An -v -tu1 -j13 -N1 | tr -d ' ')" = 0 ]
+}
