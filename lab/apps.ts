@@ -15,6 +15,17 @@ export const SPRING = {
   metrics: { port: PLAN.managementPort, path: '/actuator/prometheus' },
   /** A page on the users' port that needs no login. */
   publicPath: '/about',
-  /** For host/bin/api-server. Spring's classes do not fit into the plain server's 64 MB of Metaspace. */
-  environment: { MAIN_CLASS: 'quorate.lab.SpringShop', METASPACE_MB: '160' },
+  /** A request costs several times the plain server's, and six servers share the machine in a failover. */
+  maxPerSecond: 100,
+  /** For host/bin/api-server. */
+  environment: {
+    MAIN_CLASS: 'quorate.lab.SpringShop',
+    WARM_UP: 'on',
+    // Spring's classes do not fit into the plain server's 64 MB of Metaspace.
+    METASPACE_MB: '160',
+    // When a member hangs, Tomcat's 200 threads take 40 MB. A heap that must grow for them pauses a healthy member (measured: 0.35 s).
+    // Skipping the verification of classes shortens the startup.
+    APP_OPTS:
+      '-Xms384m -Xmx384m -Xmn192m -XX:MetaspaceSize=128m -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote',
+  },
 } as const;

@@ -2,6 +2,7 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { SPRING } from './apps.ts';
 import { DEFAULT_MIX } from './clients/clients.ts';
 import { createOtherRule } from './cloud/world/world-balancing.ts';
 import { WATCHES } from './controllers.ts';
@@ -38,7 +39,8 @@ const CENSUS_PATIENCE_MS = 10_000;
 /** @throws Error when it came to no result: a part did not start, the cluster did not form, the users' process was lost. */
 export const play = async (scenario: Scenario, options: PlayOptions): Promise<ScenarioResult> => {
   const startedAtMs = Date.now();
-  const { perSecond } = scenario.load ?? {};
+  const load = loadOf(scenario, options);
+  const { perSecond } = load ?? {};
   const full = createStory(process.stdout, {
     startedAtMs,
     ...(perSecond !== undefined && { fullPerSecond: perSecond }),
@@ -48,7 +50,7 @@ export const play = async (scenario: Scenario, options: PlayOptions): Promise<Sc
   const run: Run = { scenario, options, story, startedAtMs, calls: [], ticks: [] };
   const size = scenario.size ?? SIZE;
   tellOpening(story, run, size);
-  const { line, standby, load, drainS, countsCopies = false, hasVault = false } = scenario;
+  const { line, standby, drainS, countsCopies = false, hasVault = false } = scenario;
   const { javaOptions } = scenario;
   const hasElbChecks = scenario.hasElbChecks === true || options.hasElbChecks === true;
   const stage = await openStage({
@@ -88,6 +90,11 @@ export const play = async (scenario: Scenario, options: PlayOptions): Promise<Sc
     await stage.close();
   }
 };
+
+const loadOf = ({ load }: Scenario, { app }: PlayOptions): Scenario['load'] =>
+  load?.perSecond !== undefined && app === 'spring'
+    ? { ...load, perSecond: Math.min(load.perSecond, SPRING.maxPerSecond) }
+    : load;
 
 /** Saves the mails and webhook requests among the logs of the run. */
 const keepNotifications = async (

@@ -201,8 +201,8 @@ export const plannedMove: Scenario = {
   name: 'planned-move',
   title: 'A planned switchover to a new cluster',
   story:
-    'An operator starts a switchover, as for a new version or instance type. All three members are healthy and serve 200 requests per ' +
-    'second while sessions are replicated and traffic is switched in one step. No request may fail, no session may be lost, and no ' +
+    'An operator starts a switchover, as for a new version or instance type. All three members are healthy and serve 200 users ' +
+    'while sessions are replicated and traffic is switched in one step. No request may fail, no session may be lost, and no ' +
     'ended session may reappear.',
   evidence: 'notice',
   removesItself: false,

@@ -95,7 +95,8 @@ const FIRST_TICK_IN_MS = 200;
 /** Except where the minute is what is measured: then the fault falls anywhere in it, by the seed. */
 const firstTickInMs = ({ controller, seed }: StageOptions): number =>
   controller === 'detach' ? fractionOf(seed) * 60_000 : FIRST_TICK_IN_MS;
-const CLUSTER_DEADLINE_MS = 120_000;
+/** Three Spring servers have needed 115 s on two busy cores. */
+const CLUSTER_DEADLINE_MS = 240_000;
 
 /** @throws when a part does not start or the cluster does not form in time. */
 export const openStage = async (options: StageOptions): Promise<Stage> => {

@@ -54,13 +54,16 @@ public class SpringShop {
   }
 
   @Bean
-  ApplicationRunner labPorts(HazelcastInstance hazelcast) {
+  ApplicationRunner afterStartup(HazelcastInstance hazelcast) {
     return arguments -> {
       // Servers that share a host in a test cannot all listen on its loopback port.
       if (!"off".equals(System.getenv("FAULT_SWITCHES"))) {
         FaultSwitches.listen(hazelcast);
       }
       AdminPort.listen(hazelcast, SETTINGS.address());
+      if ("on".equals(System.getenv("WARM_UP"))) {
+        WarmUp.run("http://" + SETTINGS.address() + ":8080");
+      }
     };
   }
 
