@@ -4,7 +4,8 @@ import { createServer, type OutgoingHttpHeaders, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { askSparingLogins } from '../../src/adapters/hazelcast/login-backoff.ts';
-import { applicationQuestion } from '../../src/adapters/hazelcast/sight.ts';
+import { applicationQuestion, sightOf } from '../../src/adapters/hazelcast/sight.ts';
+import { fleetAt } from './nodes.ts';
 
 const SPRING = { location: 'http://shop/login', 'set-cookie': 'SESSION=abc; HttpOnly' };
 
@@ -54,6 +55,17 @@ it('backs off to one request in five minutes, and says why', async () => {
     answer: 'wrong',
     detail: 'HTTP 302: asks for a login, so it is probed less often',
   });
+});
+
+it('spares both the health path and the metrics path in the rounds of a prober', async () => {
+  // The member's port is closed, so only these two paths reach the server.
+  const fleet = fleetAt(1, {
+    application: { port, path: '/health' },
+    memory: { format: 'prometheus', port, path: '/metrics' },
+  });
+  const bounds = { deadlineMs: 20_000, signal: new AbortController().signal };
+  for (let round = 0; round < 8; round += 1) await sightOf(fleet, '127.0.0.1', bounds);
+  expect(requests).toBe(2);
 });
 
 it.each([
