@@ -72,6 +72,10 @@ const REPORTS: Readonly<Record<string, Report>> = {
     ...during(FAILOVER, { ...FAILOVER, phase: 'switch' }),
     carried: { ...WORD, phase: 'level', unreachable: 0 },
   },
+  'about to switch over as planned': {
+    ...during(FAILOVER, { ...FAILOVER, phase: 'switch', begunBy: 'order', isPlanned: true }),
+    carried: { ...WORD, phase: 'level', unreachable: 0 },
+  },
   'about to switch with some': {
     ...during(FAILOVER, { ...FAILOVER, phase: 'switch' }),
     carried: { ...WORD, phase: 'level' },
@@ -148,8 +152,12 @@ describe('a failover', () => {
     expect(announced('about to switch')).toMatchObject([
       { name: 'UsersMoving', detail: { ...from, loggedOut: 'everybody', sessions: null } },
     ]);
-    expect(announced('about to switch with sessions')).toMatchObject([
+    expect(announced('about to switch over as planned')).toMatchObject([
       { detail: { ...from, loggedOut: 'nobody', sessions: { moved: 1_000, unreachable: 0 } } },
+    ]);
+    // The failed members may have held both copies of some sessions.
+    expect(announced('about to switch with sessions')).toMatchObject([
+      { detail: { ...from, loggedOut: 'some', isUncertain: true, sessions: { unreachable: 0 } } },
     ]);
     expect(announced('about to switch with some')).toMatchObject([
       { detail: { ...from, loggedOut: 'some', sessions: { unreachable: 2 } } },
@@ -162,7 +170,7 @@ describe('a failover', () => {
     ]);
     expect(told('switching')).toEqual([]);
     expect(announced('switched')).toMatchObject([
-      { name: 'UsersMoved', detail: { ...from, loggedOut: 'nobody' } },
+      { name: 'UsersMoved', detail: { ...from, loggedOut: 'some', isUncertain: true } },
     ]);
   });
 

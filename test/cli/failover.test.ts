@@ -249,4 +249,9 @@ it('npx quorate status tells a failover under way', async () => {
       '           expected session loss: about 33 % of the sessions',
     ].join('\n'),
   );
+  const copyProblem = 'no session was copied';
+  const store = await watched({ failover: { ...failover, copyProblem } });
+  expect((await quorate('status', '--store', store)).out).toContain(
+    'expected session loss: unknown: no session was copied',
+  );
 });

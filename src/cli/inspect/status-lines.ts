@@ -1,5 +1,6 @@
 /** The status for people: at most 80 columns, worst nodes first. */
 
+import { expectedLossOf } from '../../core/failover/copy-problems.ts';
 import type { Pause } from '../../core/observation.ts';
 import type { NodeCondition } from '../../core/side.ts';
 import {
@@ -200,7 +201,7 @@ const failoverLines = (failover: Failover | null, nowMs: number): readonly strin
     ...labelled('failover', `${fence} ${way}, ${span(nowMs - startedAtMs)}`),
     ...labelled('', `${phase} for ${span(nowMs - phaseSinceMs)}: ${FAILOVER_WORDS[phase]}`),
     ...labelled('', reasonToUndo(failover) ?? failover.because),
-    ...labelled('', `expected session loss: ${failover.expected}`),
+    ...labelled('', `expected session loss: ${expectedLossOf(failover)}`),
   ];
 };
 

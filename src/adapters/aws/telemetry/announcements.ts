@@ -25,6 +25,11 @@ const detailOf = (
 ): EventDetail<'UsersMoving'> => {
   const { fence, from, to } = failover;
   const word = sessionsOf(carried, fence);
+  const loggedOut = loggedOutBy(word, isRestoring(failover));
+  // After a loss of quorum even a complete copy lacks the sessions that only the failed members held, and nothing counts those.
+  const isUncertain =
+    doubtAboutCopy(failover, word) !== null ||
+    (loggedOut === 'nobody' && failover.begunBy === 'loss');
   return {
     fleet,
     atMs,
@@ -32,9 +37,7 @@ const detailOf = (
     fence,
     from,
     to,
-    ...(doubtAboutCopy(failover, word) === null
-      ? { loggedOut: loggedOutBy(word, isRestoring(failover)) }
-      : { loggedOut: 'some', isUncertain: true }),
+    ...(isUncertain ? { loggedOut: 'some', isUncertain } : { loggedOut }),
     sessions: counted(word),
   };
 };
