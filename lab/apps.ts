@@ -15,8 +15,8 @@ export const SPRING = {
   metrics: { port: PLAN.managementPort, path: '/actuator/prometheus' },
   /** A page on the users' port that needs no login. */
   publicPath: '/about',
-  /** A request costs several times the plain server's, and six servers share the machine in a failover. */
-  maxPerSecond: 100,
+  /** A request takes 7 ms of processor time (measured). At 100 a second, six servers in a failover overload two cores. */
+  maxPerSecond: 60,
   /** For host/bin/api-server. */
   environment: {
     MAIN_CLASS: 'quorate.lab.SpringShop',
