@@ -156,8 +156,10 @@ describe.skipIf(isMissing)('a failover keeps carts, logouts and expiry', () => {
         readBack: { equal: 3 * EACH, different: 0, missing: 0 },
       });
 
-      const lives = (await entriesOf(freshSide, map)).map(({ endsInMs }) => endsInMs);
-      expect(Math.max(...lives)).toBeLessThan(SESSION_TIMEOUT_MS + ROUNDING_MS);
+      for (const side of [oldSide, freshSide]) {
+        const lives = (await entriesOf(side, map)).map(({ endsInMs }) => endsInMs);
+        expect(Math.max(...lives), side.cluster).toBeLessThan(SESSION_TIMEOUT_MS + ROUNDING_MS);
+      }
       expect(new Set(await visitAll(fresh, 'read', idle))).toEqual(new Set(['200 first cart']));
       expect(new Set(await visitAll(fresh, 'read', busy))).toEqual(new Set(['200 third cart']));
       expect(new Set(await visitAll(fresh, 'read', leaving))).toEqual(new Set(['401']));

@@ -57,6 +57,8 @@ public final class WmShop extends HttpServlet {
     join.getMulticastConfig().setEnabled(false);
     String format = environment.getOrDefault("SESSION_FORMAT", "BINARY");
     config.getMapConfig("default").setInMemoryFormat(InMemoryFormat.valueOf(format));
+    // The filter uses an existing instance as it is, so without this its sessions would never expire from the map.
+    config.getMapConfig("default").setMaxIdleSeconds(30 * 60);
     return config;
   }
 
