@@ -1,4 +1,5 @@
 /** Reads a fleet's whole chain with the rights of the person who asks. What cannot be read says why, and the rest goes on. */
+
 import {
   type AutoScalingGroup,
   DescribeLifecycleHooksCommand,
@@ -15,6 +16,7 @@ import { listAgents } from '../adapters/aws/inventory/agents.ts';
 import { AnswerUnusable, FLEET_TAG, targetGroupArnsOf } from '../adapters/aws/inventory/group.ts';
 import { instancesById } from '../adapters/aws/inventory/instances.ts';
 import { readTargetGroups } from '../adapters/aws/inventory/target-groups.ts';
+import { withNamedGroup } from '../adapters/aws/inventory/traffic-group.ts';
 import { call, pagesOf, within } from '../adapters/aws/sdk/call.ts';
 import { byHand } from '../adapters/aws/sdk/failure.ts';
 import type { Fleet } from '../config/fleet.ts';
@@ -34,14 +36,16 @@ import { readHosts } from './hosts.ts';
 /** Of everything but the hosts. */
 const DEADLINE_MS = 15_000;
 
-export const readFacts = async (sources: Sources): Promise<Facts> => {
-  const { fleet, clients, stage } = sources;
+export const readFacts = async (given: Sources): Promise<Facts> => {
+  const { clients, stage } = given;
   const { autoScaling, ec2, balancing, ssm } = clients.retried;
   const signal = within(DEADLINE_MS);
   const region = await autoScaling.config.region();
-  const controller = reading(readController(sources, signal));
+  const controller = reading(readController(given, signal));
+  const named = await reading(withNamedGroup(given.fleet, clients, signal));
+  const fleet = named.ok ? named.value : given.fleet;
   const name = { AutoScalingGroupName: fleet.group };
-  const described = await reading(describeGroup(sources, signal));
+  const described = named.ok ? await reading(describeGroup({ ...given, fleet }, signal)) : named;
   if (!described.ok) {
     return { ...UNREAD, fleet, region, group: described, controller: await controller };
   }

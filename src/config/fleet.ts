@@ -41,7 +41,7 @@ export interface Fleet {
   /** Unique; also the value of the opt-in tag `quorate:fleet`. */
   readonly name: string;
   readonly kind: 'hazelcast';
-  /** Auto Scaling group. */
+  /** Auto Scaling group, or `BY_TAG`. */
   readonly group: string;
   readonly member: {
     /** Hazelcast's port, REST included. */
@@ -96,6 +96,13 @@ export interface Fleet {
   readonly ingress?: { readonly nodes: string; readonly balancer?: string };
   readonly policy: Policy;
 }
+
+/** In place of a group's name, which cannot contain a colon: the fleet follows its tagged group that receives traffic. */
+export const BY_TAG = 'tag:quorate:fleet';
+
+/** The fleet with the group that it follows. A group that the fleets file names is never overridden by stored state. */
+export const withFollowed = (fleet: Fleet, group: string | undefined): Fleet =>
+  fleet.group === BY_TAG && group !== undefined ? { ...fleet, group } : fleet;
 
 /** The fleet as it is on one side: with the group and the cluster name of that side. `null`: it has no such side. */
 export const fleetOn = (fleet: Fleet, side: GroupColor): Fleet | null => {

@@ -33,6 +33,10 @@ const NAME_ALLOWED =
 const fleetName = text(/^[a-z][a-z0-9-]{0,31}$/, NAME_ALLOWED);
 
 const groupName = text(/^[ -9;-~]{1,255}$/, 'the name of an Auto Scaling group');
+const groupOrTag = text(
+  /^([ -9;-~]{1,255}|tag:quorate:fleet)$/,
+  'the name of an Auto Scaling group',
+);
 const clusterName = text(/^[!-~]{1,128}$/, 'a cluster name without spaces');
 const mapName = text(/^[ -~]{1,256}$/, 'the name of a map');
 
@@ -101,8 +105,10 @@ export const fleetSchema = block({
   ),
   kind: v.pipe(v.optional(words(['hazelcast']), 'hazelcast'), v.description('Kind of cluster.')),
   group: v.pipe(
-    groupName,
-    v.description('Auto Scaling group. It and its instances carry the tag quorate:fleet=<fleet>.'),
+    groupOrTag,
+    v.description(
+      'Auto Scaling group. It and its instances carry the tag quorate:fleet=<fleet>. If each deployment replaces the group, write tag:quorate:fleet: Quorate then follows the tagged group that receives traffic.',
+    ),
   ),
   networks: v.pipe(
     v.array(network, allowed('a list of IPv4 blocks such as [10.77.0.0/16]')),

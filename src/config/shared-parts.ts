@@ -1,5 +1,6 @@
 /** Two fleets on one group, or led by one listener, would act against each other. */
 import { field } from './field.ts';
+import { BY_TAG } from './fleet.ts';
 import type { Path } from './yaml-place.ts';
 import type { Unplaced } from './yaml-source.ts';
 
@@ -25,7 +26,7 @@ export const sharedParts = (
     return entries.flatMap(([name, raw]) =>
       paths.flatMap((path) => {
         const value = path.reduce<unknown>((inner, step) => field(inner, String(step)), raw);
-        if (typeof value !== 'string') return [];
+        if (typeof value !== 'string' || value === BY_TAG) return [];
         const owner = owners.get(value);
         owners.set(value, owner ?? name);
         if (owner === undefined || owner === name) return [];

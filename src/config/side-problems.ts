@@ -1,4 +1,5 @@
 /** What of a second side does not fit together: each sentence at the field that is to be changed. */
+import { BY_TAG } from './fleet.ts';
 import type { FleetEntry } from './fleets-schema.ts';
 import { type Rule, routingRules } from './routing-problems.ts';
 import type { Unplaced } from './yaml-source.ts';
@@ -9,6 +10,11 @@ const VAULT_AGES = 2;
 export const sideProblems = (name: string, entry: FleetEntry): readonly Unplaced[] => {
   const { standby, routing, sessions, member } = entry;
   const rules: readonly Rule[] = [
+    [
+      standby !== undefined && entry.group === BY_TAG,
+      ['standby'],
+      `found beside group ${BY_TAG}; allowed: only with a named group, because a deployment and a failover would both move the traffic`,
+    ],
     [
       standby !== undefined && routing === undefined,
       ['standby'],

@@ -11,6 +11,7 @@
  * Before the suspension, an EventBridge schedule is created that resumes the checks if Quorate stops running. Quorate
  * postpones it for as long as it runs. A failover resumes the processes that it suspended itself.
  */
+
 import {
   type ActionOutcome,
   actionPlan,
@@ -20,6 +21,7 @@ import {
   type Planned,
   type Tick,
 } from './acts.ts';
+import { hasTrafficLeft } from './following.ts';
 import {
   failingApplications,
   type GroupColor,
@@ -78,6 +80,9 @@ export const planHealthCheckSuspension = (tick: Tick, state: State): SuspensionP
   const isProtecting = protectsMembers({ ...tick, state }, inventory.value, failing);
   if (tick.holds.length > 0)
     return isProtecting ? renewedWhileBlocked(tick, still, inventory.value) : withoutActions(still);
+  // The changeover to the group that now receives the traffic waits for this suspension to end.
+  if (hasTrafficLeft(inventory) && failover === null)
+    return still === null ? withoutActions(null) : resumeNow(still);
   const isBad = isProtecting || failing.length > 1 || mayBeRestarting(tick, inventory.value);
   // A failover suspends the processes that are running when it begins, and resumes them itself.
   if (

@@ -5,6 +5,7 @@
  */
 import type { Situation } from './acts.ts';
 import { holdersOf } from './data-loss.ts';
+import { hasTrafficLeft } from './following.ts';
 import type { Impact, Summary } from './history.ts';
 import { graceOf } from './judge/grace.ts';
 import { peerVerdict } from './judge/peers.ts';
@@ -348,7 +349,7 @@ const unrouted = (
   inventory: Inventory,
   known: readonly Impact[],
 ): readonly Found[] => {
-  if (state.failover !== null) return [];
+  if (state.failover !== null || hasTrafficLeft(observation.inventory)) return [];
   const routing = observation.move?.routing;
   const routedTo =
     routing?.ok === true

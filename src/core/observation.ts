@@ -320,6 +320,13 @@ export interface OtherActor {
 
 export interface Inventory {
   readonly readAtMs: number;
+  /** Present for a fleet that selects its group by tag (following.ts). */
+  readonly following?: {
+    /** The group that this inventory describes. */
+    readonly group: string;
+    /** The group that receives traffic, or why that is not clear. */
+    readonly traffic: Reading<string>;
+  };
   readonly groupTagged: boolean;
   readonly desired: number;
   /** The group's MaxSize. */

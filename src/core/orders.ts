@@ -11,6 +11,7 @@ import { inFlightOf } from './evictions.ts';
 import { begin, chooseRecoveryPath, type RecoveryPath } from './failover/begin.ts';
 import { abort } from './failover/failover.ts';
 import { beginRetiringGroup, blocksRetiringGroup } from './failover/retained.ts';
+import { hasTrafficLeft } from './following.ts';
 import type { Summary } from './history.ts';
 import { type InstanceId, isSame, type OperatorCommand, RETAINED_GROUP } from './observation.ts';
 import { blocksDestruction } from './safety/gate.ts';
@@ -37,12 +38,16 @@ const TRANSIENT_BLOCK_WAIT_MS = 20_000;
 const STALE_MS = 60_000;
 const STALE = `${ruleName('I2')}: the command is too old to run: try again with a new request id`;
 
+const REPLACED = `${ruleName('I1')}: another group receives the traffic, and an action in the previous one has not ended: try again when that is done`;
+
 /** Decides the oldest undecided command. Returns `null` if there is none, or if it waits for a block to clear. */
 export const decideOperatorCommand = (tick: Tick): Planned | null => {
   const { state, nodes, observation } = tick;
   const order = observation.orders.find(({ id }) => state.orders.every((each) => each.id !== id));
   if (order === undefined) return null;
   if (observation.nowMs - order.atMs > STALE_MS) return refused(tick, order, STALE);
+  if (order.kind !== 'abort' && hasTrafficLeft(observation.inventory))
+    return refused(tick, order, REPLACED);
   if (order.instanceId === null) return decideFleetCommand(tick, order);
   const node = nodes.find(({ instanceId }) => instanceId === order.instanceId);
   const holds = blocksMemberCommand(tick, { ...order, instanceId: order.instanceId }, node);

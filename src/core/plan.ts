@@ -45,6 +45,7 @@ import { planMove } from './failover/move.ts';
 import { planRebuild } from './failover/rebuild.ts';
 import { maintainRetainedGroup } from './failover/retained.ts';
 import { planSessionSnapshot, withSnapshotReport } from './failover/sessions.ts';
+import { hasTrafficLeft } from './following.ts';
 import { decideOperatorCommand } from './orders.ts';
 import {
   blocksOfBackOff,
@@ -131,6 +132,7 @@ const planFleet = (given: Tick): Planned => {
   const commanded = decideOperatorCommand(given);
   if (commanded !== null) return withFirstFailoverStep(given, commanded);
   if (given.state.failover !== null) return planFailover(given, given.state.failover);
+  if (hasTrafficLeft(given.observation.inventory)) return planRunningActions(given);
   const tick = withServing(given);
   const lost = planQuorumLoss(tick);
   const begun = lost === null ? null : withFirstFailoverStep(tick, lost);
@@ -144,6 +146,18 @@ const planFleet = (given: Tick): Planned => {
       holds: [...begun.plan.holds, ...blocksOf(plan)],
     },
   };
+};
+
+/** In a group that a deployment has replaced, actions in progress are completed and no other begins. */
+const planRunningActions = (tick: Tick): Planned => {
+  const { state } = tick;
+  const inFlight = inFlightOf(state);
+  const replacement = (): Planned =>
+    state.retirement === null ? idlePlan(tick, state) : planReplacement(tick);
+  const planned = inFlight === null ? replacement() : planEviction(tick, inFlight);
+  if (planned.plan.kind === 'act') return planned;
+  const finished = advanceFinishingEvictions(tick, planned.state);
+  return { plan: withUpkeep(planned.plan, finished), state: finished.state };
 };
 
 /** A new failover takes its first actions in the same tick. Its record is committed before any of them runs. */

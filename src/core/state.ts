@@ -495,6 +495,8 @@ export const StoredFleetState = v.looseObject({
   fences: v.optional(v.array(Fence), []),
   failover: v.optional(v.nullable(Failover), null),
   retained: v.exactOptional(Retained),
+  /** For a fleet that selects its group by tag: the monitored group, and why that may be the wrong one (following.ts). */
+  following: v.exactOptional(v.looseObject({ group: v.string(), doubt: v.nullable(v.string()) })),
   /** No automatic failover starts before this time, because the last one failed or an operator aborted it. */
   failoverAfterMs: v.optional(Ms, 0),
   /** Until this time the fleet is rebuilt in place, because the last failover to the standby failed. */

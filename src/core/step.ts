@@ -16,6 +16,7 @@ import {
   type Situation,
 } from './acts.ts';
 import { planHostQueries } from './evict/host-queries.ts';
+import { withFollowedGroup } from './following.ts';
 import type { Summary } from './history.ts';
 import { impactSummaryOf } from './impact.ts';
 import { incidentAfter } from './incident.ts';
@@ -56,8 +57,9 @@ export interface StepResult {
   readonly symptoms: readonly InstanceId[];
 }
 
-export const step = (policy: Policy, before: State, observed: Observation): StepResult => {
+export const step = (policy: Policy, stored: State, observed: Observation): StepResult => {
   const { inventory } = observed;
+  const before = withFollowedGroup(stored, inventory);
   const observation = inventory.ok
     ? {
         ...observed,

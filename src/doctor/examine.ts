@@ -3,7 +3,8 @@ import { readGroupSetup } from '../adapters/aws/doctor/group-setup.ts';
 import { readNetwork } from '../adapters/aws/doctor/security-groups.ts';
 import { readingOf, within } from '../adapters/aws/sdk/call.ts';
 import { byHand } from '../adapters/aws/sdk/failure.ts';
-import { fleetOn, noSuchSide } from '../config/fleet.ts';
+import { BY_TAG, fleetOn, noSuchSide, withFollowed } from '../config/fleet.ts';
+import { followedIn, followingOf } from '../core/following.ts';
 import { activeGroupState, INITIAL_STATE } from '../core/state.ts';
 import type { Row } from '../loop/ports.ts';
 import { checkDetect } from './detect.ts';
@@ -85,6 +86,8 @@ export const examine = async (doctor: Doctor, trigger: Trigger): Promise<DoctorR
 };
 
 const GROUP_FIX = 'correct the group in the fleets file, then run npx quorate deploy';
+const TAG_FIX =
+  'finish the deployment, so that exactly one group has the tag and receives traffic; empty, delete or untag the others';
 
 /** @returns a check instead if the active group cannot be read */
 const prepare = async (
@@ -95,17 +98,19 @@ const prepare = async (
   const { row, signal } = run;
   const state = row.state ?? INITIAL_STATE;
   const side = state.active;
-  const active = fleetOn(fleet, side);
-  if (active === null) return failed('group', noSuchSide(fleet, side), GROUP_FIX);
-  const [inventory, group] = await Promise.all([
-    deps.inventory.read(side, signal, Object.keys(activeGroupState(state).nodes)),
-    readingOf(readGroupSetup(clients, active, signal)),
-  ]);
+  const there = fleetOn(fleet, side);
+  if (there === null) return failed('group', noSuchSide(fleet, side), GROUP_FIX);
+  const known = Object.keys(activeGroupState(state).nodes);
+  const inventory = await deps.inventory.read(side, signal, known, followedIn(state));
   if (!inventory.ok) {
     return inventory.isGone === true
-      ? failed('group', inventory.error, GROUP_FIX)
+      ? failed('group', inventory.error, fleet.group === BY_TAG ? TAG_FIX : GROUP_FIX)
       : notChecked('group', byHand(inventory.error));
   }
+  const { group: followed, doubt = null } = followingOf(inventory.value) ?? {};
+  if (doubt !== null) return failed('group', doubt, TAG_FIX);
+  const active = withFollowed(there, followed);
+  const group = await readingOf(readGroupSetup(clients, active, signal));
   if (!group.ok) return notChecked('group', byHand(group.error));
   const members = membersOf(inventory.value);
   let network: ReturnType<typeof readNetwork> | undefined;

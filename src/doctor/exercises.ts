@@ -9,6 +9,7 @@ import { AnswerUnusable } from '../adapters/aws/inventory/group.ts';
 import type { Result } from '../adapters/aws/sdk/act-result.ts';
 import { within } from '../adapters/aws/sdk/call.ts';
 import { byHand } from '../adapters/aws/sdk/failure.ts';
+import { followedIn } from '../core/following.ts';
 import type { Inventory } from '../core/observation.ts';
 import { fleetIn, type Refusal, wrongRequest } from '../requests/reply.ts';
 import { attempt, membersOf, type Patient } from './examination.ts';
@@ -38,7 +39,8 @@ const exercise = async (patient: Patient, request: ExerciseRequest): Promise<rea
   const incident = incidentIn(state, deps.clock.nowMs());
   if (incident !== null) return [notChecked('incident', incident)];
   const side = state?.active ?? 'blue';
-  const inventory = await deps.inventory.read(side, within(STEP_DEADLINE_MS));
+  const followed = state === null ? undefined : followedIn(state);
+  const inventory = await deps.inventory.read(side, within(STEP_DEADLINE_MS), [], followed);
   if (!inventory.ok) throw new AnswerUnusable(inventory.error);
   if (request.exercise === 'verification')
     return await exerciseVerification(patient, side, inventory.value, request.changesListener);

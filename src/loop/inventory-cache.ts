@@ -1,6 +1,7 @@
 /** The loop's inventory reads and probe rounds, and the inventories that it caches between ticks. */
 
 import { judgedRound } from '../adapters/hazelcast/judge/findings.ts';
+import { type Followed, hasTrafficLeft } from '../core/following.ts';
 import { metricsTurnOf } from '../core/judge/metrics-schedule.ts';
 import { knownOf } from '../core/judge/process.ts';
 import type { RequiredFailoverReads } from '../core/judge/questions.ts';
@@ -45,6 +46,12 @@ interface ProbeOptions {
   readonly before: Pick<GroupState, 'nodes' | 'lastTickMs'>;
 }
 
+interface WantedGroup {
+  readonly side: GroupColor;
+  readonly nodes: GroupState['nodes'];
+  readonly followed?: Followed | undefined;
+}
+
 /** Caches the last inventory of each group between ticks. */
 export class InventoryCache {
   readonly #inventories = new Map<GroupColor, Reading<Inventory>>();
@@ -55,7 +62,7 @@ export class InventoryCache {
 
   async inventory(
     { deps }: ObserveContext,
-    { side, nodes }: { readonly side: GroupColor; readonly nodes: GroupState['nodes'] },
+    { side, nodes, followed }: WantedGroup,
     maxAgeMs: number,
   ): Promise<Reading<Inventory>> {
     const known = this.#inventories.get(side);
@@ -63,13 +70,16 @@ export class InventoryCache {
     const isFresh =
       known?.ok === true &&
       nowMs - known.value.readAtMs < maxAgeMs &&
-      known.value.balancerAddresses !== null;
+      known.value.balancerAddresses !== null &&
+      known.value.following?.group === followed?.group &&
+      !(followed?.mayLeave === true && hasTrafficLeft(known));
     if (isFresh && !this.#changed.has(side)) return known;
     this.#changed.delete(side);
     const read = await deps.inventory.read(
       side,
       AbortSignal.timeout(INVENTORY_DEADLINE_MS),
       Object.keys(nodes),
+      followed,
     );
     this.#inventories.set(side, read);
     return read;

@@ -3,6 +3,7 @@
  * inventory error, an unknown command status.
  */
 
+import { followedIn, withFollowedGroup } from '../core/following.ts';
 import { impactOf } from '../core/impact.ts';
 import {
   failoverReadsFor,
@@ -38,21 +39,23 @@ const COMMAND_AGE_MS = 250;
 /** The snapshot report is a single row, and changes only every few minutes. */
 const VAULT_DEADLINE_MS = 1_000;
 
-export const observe = async (context: ObserveContext, state: State): Promise<Observation> => {
+export const observe = async (context: ObserveContext, stored: State): Promise<Observation> => {
   const { deps, dueAtMs, pause, orders, cache, policy } = context;
-  const needs = context.needs ?? failoverReadsFor(state, orders);
+  const needs = context.needs ?? failoverReadsFor(stored, orders);
   const reader = needs.move ? deps.move : null;
-  const maxAgeMs = needsFreshInventory(state) ? INVENTORY_SUSPECT_AGE_MS : INVENTORY_MAX_AGE_MS;
-  const isVerifying = state.failover !== null && VERIFYING.includes(state.failover.phase);
+  const maxAgeMs = needsFreshInventory(stored) ? INVENTORY_SUSPECT_AGE_MS : INVENTORY_MAX_AGE_MS;
+  const isVerifying = stored.failover !== null && VERIFYING.includes(stored.failover.phase);
   const otherMaxAgeMs = isVerifying ? INVENTORY_VERIFY_AGE_MS : maxAgeMs;
-  const seen = (side: GroupColor) => ({ side, nodes: state.sides[side].nodes });
+  const followed = followedIn(stored);
+  const seen = (side: GroupColor) => ({ side, nodes: stored.sides[side].nodes, followed });
   const begunAtMs = deps.clock.nowMs();
   const [inventory, other] = await Promise.all([
-    cache.inventory(context, seen(state.active), maxAgeMs),
+    cache.inventory(context, seen(stored.active), maxAgeMs),
     reader === null
       ? null
-      : cache.inventory(context, seen(oppositeGroup(state.active)), otherMaxAgeMs),
+      : cache.inventory(context, seen(oppositeGroup(stored.active)), otherMaxAgeMs),
   ]);
+  const state = withFollowedGroup(stored, inventory);
   const startedAtMs = deps.clock.nowMs();
   const questions = questionsFor(activeGroupState(state), inventory, startedAtMs);
   const { probeDeadlineMs } = policy;

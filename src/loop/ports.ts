@@ -1,4 +1,5 @@
 /** The interfaces between a tick and the outside. They are minimal, so that real and simulated adapters behave alike. */
+
 import type { SightedRound } from '../adapters/hazelcast/judge/sight.ts';
 import type {
   Act,
@@ -9,6 +10,7 @@ import type {
   Plan,
   SafetyBlock,
 } from '../core/acts.ts';
+import type { Followed } from '../core/following.ts';
 import type { Incident, Summary } from '../core/history.ts';
 import type {
   Address,
@@ -51,11 +53,13 @@ export interface InventoryReader {
    * Never rejects: a failed or lost AWS call gives `{ ok: false }`.
    *
    * @param known instances that were seen before. EC2 is asked about any that the group no longer lists.
+   * @param followed for a fleet that selects its group by tag. Absent: the group that receives traffic is read.
    */
   read(
     side: GroupColor,
     signal: AbortSignal,
     known?: readonly InstanceId[],
+    followed?: Followed,
   ): Promise<Reading<Inventory>>;
 }
 
@@ -114,9 +118,9 @@ export interface Actuator {
   /**
    * Makes one attempt at an action, on the group and targets of `side` (the active group) unless the action names
    * another. Never rejects: a rejected call is `failed`, and a lost response is `unknown`. `signal` aborts before the
-   * lease expires.
+   * lease expires. `followed` names the group of a fleet that selects it by tag.
    */
-  perform(act: Act, side: GroupColor, signal: AbortSignal): Promise<Performed>;
+  perform(act: Act, side: GroupColor, signal: AbortSignal, followed?: string): Promise<Performed>;
   /**
    * Sends a host query (the action `ask`, which `perform` never gets). The host's answer is the result of the SSM
    * command. Absent: hosts cannot be queried.
@@ -299,6 +303,7 @@ export interface Message {
     | 'paused'
     | 'retained'
     | 'suspended'
+    | 'deployment'
     | 'over';
   /** When the incident began. This also identifies the incident. */
   readonly sinceMs: number;

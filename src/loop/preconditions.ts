@@ -10,6 +10,7 @@ import {
   type SafetyBlock,
 } from '../core/acts.ts';
 import { reassignedAddresses } from '../core/evict/fence.ts';
+import { followedIn, followingOf } from '../core/following.ts';
 import {
   type GroupColor,
   type Inventory,
@@ -41,15 +42,22 @@ const UNREAD = { ok: false, error: 'it was not read again' } as const;
 /** Reads what the actions depend on, bypassing the cache. */
 export const readAgain = async (
   context: ObserveContext,
-  { active, sides }: State,
+  state: State,
   acts: readonly Act[],
 ): Promise<FreshReadings> => {
+  const { active, sides } = state;
+  const known = followedIn(state);
+  const followed = known && { ...known, mayLeave: false };
   const needed = new Set(
     acts.flatMap((act) => ('target' in act ? [groupOfAction(act, active)] : sidesOf(act))),
   );
   const side = async (name: GroupColor): Promise<Reading<Inventory>> =>
     needed.has(name)
-      ? await context.cache.inventory(context, { side: name, nodes: sides[name].nodes }, 0)
+      ? await context.cache.inventory(
+          context,
+          { side: name, nodes: sides[name].nodes, followed },
+          0,
+        )
       : UNREAD;
   const { move } = context.deps;
   const isSwitch = acts.some(({ kind }) => kind === 'switch');
@@ -73,7 +81,19 @@ export const refusalFor = (
         ? refusalForNode(fresh.sides[groupOfAction(act, state.active)], state, act, isFirst)
         : refusalForSide(fresh, act)) ?? [],
   );
-  return no ?? null;
+  return refusalForDeployment(fresh.sides[state.active], state) ?? no ?? null;
+};
+
+/** A deployment may have begun or ended since the tick read the inventory. The next tick then decides again. */
+const refusalForDeployment = (
+  inventory: Reading<Inventory>,
+  { following }: State,
+): Refusal | null => {
+  if (!inventory.ok) return null;
+  const now = followingOf(inventory.value);
+  return now?.group === following?.group && now?.doubt === following?.doubt
+    ? null
+    : { rail: 'I2', reason: 'a deployment has changed which group receives traffic' };
 };
 
 const refusalForNode = (

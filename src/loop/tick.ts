@@ -23,7 +23,7 @@ import { isScaledToZero } from '../core/impact.ts';
 import { finalCheckVerdict } from '../core/judge/final-check.ts';
 import { finalCheckQuestions } from '../core/judge/questions.ts';
 import { requestsFailingSince } from '../core/judge/request-failures.ts';
-import type { GroupColor, InstanceId, Observation, Target } from '../core/observation.ts';
+import type { InstanceId, Observation, Target } from '../core/observation.ts';
 import type { Policy } from '../core/policy.ts';
 import { withAttempts } from '../core/safety/back-off.ts';
 import { settle } from '../core/settle.ts';
@@ -295,7 +295,7 @@ interface CheckedActions {
 const perform = async (
   context: TickContext,
   lease: Lease,
-  { active }: State,
+  state: State,
   { acts, refusal }: CheckedActions,
 ): Promise<readonly ActionOutcome[]> => {
   const { actuator, clock } = context.deps;
@@ -307,7 +307,7 @@ const perform = async (
       refusal === null || isRestoringAction(each) ? late : `${refusal.rail}: ${refusal.reason}`;
     const performed =
       why === null
-        ? await performOne(actuator, each, active, AbortSignal.timeout(ms))
+        ? await performOne(actuator, each, state, AbortSignal.timeout(ms))
         : deferredOutcome(each, clock.nowMs(), why);
     const fence = 'fence' in each ? each.fence : null;
     const instanceId = 'target' in each ? each.target.instanceId : null;
@@ -319,10 +319,10 @@ const perform = async (
 const performOne = async (
   actuator: Actuator,
   each: Act,
-  side: GroupColor,
+  { active: side, following }: State,
   signal: AbortSignal,
 ): Promise<Performed> => {
-  if (each.kind !== 'ask') return await actuator.perform(each, side, signal);
+  if (each.kind !== 'ask') return await actuator.perform(each, side, signal, following?.group);
   const asked = await actuator.ask?.(each, side, signal);
   return asked ?? { ...deferredOutcome(each, 0, 'hosts cannot be asked'), outcome: 'skipped' };
 };

@@ -324,6 +324,13 @@ const WORDS: Readonly<
     quorate: `resumes ${still?.processes.join(' and ')} when those members are healthy or gone`,
     you: INVESTIGATE,
   }),
+  deployment: (_, { state: { following } }) => ({
+    title: 'Quorate cannot follow the deployment',
+    why: [following?.doubt ?? ''],
+    users: 'are not protected from a failing member',
+    quorate: `monitors only ${following?.group}`,
+    you: { command: 'status', why: 'then finish the deployment, or remove the old group' },
+  }),
   held: (told, { holds, state }) => {
     const ids = holds.flatMap(({ instanceId }) => instanceId ?? []);
     const sick = told.nodes.flatMap(({ instanceId, suspicion }) =>

@@ -41,6 +41,13 @@ const REMINDERS: readonly Reminder[] = [
     everyMs: 4 * HOUR_MS,
     applies: (_, { still }) => still !== null && still.processes.length > 0,
   },
+  {
+    // Every blue/green deployment is ambiguous for some minutes, but one that is left half done leaves the fleet unprotected.
+    topic: 'deployment',
+    firstMs: 15 * MINUTE_MS,
+    everyMs: 4 * HOUR_MS,
+    applies: (_, { following }) => (following?.doubt ?? null) !== null,
+  },
 ];
 
 /** @returns the state with the next due times, and at most one reminder to send now */

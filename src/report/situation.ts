@@ -62,6 +62,7 @@ export const situationOf = (told: Status): Situation => {
     heldOf(known) ??
     usersOf(state) ??
     leftOfCure(state) ??
+    deploymentOf(state) ??
     restOf(known);
   if (found.you === null) return unhandledOf(known, found.now) ?? retainedOf(state, found);
   return isAccepted(state, found.you) ? found : { ...found, you: INVESTIGATE };
@@ -124,6 +125,11 @@ const unroutedOf = ({ summary, active }: State): Situation | null =>
         now: IMPACT_WORDS.unrouted,
         you: { command: 'explain', why: `then point the listener at the ${active} group` },
       };
+
+const deploymentOf = ({ following }: State): Situation | null =>
+  (following?.doubt ?? null) === null
+    ? null
+    : { now: 'waits for a deployment to end, and begins no action', you: null };
 
 const PAST_ABORTING: readonly Failover['phase'][] = ['retire', 'settle', 'undo'];
 

@@ -100,6 +100,7 @@ export const statusReport = (told: Status) => {
     active: state?.active ?? null,
     failover: failoverOf(state),
     retained: state?.retained ?? null,
+    ...(state?.following && { following: state.following }),
     vault: state?.vault ?? null,
     fences: state?.fences ?? [],
     orders,

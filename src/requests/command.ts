@@ -4,7 +4,9 @@
  *
  * All of them may be repeated: an order is known by its request id, pauses as pauses.ts says; a test message comes again.
  */
+
 import * as v from 'valibot';
+import { followedIn } from '../core/following.ts';
 import { type InstanceId, type OperatorCommand, RETAINED_GROUP } from '../core/observation.ts';
 import { activeGroupState, INITIAL_STATE, type State } from '../core/state.ts';
 import { QuorateError } from '../loop/errors.ts';
@@ -161,7 +163,7 @@ const refusalOfForeign = async (
 ): Promise<Refusal | null> => {
   const signal = AbortSignal.timeout(INVENTORY_DEADLINE_MS);
   const known = Object.keys(activeGroupState(state).nodes);
-  const inventory = await deps.inventory.read(state.active, signal, known);
+  const inventory = await deps.inventory.read(state.active, signal, known, followedIn(state));
   if (!inventory.ok) return refusal('unknown', `is it in the group? ${inventory.error}`);
   const ids = inventory.value.instances.map((instance) => instance.instanceId);
   return ids.includes(instanceId)

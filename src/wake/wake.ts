@@ -2,8 +2,8 @@
  * An alarm wakes the loop and has no other effect: a fresh observation decides what is done, as in any minute. It does not replace
  * an invocation that already watches, so a repeated or forged alarm can at most make the loop look.
  */
-import type { InstanceId, Reading } from '../core/observation.ts';
-import { activeGroupState } from '../core/state.ts';
+import type { Reading } from '../core/observation.ts';
+import { activeGroupState, type State } from '../core/state.ts';
 import { StateUnreadable, StoreUnavailable } from '../loop/errors.ts';
 import { loadRow, type Watchable } from '../loop/evaluate-once.ts';
 import { isLive } from '../loop/lease.ts';
@@ -90,7 +90,9 @@ type Found = { readonly fleets: readonly Alarmable[] } | { readonly unknown: str
 const fleetsOf = async ({ signs }: WakeUp, context: WakeContext): Promise<Found> => {
   const named = fleetsNamed(signs, context.fleets, context.prefix);
   const others = context.fleets.filter((fleet) => !named.includes(fleet));
-  const knowing = await fleetsThatKnow(signs.instanceIds, others);
+  // An alarm that names a fleet must not depend on the rows of the others.
+  const asked = named.length > 0 ? { ...signs, groups: [] } : signs;
+  const knowing = await fleetsThatKnow(asked, others);
   if (!knowing.ok)
     return { unknown: `it cannot be told which fleet it is about: ${knowing.error}` };
   const fleets = [...named, ...knowing.value];
@@ -103,17 +105,18 @@ const fleetsOf = async ({ signs }: WakeUp, context: WakeContext): Promise<Found>
 
 /** Asks the state rows, which is cheap: an account may send notices of hundreds of other instances. */
 const fleetsThatKnow = async (
-  instanceIds: readonly InstanceId[],
+  { instanceIds, groups }: Signs,
   fleets: readonly Alarmable[],
 ): Promise<Reading<readonly Alarmable[]>> => {
-  if (instanceIds.length === 0) return { ok: true, value: [] };
+  if (instanceIds.length === 0 && groups.length === 0) return { ok: true, value: [] };
+  const knows = (state: State): boolean =>
+    instanceIds.some((id) => activeGroupState(state).nodes[id] !== undefined) ||
+    groups.some((group) => group === state.following?.group);
   try {
     const rows = await Promise.all(
       fleets.map(async (fleet) => ({ fleet, row: await loadRow(fleet) })),
     );
-    const knowing = rows.filter(({ row: { state } }) =>
-      instanceIds.some((id) => state !== null && activeGroupState(state).nodes[id] !== undefined),
-    );
+    const knowing = rows.filter(({ row: { state } }) => state !== null && knows(state));
     return { ok: true, value: knowing.map(({ fleet }) => fleet) };
   } catch (error) {
     return { ok: false, error: storeError(error) };
@@ -145,7 +148,7 @@ const storeError = (error: unknown): string => {
  * Which fleets an alarm is about. Each of these names a fleet, and an alarm may name several:
  * - a metric's dimension `Fleet`;
  * - a metric's dimension `AutoScalingGroupName` that is a fleet's group or its standby;
- * - an instance that the fleet knows (asked of the state rows, by wake.ts);
+ * - an instance that the fleet knows, or the group that it follows (asked of the state rows, by wake.ts);
  * - the alarm's own name, or that of a composite alarm's child: `quorate-STAGE-FLEET`, or that and `-ANYTHING`.
  */
 

@@ -1,4 +1,5 @@
 /** `quorate rehearse` at AWS's wire and a row that a watching invocation writes. */
+import { readFileSync } from 'node:fs';
 import { describe, expect, it, vi } from 'vitest';
 import { createFileStore } from '../../src/adapters/system/file-store.ts';
 import type { GroupState } from '../../src/core/side.ts';
@@ -58,6 +59,19 @@ const endsAs = async (where: string, fate: string): Promise<void> => {
 };
 
 describe('a rehearsal', () => {
+  it('reads the group that the fleet follows, and is refused during a deployment', async () => {
+    const fleets = newFile(readFileSync(FLEETS, 'utf8').replace('shop-asg', 'tag:quorate:fleet'));
+    const rehearse = async (doubt: string | null) => {
+      const store = await watched({ following: { group: 'shop-asg', doubt } });
+      return await quorate(...ARGS, store, '--fleets', fleets, '--yes');
+    };
+    answer({ DescribeAutoScalingGroups: groupXml() });
+
+    expect((await rehearse('two groups receive traffic')).error).toContain('two groups');
+    expect((await rehearse(null)).error).toContain('group shop-asg does not carry the tag');
+    expect(inputsOf('SendCommand')).toEqual([]);
+  });
+
   it('has one member held still, and says in seconds what users felt', async () => {
     const store = await watched();
 

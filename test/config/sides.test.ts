@@ -246,3 +246,11 @@ describe('what does not fit together is told at its field', () => {
     ]);
   });
 });
+
+it('refuses a standby for a group that is selected by tag, in one sentence', () => {
+  const text = textWith().replace('group: api-blue', 'group: tag:quorate:fleet');
+
+  expect(problemsOf(text)).toEqual([
+    expect.stringContaining('api.standby: found beside group tag:quorate:fleet'),
+  ]);
+});

@@ -29,6 +29,7 @@ export interface Status {
   readonly seats: readonly { readonly instanceId: string | null }[];
   readonly inFlight: { readonly instanceId: string } | null;
   readonly orders: readonly { readonly id: string; readonly status: string }[];
+  readonly following?: { readonly group: string; readonly doubt: string | null };
   readonly lease: { readonly holder: string } | null;
 }
 
@@ -60,6 +61,8 @@ fleets:
 `;
 
 const OTHERS = 'others';
+/** A group that a deployment may create. Its hosts have members too. */
+export const NEXT_GROUP = 'api-next';
 
 /** @param change alters the fleets file; it is also given the members' port */
 export const startPackagedFleet = async (
@@ -111,7 +114,7 @@ export const startPackagedFleet = async (
 
 /** Questions, our own memory, and what is told. */
 const HARMLESS =
-  /^(Describe\w+|List\w+|GetItem|GetCommandInvocation|UpdateItem|PutObject|PutEvents|PutMetricData|Invoke|CreateLogStream|PutLogEvents)$/;
+  /^(Describe\w+|List\w+|Get\w+|Simulate\w+|UpdateItem|PutObject|PutEvents|PutMetricData|Invoke|CreateLogStream|PutLogEvents)$/;
 
 const isChange = ({ who, action, parameters }: JournalEntry): boolean =>
   who.startsWith(PREFIX) &&
@@ -124,7 +127,7 @@ const withOtherGroups = (hosts: Hosts): Hypervisor => {
   return {
     ...hosts,
     powerOn: async (spec) => {
-      if (spec.group === GROUP) await hosts.powerOn(spec);
+      if (spec.group === GROUP || spec.group === NEXT_GROUP) await hosts.powerOn(spec);
       else others.add(spec.instanceId);
     },
     isOn: (instanceId) => others.has(instanceId) || hosts.isOn(instanceId),

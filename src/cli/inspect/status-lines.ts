@@ -62,6 +62,7 @@ export const statusLines = (told: Told, flags: string, terminal: Terminal): read
   return [
     ...firstLines({ ...told, state }, flags, terminal),
     ...reasonLines(state, nowMs),
+    ...followingLines(state),
     '',
     ...nodeLines(state, nowMs, terminal),
     '',
@@ -108,6 +109,14 @@ const lasting = ({ state, nowMs }: Status): string =>
   state !== null && activeGroupState(state).clusterSinceMs > 0
     ? ` for ${span(nowMs - activeGroupState(state).clusterSinceMs)}`
     : '';
+
+const followingLines = ({ following }: State): readonly string[] =>
+  following === undefined
+    ? []
+    : labelled(
+        'group',
+        [`${following.group}, selected by tag`, following.doubt ?? []].flat().join('; '),
+      );
 
 const reasonLines = (state: State, nowMs: number): readonly string[] => {
   const { summary } = state;

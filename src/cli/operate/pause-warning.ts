@@ -1,4 +1,5 @@
 /** A pause stops Quorate, not Auto Scaling. An operator who then stops a service would lose its instance without this warning. */
+import { BY_TAG } from '../../config/fleet.ts';
 import type { GroupColor } from '../../core/observation.ts';
 import { ConfigInvalid } from '../../loop/errors.ts';
 import { wrapped } from '../shared/layout.ts';
@@ -25,6 +26,7 @@ export const elbWarning = (
 const groupOf = (fleet: string, side: GroupColor, options: GlobalOptions): string => {
   try {
     const { group, standby } = chooseFleet({ ...options, fleet });
+    if (group === BY_TAG) return 'GROUP';
     return side === 'blue' ? group : (standby?.group ?? 'GROUP');
   } catch (error) {
     if (error instanceof ConfigInvalid || error instanceof WrongUsage) return 'GROUP';

@@ -5,7 +5,7 @@ import { CallFailed } from '../../adapters/aws/sdk/call.ts';
 import { createClients } from '../../adapters/aws/sdk/clients.ts';
 import { holdMemberStill } from '../../adapters/aws/ssm/hang-order.ts';
 import { parseDuration } from '../../config/duration.ts';
-import type { Fleet } from '../../config/fleet.ts';
+import { type Fleet, fleetOn, withFollowed } from '../../config/fleet.ts';
 import type { InstanceId } from '../../core/observation.ts';
 import { activeGroupState } from '../../core/state.ts';
 import { QuorateError, StoreUnavailable } from '../../loop/errors.ts';
@@ -82,11 +82,12 @@ const endWords = ({ instanceId, evictedAfterMs, wholeAfterMs, feltMs }: Cured): 
   `cured: users felt it for ${span(feltMs)}. ${instanceId} was evicted after ${span(evictedAfterMs)}, and replaced after ${span(wholeAfterMs)}`;
 
 const play = async (stand: Stand, seconds: number): Promise<Cured | Refusal> => {
-  const { fleet, store, options, terminal } = stand;
+  const { store, options, terminal } = stand;
   const clients = createClients();
   let asked: InstanceId | null = null;
   try {
-    const status = statusOf(fleet.name, await store.load(fleet.name), terminal.nowMs());
+    const status = statusOf(stand.fleet.name, await store.load(stand.fleet.name), terminal.nowMs());
+    const fleet = activeFleet(stand.fleet, status);
     const unfit = whyNot(status);
     if (unfit !== null) return refusal('refused', `nothing was begun: ${unfit}`);
     const group = await readGroup(clients.retried.autoScaling, fleet, AbortSignal.timeout(READ_MS));
@@ -125,6 +126,10 @@ const play = async (stand: Stand, seconds: number): Promise<Cured | Refusal> => 
   }
 };
 
+/** The fleet with the group that is monitored now, which is another one after a failover or a deployment. */
+const activeFleet = (fleet: Fleet, { state }: Status): Fleet =>
+  fleetOn(withFollowed(fleet, state?.following?.group), state?.active ?? 'blue') ?? fleet;
+
 /** Whether Quorate would cure it now; else the rehearsal would only hurt. */
 const whyNot = (status: Status): string | null => {
   const { state, pause } = status;
@@ -133,6 +138,8 @@ const whyNot = (status: Status): string | null => {
   if (state.summary?.mode !== 'act')
     return 'the fleet is in shadow mode, so nothing would remediate the fault';
   if (pause !== null) return 'the fleet is paused: npx quorate resume';
+  const { doubt = null } = state.following ?? {};
+  if (doubt !== null) return doubt;
   const { cluster } = activeGroupState(state);
   if (cluster !== 'Quorate') return `the cluster is ${cluster}, and must be Quorate`;
   if (state.incident !== undefined) {

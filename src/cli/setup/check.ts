@@ -2,7 +2,7 @@
 
 import type { Deployment } from '../../config/deploy-field.ts';
 import { formatDuration } from '../../config/duration.ts';
-import type { Fleet, FleetRouting } from '../../config/fleet.ts';
+import { BY_TAG, type Fleet, type FleetRouting } from '../../config/fleet.ts';
 import { readDeployment, readFleetsFile } from '../../config/read-fleets.ts';
 import type { Policy } from '../../core/policy.ts';
 import { describeRule, ingressRules } from '../../deploy/ingress.ts';
@@ -49,7 +49,7 @@ const fleetLines = (fleet: Fleet, terminal: Terminal): readonly string[] => {
   const how = policy.failover === 'act' ? 'by itself' : 'on your command';
   return [
     `${paint(terminal, 'bold', name)}  ${actsWords(policy)}`,
-    `  group        ${group}, tag quorate:fleet=${name}`,
+    `  group        ${group === BY_TAG ? 'the one that receives traffic' : group}, tag quorate:fleet=${name}`,
     `  networks     ${networks.join(', ')}`,
     `  member       port ${member.port}, ${member.service}, Hazelcast ${member.version}`,
     `  canary       ${canaryWords(member)}`,

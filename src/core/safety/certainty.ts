@@ -1,5 +1,6 @@
 /** I2, certainty: Quorate takes no action on what it cannot see or judge. */
 import { blockedBy, type SafetyBlock, type Situation } from '../acts.ts';
+import { blocksUnclearGroup } from '../following.ts';
 import type { InstanceId } from '../observation.ts';
 import { seconds } from '../seconds.ts';
 import { activeGroupState, type ClusterDiagnosis, quorumOf } from '../state.ts';
@@ -12,6 +13,7 @@ export const blocksBlindAction = (situation: Situation): readonly SafetyBlock[] 
   const lateMs = latenessOf(situation);
   return [
     ...(inventory.ok ? [] : [blockedBy('I2', `the inventory cannot be read: ${inventory.error}`)]),
+    ...blocksUnclearGroup(inventory),
     ...(cluster.condition === 'Blind' ? [blockedBy('I2', 'no prober sees the cluster')] : []),
     ...(lateMs > policy.lateAfterMs
       ? [blockedBy('I2', `this tick is ${seconds(lateMs)} late`, null, nowMs)]

@@ -9,16 +9,15 @@ import {
   TerminateInstanceInAutoScalingGroupCommand,
 } from '@aws-sdk/client-auto-scaling';
 import { TerminateInstancesCommand } from '@aws-sdk/client-ec2';
-import { type Fleet, fleetOn, noSuchSide } from '../../../config/fleet.ts';
+import { type Fleet, fleetOn, noSuchSide, withFollowed } from '../../../config/fleet.ts';
 import {
   type Act,
   type GroupAction,
   groupOfAction,
   type HostQuery,
   type MemberAction,
-  type Performed,
 } from '../../../core/acts.ts';
-import type { GroupColor, Target } from '../../../core/observation.ts';
+import type { Target } from '../../../core/observation.ts';
 import type { Actuator, Clock } from '../../../loop/ports.ts';
 import { callCourier } from '../lambda/carry.ts';
 import { createRouter, type Router } from '../routing/router.ts';
@@ -45,10 +44,10 @@ interface Means extends ActuatorParts {
 
 export const createActuator = (given: ActuatorParts): Actuator => {
   const parts: Means = { ...given, router: createRouter(given) };
-  const perform = async (act: Act, side: GroupColor, signal: AbortSignal): Promise<Performed> => {
+  const perform: Actuator['perform'] = async (act, side, signal, followed) => {
     const startedAtMs = parts.clock.nowMs();
     const where = groupOfAction(act, side);
-    const fleet = fleetOn(parts.fleet, where);
+    const fleet = fleetOn(withFollowed(parts.fleet, followed), where);
     const deadline = within(ACT_DEADLINE_MS, signal);
     const result =
       fleet === null

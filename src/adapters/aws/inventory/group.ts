@@ -24,6 +24,10 @@ export class GroupGone extends AnswerUnusable {
   override readonly name = 'GroupGone';
 }
 
+export class GroupBeingDeleted extends AnswerUnusable {
+  override readonly name = 'GroupBeingDeleted';
+}
+
 export interface GroupMember {
   readonly instanceId: InstanceId;
   readonly zone: string;
@@ -78,7 +82,7 @@ export const describeGroup = async (
 const groupOf = (found: AutoScalingGroup, fleet: Fleet): Group => {
   if (found.Status !== undefined) {
     // Set only while the group is being deleted.
-    throw new AnswerUnusable(
+    throw new GroupBeingDeleted(
       `Auto Scaling group "${fleet.group}" reports "${found.Status}": remove fleet "${fleet.name}" from the fleets file if that is meant`,
     );
   }

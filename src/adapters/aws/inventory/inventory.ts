@@ -6,7 +6,8 @@
  * hold the reading up.
  */
 import type { Instance, InstanceStateName } from '@aws-sdk/client-ec2';
-import { type Fleet, fleetOn, noSuchSide } from '../../../config/fleet.ts';
+import { BY_TAG, type Fleet, fleetOn, noSuchSide } from '../../../config/fleet.ts';
+import type { Followed } from '../../../core/following.ts';
 import {
   type InstanceId,
   type Inventory,
@@ -19,12 +20,20 @@ import { readingOf, within } from '../sdk/call.ts';
 import type { AwsClients } from '../sdk/clients.ts';
 import { readAgents } from './agents.ts';
 import { type BalancerAddresses, createBalancerAddresses } from './balancer-addresses.ts';
-import { AnswerUnusable, FLEET_TAG, GroupGone, type GroupMember, readGroup } from './group.ts';
+import {
+  AnswerUnusable,
+  FLEET_TAG,
+  GroupBeingDeleted,
+  GroupGone,
+  type GroupMember,
+  readGroup,
+} from './group.ts';
 import { type Impairments, readImpairments } from './impairments.ts';
 import { describeInstances, instancesById } from './instances.ts';
 import { keptBy } from './kept-tag.ts';
 import { deployment, readRefreshes } from './other-actors.ts';
 import { readTargets, type TargetEntry, worstStateOf } from './target-health.ts';
+import { readTrafficGroup } from './traffic-group.ts';
 
 /** The whole reading. Ten times what it takes on a good day, and short enough to leave a tick its time. */
 const READ_DEADLINE_MS = 4_000;
@@ -40,14 +49,16 @@ interface InventoryParts {
 export const createInventory = ({ fleet, clock, clients }: InventoryParts): InventoryReader => {
   const balancerAddresses = createBalancerAddresses(clients.retried, clock);
   return {
-    read: async (side, signal, known = []) => {
+    read: async (side, signal, known = [], followed) => {
       const there = fleetOn(fleet, side);
       if (there === null) return { ok: false, error: noSuchSide(fleet, side) };
       try {
         const deadline = within(READ_DEADLINE_MS, signal);
         const readAtMs = clock.nowMs();
         const sources = { fleet: there, clients, balancerAddresses, readAtMs, known };
-        const found = await readAll(sources, deadline);
+        const found = await (there.group === BY_TAG
+          ? readFollowed(sources, followed, deadline)
+          : readAll(sources, deadline));
         return { ok: true, value: found };
       } catch (error) {
         const why =
@@ -64,6 +75,31 @@ type Sources = Pick<InventoryParts, 'fleet' | 'clients'> & {
   readonly balancerAddresses: BalancerAddresses;
   readonly readAtMs: number;
   readonly known: readonly InstanceId[];
+};
+
+/** Reads the followed group, unless the fleet may leave it for the one that receives traffic, or it was deleted. */
+const readFollowed = async (
+  sources: Sources,
+  followed: Followed | undefined,
+  signal: AbortSignal,
+): Promise<Inventory> => {
+  const traffic = await readTrafficGroup(sources, followed, signal);
+  const read = async (group: string): Promise<Inventory> => {
+    // The instances of the previous group must not be taken for detached ones of this group.
+    const known = group === (followed?.group ?? group) ? sources.known : [];
+    const fleet = { ...sources.fleet, group };
+    const inventory = await readAll({ ...sources, fleet, known }, signal);
+    return { ...inventory, following: { group, traffic } };
+  };
+  if (followed !== undefined && !(followed.mayLeave && traffic.ok)) {
+    try {
+      return await read(followed.group);
+    } catch (error) {
+      if (!(error instanceof GroupGone || error instanceof GroupBeingDeleted)) throw error;
+    }
+  }
+  if (!traffic.ok) throw new GroupGone(traffic.error);
+  return await read(traffic.value);
 };
 
 const readAll = async (

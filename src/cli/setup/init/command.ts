@@ -22,6 +22,12 @@ export const addInit = (program: Command, { terminal, setExit }: Run): void => {
     .option('--no-aws', 'do not look up anything in AWS')
     .optionsGroup('Answers (also --fleet, --region and --stage):')
     .option('--group <name>', 'Auto Scaling group')
+    .addOption(
+      new Option(
+        '--follow',
+        'select the group by tag, because each deployment replaces it',
+      ).conflicts(['standby', 'standbyGroup']),
+    )
     .option('--read-host', 'run a read-only SSM command on one instance')
     .option('--no-read-host', 'run nothing on an instance')
     .option('--tag', 'set the tags')

@@ -7,6 +7,7 @@ export interface InitFlags {
   readonly standby?: boolean;
   readonly terraform?: boolean;
   readonly yes?: boolean;
+  readonly follow?: boolean;
   readonly readHost?: boolean;
   readonly tag?: boolean;
   readonly group?: string;

@@ -1,5 +1,6 @@
 /** The questions of a first `quorate init`. Each proposes what AWS or the host reported. */
 import { FLEET_TAG } from '../../../adapters/aws/inventory/group.ts';
+import { BY_TAG } from '../../../config/fleet.ts';
 import { WrongUsage } from '../../shared/options.ts';
 import { type Account, groupAdmitting, orElse, type Surroundings } from './aws-groups.ts';
 import { type Dialogue, NONE, wordsIn } from './dialogue.ts';
@@ -94,16 +95,14 @@ export const askRest = async (dialogue: Dialogue, found: Discovered): Promise<An
       : proposeHealth(healthCheckOf(mainTargetGroup(around)), host.health, notes);
   const application = await askFor(HEALTH, options.health, 'The health endpoint', health);
   const memory = await askFor(METRICS, options.metrics, 'JVM metrics', host.metrics ?? NONE);
-  const standby = await ask(
-    options.standbyGroup,
-    'An existing standby group to fail over to (init --standby generates one later)',
-    '',
-  );
+  const follows = await askFollow(dialogue, around);
+  const question = 'An existing standby group to fail over to (init --standby generates one later)';
+  const standby = follows ? '' : await ask(options.standbyGroup, question, '');
   const known = { around, host, group: standby, cluster: member.cluster, line: member.version };
   const side = standby === '' ? null : await askSide(dialogue, known);
   return {
     fleet,
-    group,
+    group: follows ? BY_TAG : group,
     mode: options.staging === true ? 'act' : 'shadow',
     networks: wordsIn(networks),
     member,
@@ -138,6 +137,30 @@ const askName = async (
     throw new WrongUsage(`${other} is fleet ${name} already: choose another name with --fleet`);
   }
   return name;
+};
+
+/** The tags of CodeDeploy and Elastic Beanstalk, and the 26 characters that Terraform appends to a `name_prefix`. */
+const isReplacedByDeployments = ({ group }: Surroundings): boolean =>
+  /\d{18}[0-9a-f]{8}$/.test(group.AutoScalingGroupName ?? '') ||
+  (group.Tags ?? []).some(({ Key = '' }) => /^(CodeDeploy|elasticbeanstalk:)/.test(Key));
+
+const askFollow = async (
+  { ask, options, notes }: Dialogue,
+  around: Surroundings | null,
+): Promise<boolean> => {
+  const isLikely =
+    around !== null && isReplacedByDeployments(around) && options.standbyGroup === undefined;
+  const question = 'Deployments seem to replace this group. Follow the one that receives traffic?';
+  const follows =
+    options.follow === true || (isLikely && /^y/i.test(await ask(undefined, question, 'no')));
+  if (follows) {
+    notes.push(
+      `each deployment must put the tag ${FLEET_TAG} on its new group (propagated at launch) and target groups`,
+    );
+  } else if (isLikely) {
+    notes.push(`if deployments replace this group, write group: ${BY_TAG} in the fleets file`);
+  }
+  return follows;
 };
 
 const askMember = async (dialogue: Dialogue, host: HostReport): Promise<Member> => {

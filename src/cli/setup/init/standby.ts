@@ -3,7 +3,7 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { isMap, parseDocument } from 'yaml';
 import { type AwsClients, createClients } from '../../../adapters/aws/sdk/clients.ts';
-import type { Fleet } from '../../../config/fleet.ts';
+import { BY_TAG, type Fleet } from '../../../config/fleet.ts';
 import { readDeployment, readFleets } from '../../../config/read-fleets.ts';
 import { ingressRules } from '../../../deploy/ingress.ts';
 import { QuorateError } from '../../../loop/errors.ts';
@@ -33,6 +33,10 @@ export const initStandby = async (
   const fleet = chooseFleet(options);
   const file = join(dirname(options.fleets), `standby-${fleet.name}.yml`);
   if (fleet.standby !== null) throw new WrongUsage(`fleet ${fleet.name} has a standby already`);
+  if (fleet.group === BY_TAG)
+    throw new WrongUsage(
+      `fleet ${fleet.name} selects its group by tag and cannot have a standby, because a deployment and a failover would both move the traffic`,
+    );
   if (existsSync(file)) throw new WrongUsage(`${file} is there already, and is left as it is`);
   if (fleet.application === null) {
     throw new WrongUsage(`set application for fleet ${fleet.name} first: it verifies the standby`);
