@@ -1,6 +1,10 @@
-/** Checks whether every emergency path would work: on request for one fleet, and once a day for all. Outside the VPC. */
+/**
+ * Checks whether every emergency path would work: on request for one fleet, and once a day for all. The daily run also audits
+ * the fleets, because only this role may reach hosts in shadow mode. Outside the VPC.
+ */
 import * as v from 'valibot';
 import { createFunctionLog } from '../src/adapters/system/log.ts';
+import { auditFleets } from '../src/compose/audits.ts';
 import { composeDoctors } from '../src/compose/doctor.ts';
 import { asItIs, handled } from '../src/compose/handled.ts';
 import { answerDoctor, runDaily } from '../src/doctor/runs.ts';
@@ -13,5 +17,7 @@ const doctors = composeDoctors();
 export const handler = handled(
   { read: asItIs, log: createFunctionLog(), told: 'doctor has run' },
   async (event) =>
-    v.is(Daily, event) ? await runDaily(doctors) : await answerDoctor(event, doctors),
+    v.is(Daily, event)
+      ? [...(await runDaily(doctors)), ...(await auditFleets())]
+      : await answerDoctor(event, doctors),
 );

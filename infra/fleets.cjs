@@ -50,7 +50,7 @@ const awakeOf = (id) => ({
     Target: {
       Arn: arnOf(id),
       RoleArn: arnOf('SchedulerRole'),
-      // No request that any of them knows: it is refused, and this is in the log beside it. The alarm function runs the audit then, and doctor its checks.
+      // No request that any of them knows: it is refused, and this is in the log beside it. The doctor function runs its checks and the audit then.
       Input: JSON.stringify({ awake: 'once a day, so that Lambda keeps this function ready' }),
     },
   },

@@ -140,37 +140,7 @@ Resources:
     Type: AWS::IAM::Role
     Properties:
       AssumeRolePolicyDocument: *lambda
-      Policies:
-        - *watch
-        # Once a day, in shadow mode too. It reads what `quorate audit` reads.
-        - PolicyName: audit
-          PolicyDocument:
-            Version: '2012-10-17'
-            Statement:
-              # audit/read.ts readFacts. `*`: these reads have no resource level.
-              - Sid: ReadSettings
-                Effect: Allow
-                Action:
-                  - autoscaling:DescribeLifecycleHooks
-                  - autoscaling:DescribeWarmPool
-                  - elasticloadbalancing:DescribeTargetGroupAttributes
-                Resource: '*'
-              # audit/controller.ts readSwitchedOff.
-              - Sid: ReadFunctions
-                Effect: Allow
-                Action: lambda:GetFunctionConcurrency
-                Resource: !Sub 'arn:${AWS::Partition}:lambda:${AWS::Region}:${AWS::AccountId}:function:${self:service}-${sls:stage}-*'
-              # audit/hosts.ts readHosts: the document that only reads ...
-              - Sid: ReadDocument
-                Effect: Allow
-                Action: ssm:SendCommand
-                Resource: !Sub 'arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:document/${ReadDocument}'
-              # ... on instances with the tag of a fleet.
-              - Sid: ReadHost
-                Effect: Allow
-                Action: ssm:SendCommand
-                Resource: !Sub 'arn:${AWS::Partition}:ec2:${AWS::Region}:${AWS::AccountId}:instance/*'
-                Condition: { StringEquals: { ssm:resourceTag/quorate:fleet: '${file(infra/fleets.cjs):known}' } }
+      Policies: [*watch]
   CommandRole:
     Type: AWS::IAM::Role
     Properties:
@@ -221,12 +191,12 @@ Resources:
                 Action: dynamodb:GetItem
                 Resource: !GetAtt StateTable.Arn
                 Condition: { 'ForAllValues:StringLike': { dynamodb:LeadingKeys: ['fleet#*', 'history#*', 'courier#*'] } }
-              # ... and notes-items.ts: the new result.
+              # ... and notes-items.ts: the new result, and the audit's known findings.
               - Sid: NoteResult
                 Effect: Allow
                 Action: dynamodb:UpdateItem
                 Resource: !GetAtt StateTable.Arn
-                Condition: { 'ForAllValues:StringLike': { dynamodb:LeadingKeys: ['history#*#doctor'] } }
+                Condition: { 'ForAllValues:StringLike': { dynamodb:LeadingKeys: ['history#*#doctor', 'history#*#audit'] } }
               - *see
               - *ask
               - *killOutcome
@@ -285,6 +255,25 @@ Resources:
                 Action: events:PutEvents
                 Resource: !GetAtt Bus.Arn
                 Condition: { StringEquals: { events:source: quorate, events:detail-type: Message } }
+        # Once a day, in shadow mode too. It reads what `quorate audit` reads, on the hosts that CheckHost names.
+        - PolicyName: audit
+          PolicyDocument:
+            Version: '2012-10-17'
+            Statement:
+              # audit/read.ts readFacts, and audit/hosts.ts for an output that is too long for the list. `*`: no resource level.
+              - Sid: ReadSettings
+                Effect: Allow
+                Action:
+                  - autoscaling:DescribeLifecycleHooks
+                  - autoscaling:DescribeWarmPool
+                  - elasticloadbalancing:DescribeTargetGroupAttributes
+                  - ssm:GetCommandInvocation
+                Resource: '*'
+              # audit/hosts.ts readHosts: a document that only reads.
+              - Sid: ReadDocument
+                Effect: Allow
+                Action: ssm:SendCommand
+                Resource: !Sub 'arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:document/${ReadDocument}'
   # The right to invoke the function lets people pause and resume Quorate; neither they nor its code can order anything.
   PauseRole:
     Type: AWS::IAM::Role

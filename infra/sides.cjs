@@ -128,10 +128,9 @@ const sideResources = ({ fleets, stack }) => {
     ...(routed.length > 0
       ? {
           ...Object.fromEntries(LEADERS.map((role) => [role, beside(lead)])),
-          // It has a second one, for the daily audit.
-          AlarmRole: beside(lead, {}),
           QueryRole: beside(policy('routing', [...see, ...check])),
-          DoctorRole: beside(policy('routing', [...see, ...check])),
+          // It has a second one, for the daily audit.
+          DoctorRole: beside(policy('routing', [...see, ...check]), {}),
         }
       : {}),
     ...(carrying.length > 0 ? { CourierRole: courierRole(carrying, stack) } : {}),

@@ -1,4 +1,4 @@
-/** What a deployed function needs to audit its fleets. The alarm function loads it on demand, once a day. */
+/** What a deployed function needs to audit its fleets. The doctor function does that once a day. */
 import { createClients } from '../adapters/aws/sdk/clients.ts';
 import { createDynamoStore } from '../adapters/aws/store/dynamo-store.ts';
 import { createReporter } from '../adapters/aws/telemetry/reporter.ts';

@@ -125,11 +125,12 @@ describe.skipIf(skipWithoutMoto)('the roles of the template', () => {
   });
 
   it('let the daily audit read all that it reads, and tell people', async () => {
-    const FunctionName = 'quorate-prod-alarm';
+    const FunctionName = 'quorate-prod-doctor';
     const Payload = JSON.stringify({ awake: 'once a day' });
     const from = bench.journal.find().length;
     const answer = await lab.lambda.send(new InvokeCommand({ FunctionName, Payload }));
     expect(JSON.parse(Buffer.from(answer.Payload ?? []).toString())).toEqual([
+      expect.stringMatching(/^api: /),
       expect.stringMatching(/^api: \d+ findings, [1-9]\d* of them new$/),
     ]);
     const calls = bench.journal.find().slice(from);

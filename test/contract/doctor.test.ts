@@ -3,6 +3,7 @@ import { createServer, type Server } from 'node:http';
 import { ModifyListenerCommand } from '@aws-sdk/client-elastic-load-balancing-v2';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { PLAN, ZONES } from '../../lab/parts.ts';
+import { surplusRights } from '../../lab/rights.ts';
 import { failuresIn, IN_AWS, playRound, type Site } from '../../lab/scenarios/mistakes.ts';
 import type { DoctorReport } from '../../src/doctor/report.ts';
 import { skipWithoutMoto, until } from './cloud-bench.ts';
@@ -10,10 +11,19 @@ import { loopbackOf } from './ladder-hosts.ts';
 import { PREFIX } from './packaged-bench.ts';
 import { type PackagedFleet, startPackagedFleet } from './packaged-fleet.ts';
 
+/** Permissions that nothing here needs, and why. */
+const NOT_HERE = {
+  'doctor/See ec2:DescribeSpotInstanceRequests': 'no instance here is a spot instance',
+  'doctor/SeeSetup autoscaling:DescribeLaunchConfigurations': 'the groups have launch templates',
+  'doctor/SeeSetup ec2:DescribeManagedPrefixLists':
+    'the fleet has no sessions; the scenario doctor-finds-mistakes closes the way to DynamoDB',
+};
+
 describe.skipIf(skipWithoutMoto)('doctor', { timeout: 180_000 }, () => {
   let fleet: PackagedFleet;
   let site: Site;
   let balancers: readonly Server[] = [];
+  let isAnswering = true;
 
   /** On a busy machine an AWS call may miss its deadline, which leaves a check open and is no result. */
   const examine = async (trigger = 'person'): Promise<DoctorReport> =>
@@ -38,7 +48,7 @@ describe.skipIf(skipWithoutMoto)('doctor', { timeout: 180_000 }, () => {
     const { bench, world, hosts } = fleet;
     site = { region: { ...bench }, world, prefix: PREFIX, folder: bench.logFolder };
     balancers = ZONES.map((zone) =>
-      createServer((_, response) => response.end()).listen(
+      createServer((_, response) => isAnswering && response.end()).listen(
         hosts.port,
         loopbackOf(PLAN.balancer(zone)),
       ),
@@ -77,8 +87,8 @@ describe.skipIf(skipWithoutMoto)('doctor', { timeout: 180_000 }, () => {
     const mails = () => fleet.bench.mails.filter(({ subject }) => subject.includes('could not'));
     const from = fleet.bench.journal.find().length;
     const daily = async () =>
-      await until(
-        async () => String(await fleet.invoke('doctor', { awake: 'daily' })) === 'api: unhealthy',
+      await until(async () =>
+        String(await fleet.invoke('doctor', { awake: 'daily' })).startsWith('api: unhealthy,'),
       );
     fleet.hosts.withoutAgent.add(host);
     await daily();
@@ -88,6 +98,15 @@ describe.skipIf(skipWithoutMoto)('doctor', { timeout: 180_000 }, () => {
     expect(mails().filter(({ text }) => text.includes(`${host}: no SSM agent`))).toHaveLength(1);
     expect(actionsSince(from)).not.toContain('CreateRule');
     expect((await fleet.quorate('status')).stdout).toMatch(/^doctor .* FAILED: evict/m);
+  });
+
+  it('names a load balancer that does not answer the probers', async () => {
+    isAnswering = false;
+    const report = await examine('dry-run').finally(() => {
+      isAnswering = true;
+    });
+
+    expect(keysOf(report)).toEqual(['failover/balancer-port']);
   });
 
   it('names a listener that was set back to the empty group', async () => {
@@ -100,5 +119,15 @@ describe.skipIf(skipWithoutMoto)('doctor', { timeout: 180_000 }, () => {
     );
 
     expect(keysOf(await examine('dry-run'))).toEqual(['failover/routing']);
+  });
+
+  it('has needed every permission of its role', () => {
+    const { rights } = fleet.bench;
+    const own = (names: readonly string[]) => names.filter((name) => name.startsWith('doctor/'));
+    const played = { rights: { granted: own(rights.granted()), used: own(rights.used()) } };
+
+    const surplus = surplusRights([played], NOT_HERE);
+
+    expect(surplus).toEqual([]);
   });
 });

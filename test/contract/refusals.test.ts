@@ -218,7 +218,7 @@ describe.skipIf(skipWithoutMoto)('on the packaged functions', () => {
 
   it('nothing was tried without a right to it, and no right was for nothing', () => {
     const { journal, rights } = fleet.bench;
-    // The lab's scenarios exercise the permissions of doctor, and those of the loop beyond an eviction.
+    // doctor.test.ts judges the permissions of doctor, and the lab's scenarios those of the loop beyond an eviction.
     const judged = (names: readonly string[]) =>
       names.filter((name) => !/^(watch|lead|doctor)\//.test(name));
     const granted = judged(rights.granted());

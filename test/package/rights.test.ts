@@ -15,8 +15,6 @@ beforeAll(() => {
 const actionsOf = (statements: readonly Statement[]): readonly string[] =>
   statements.flatMap(({ Action }) => Action);
 
-const isOfAudit = ({ Sid }: Statement): boolean => Sid.startsWith('Read');
-
 const WATCHERS = ['ScheduleRole', 'AlarmRole', 'CommandRole'];
 
 const LOG = ['logs:CreateLogStream', 'logs:PutLogEvents'];
@@ -70,27 +68,33 @@ describe('rights', () => {
   });
 
   it('of all watching functions are the same: the alarm and the command run the same loop', () => {
-    const [watcher, ...others] = WATCHERS.map((role) =>
-      template.statementsOf(role).filter((statement) => !isOfAudit(statement)),
-    );
+    const [watcher, ...others] = WATCHERS.map((role) => template.statementsOf(role));
 
     expect(others).toEqual([watcher, watcher]);
   });
 
-  it('of the function for alarms are also what the daily audit asks, which changes nothing', () => {
-    const all = WATCHERS.flatMap((role) => template.statementsOf(role)).filter(isOfAudit);
-
-    expect(actionsOf(all)).toEqual([
-      'autoscaling:DescribeLifecycleHooks',
-      'autoscaling:DescribeWarmPool',
-      'elasticloadbalancing:DescribeTargetGroupAttributes',
-      'lambda:GetFunctionConcurrency',
-      'ssm:SendCommand',
-      'ssm:SendCommand',
-    ]);
-    expect(template.statement('AlarmRole', 'ReadDocument').Resource).toEqual({
-      'Fn::Sub': expect.stringMatching(/document\/\$\{ReadDocument\}$/),
+  // IAM authorises each resource of a call separately, so any document of a role can be sent to any of that role's hosts.
+  it('of no role can change a fleet in shadow mode', () => {
+    const roles = Object.keys(template.resources).filter(
+      (id) => template.resources[id]?.Type === 'AWS::IAM::Role',
+    );
+    const ofFleets = /:(instance|targetgroup)\/|:autoScalingGroup:/;
+    const reachesShadow = ({ Effect, Resource, Condition = {} }: Statement): boolean => {
+      const [resource, condition] = [JSON.stringify(Resource), JSON.stringify(Condition)];
+      const isTagged = /resourceTag\/quorate:fleet":\["api-1","shop"\]/i.test(condition);
+      return Effect === 'Allow' && (Resource === '*' || ofFleets.test(resource)) && !isTagged;
+    };
+    const reached = roles.flatMap((role) => {
+      const statements = template.statementsOf(role);
+      const documents = JSON.stringify(statements).match(/(?<=:document\/)[^"]+/g) ?? [];
+      return actionsOf(statements.filter(reachesShadow))
+        .filter((name) => !/:(Describe|List|Get|PutMetricData)/.test(name))
+        .filter((name) => !ATTACH.includes(name))
+        .flatMap((name) => (name === 'ssm:SendCommand' ? documents : [name]))
+        .map((name) => `${role} ${name.replaceAll(/[${}]/g, '')}`);
     });
+
+    expect(reached).toEqual(['DoctorRole CheckDocument', 'DoctorRole ReadDocument']);
   });
 
   it('of the query are what the watcher reads, no less and no more', () => {
@@ -106,7 +110,7 @@ describe('rights', () => {
     );
   });
 
-  it('of doctor change nothing in a fleet, and include no document that kills', () => {
+  it('of doctor change nothing in a fleet', () => {
     const statements = template.statementsOf('DoctorRole');
     const others = actionsOf(statements).filter(
       (name) => !/:(Describe|List|Get|Simulate)/.test(name),
@@ -121,7 +125,6 @@ describe('rights', () => {
         'ssm:SendCommand',
       ]),
     );
-    expect(JSON.stringify(statements).match(/(?<=document\/\$\{)\w+/g)).toEqual(['CheckDocument']);
   });
 
   it('of the other functions are few', () => {
