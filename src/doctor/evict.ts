@@ -58,7 +58,7 @@ const checkAllHosts = async (examination: Examination): Promise<readonly Check[]
   return orPassed(merged, 'hosts', detail);
 };
 
-/** One slow delivery is no mistake in the setup, so slow hosts get a second command. */
+/** One slow delivery is no mistake in the setup, and may be due to a shared command, so slow hosts get a second one. */
 const askTwice = async (
   { clients, settings, fleet, deps, signal }: Examination,
   ids: readonly InstanceId[],

@@ -32,7 +32,7 @@ export const checkSessions = async (examination: Examination): Promise<readonly 
 const withoutRetry = (error: string): string => error.replace(': asked again at the next tick', '');
 
 const bucketFailure = async (examination: Examination, error: string): Promise<Check> => {
-  const fix = /NoSuchBucket|AccessDenied/.test(error)
+  const fix = /NoSuchBucket|AccessDenied|PermanentRedirect|not authorized/.test(error)
     ? `set sessions.vault.bucket to a bucket of this region whose policy admits the courier's role, ${REDEPLOY}`
     : await openService(examination, 's3');
   return failed('bucket', `the snapshot bucket cannot be listed: ${withoutRetry(error)}`, fix);

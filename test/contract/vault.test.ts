@@ -1,8 +1,12 @@
 /** The vault on S3: the real client, the rights that the template gives, and the emulated service behind them. */
+import { createServer } from 'node:http';
 import { createRequire } from 'node:module';
 import { CreateBucketCommand, PutObjectCommand, S3Client } from '@aws-sdk/client-s3';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { createVault } from '../../src/adapters/aws/store/vault-store.ts';
+import type { Examination } from '../../src/doctor/examination.ts';
+import { checkSessions } from '../../src/doctor/sessions.ts';
+import { listen } from '../adapters/listen.ts';
 import { type Bench, skipWithoutMoto, startBench } from './cloud-bench.ts';
 import { functionOf, roleOf, writeEcho } from './cloud-functions.ts';
 
@@ -37,11 +41,13 @@ describe.skipIf(skipWithoutMoto)('a vault on S3', () => {
   let bench: Bench;
   let courier: S3Client;
   let admin: S3Client;
+  const dropping = createServer((request) => request.destroy());
+  let deadEnd = '';
 
-  const clientOf = (accessKeyId: string): S3Client =>
+  const clientOf = (accessKeyId: string, endpoint = bench.endpoint): S3Client =>
     new S3Client({
       region: 'eu-central-1',
-      endpoint: bench.endpoint,
+      endpoint,
       credentials: { accessKeyId, secretAccessKey: 'x' },
       maxAttempts: 1,
     });
@@ -50,6 +56,7 @@ describe.skipIf(skipWithoutMoto)('a vault on S3', () => {
 
   beforeAll(async () => {
     bench = await startBench();
+    deadEnd = `http://127.0.0.1:${await listen(dropping)}`;
     const Resources = { Role: roleOf('courier', statements()), Courier: functionOf('courier') };
     await bench.deployTemplate(
       { Resources },
@@ -61,6 +68,7 @@ describe.skipIf(skipWithoutMoto)('a vault on S3', () => {
   });
   afterAll(async () => {
     for (const client of [courier, admin]) client?.destroy();
+    dropping.close();
     await bench?.stop();
   });
 
@@ -85,6 +93,46 @@ describe.skipIf(skipWithoutMoto)('a vault on S3', () => {
     expect(await vault.remove(['g/manifest.json', 'g/part-0'])).toEqual({ ok: true, value: null });
     expect(await vault.list()).toEqual({ ok: true, value: [] });
     expect(await vault.remove([])).toEqual({ ok: true, value: null });
+  });
+
+  it.each([
+    ['a bucket that it may list', () => vaultOf(courier), { status: 'ok' }],
+    [
+      'a bucket that does not exist',
+      () => vaultOf(admin, 'api', { ...PLACE, bucket: 'shop-vualt' }),
+      { status: 'failed', fix: expect.stringContaining('set sessions.vault.bucket') },
+    ],
+    [
+      'a bucket that it may not list',
+      () => vaultOf(courier, 'web'),
+      { status: 'failed', fix: expect.stringContaining('set sessions.vault.bucket') },
+    ],
+    [
+      'no route to S3',
+      () => vaultOf(clientOf('admin', deadEnd)),
+      {
+        status: 'failed',
+        fix: expect.stringContaining('endpoint for com.amazonaws.eu-central-1.s3'),
+      },
+    ],
+  ])('lets doctor tell %s', async (_, vault, expected) => {
+    const unasked = { ok: false, error: 'not asked' };
+    const value = {
+      row: { ok: true },
+      bucket: await vault().list(),
+      member: unasked,
+      maps: unasked,
+    };
+    const examination = {
+      deps: { checkReplication: async () => ({ ok: true, value }) },
+      own: { region: 'eu-central-1' },
+      members: [],
+      network: async () => null,
+    } as unknown as Examination;
+
+    const checks = await checkSessions(examination);
+
+    expect(checks.find(({ id }) => id === 'bucket')).toMatchObject(expected);
   });
 
   it('says what is missing', async () => {

@@ -18,6 +18,15 @@ export interface HostReply {
 /** SSM takes no more instances in one command. */
 const HOSTS_AT_ONCE = 50;
 
+/**
+ * SSM delivers a command to several hosts in waves, but a kill goes to one host. Each host therefore gets its own command, as far
+ * as SSM's request rate allows: every command is polled once a second.
+ */
+const COMMANDS_MAX = 5;
+
+const hostsPerCommand = (hosts: number): number =>
+  Math.min(HOSTS_AT_ONCE, Math.max(1, Math.ceil(hosts / COMMANDS_MAX)));
+
 /** Waits until all hosts have answered or `signal` aborts. @throws QuorateError */
 export const checkHosts = async (
   { clients, settings, fleet }: FleetParts,
@@ -26,7 +35,7 @@ export const checkHosts = async (
   signal: AbortSignal,
 ): Promise<readonly HostReply[]> => {
   if (signal.aborted) return [];
-  const replies = slicesOf(ids, HOSTS_AT_ONCE).map(async (hosts) => {
+  const replies = slicesOf(ids, hostsPerCommand(ids.length)).map(async (hosts) => {
     const sentAtMs = clock.nowMs();
     const invocations = await orderByHand(clients.retried.ssm, {
       document: `${settings.documents}-check-host`,
