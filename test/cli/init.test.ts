@@ -114,6 +114,13 @@ describe('quorate init', () => {
     expect(error).toMatch(/fleets\.yml:\d+: fleets\.api\.networks\.0: found "10\.77\.3\.0\/16"/);
   });
 
+  it.each(['package.json', 'staging.yml'])('asks nothing when given the file %s', async (file) => {
+    const { exit, asked, error } = await init(file);
+
+    expect([exit, asked]).toEqual([2, []]);
+    expect(error).toContain('name the folder');
+  });
+
   it("writes nothing into Quorate's own folder", async () => {
     const { exit, asked, error } = await init('.');
 

@@ -1,5 +1,5 @@
 /** `quorate init [FOLDER]`: discovers a fleet, writes a team's repository with its fleets file, and offers to set the tags. */
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { readingOf } from '../../../adapters/aws/sdk/call.ts';
 import { type AwsClients, createClients } from '../../../adapters/aws/sdk/clients.ts';
@@ -34,7 +34,14 @@ export const init = async (
   }
   const file = join(folder, 'fleets.yml');
   if (existsSync(file)) throw new WrongUsage(`${file} is there already, and is left as it is`);
+  // The argument is a folder, but other commands take a file.
+  if (/\.ya?ml$/.test(folder))
+    throw new WrongUsage(`${folder} looks like a file: name the folder that is to hold fleets.yml`);
+  if (statSync(folder, { throwIfNoEntry: false })?.isDirectory() === false)
+    throw new WrongUsage(`${folder} is a file: name the folder that is to hold fleets.yml`);
   const dialogue = createDialogue(options, terminal);
+  if (options.fleets !== undefined && resolve(options.fleets) !== resolve(file))
+    dialogue.notes.push(`--fleets is ignored: init writes ${file}, which you can rename`);
   const clients = options.aws ? createClients() : null;
   try {
     const found = await discover(dialogue, clients);
@@ -44,8 +51,12 @@ export const init = async (
     writeFileSync(file, firstFleet(example, answers, options.terraform !== true));
     const written = [...new Set([file, ...writeRepository(folder)])];
     // A person sees the rules that `deploy` will add before anything is tagged.
-    if (terminal.isJson !== true || !isValid(file)) {
-      if (check(file, terminal) !== EXIT.fine) return EXIT.unhealthy;
+    const isChecked = terminal.isJson !== true || !isValid(file);
+    if (isChecked && check(file, terminal) !== EXIT.fine) {
+      terminal.error(
+        `No tag was set. Delete ${file} and run init again; or correct the file, and doctor prints the commands for the tags.`,
+      );
+      return EXIT.unhealthy;
     }
     const tagging = await tag(answers, found, dialogue);
     const todo = options.terraform === true ? [plumbingLines(file, answers)] : [];
