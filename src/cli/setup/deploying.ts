@@ -1,29 +1,32 @@
 /** `quorate package`, `deploy` and `remove`. */
 import { join, resolve } from 'node:path';
+import { createFunctionCaller } from '../../adapters/aws/lambda/function-call.ts';
 import { openBuckets } from '../../adapters/aws/recording/bucket.ts';
-import { isAbsent } from '../../adapters/aws/sdk/call.ts';
+import { isAbsent, readingOf } from '../../adapters/aws/sdk/call.ts';
 import { createTableClients, whyNoAws } from '../../adapters/aws/sdk/connections.ts';
 import { deleteTable } from '../../adapters/aws/store/state-table.ts';
 import type { Deployment } from '../../config/deploy-field.ts';
+import type { Fleet } from '../../config/fleet.ts';
 import { readDeployment, readFleetsFile } from '../../config/read-fleets.ts';
-import { evictionsOf } from '../../core/state.ts';
 import { DEPLOYER_POLICY } from '../../deploy/deployer-policy.ts';
 import { framework, type Running } from '../../deploy/framework.ts';
 import { packageService } from '../../deploy/package.ts';
 import { PLAIN_FOLDER } from '../../deploy/plain-template.ts';
 import { type WatchedFleets, watchedFleets } from '../../deploy/watched-fleets.ts';
 import { QuorateError } from '../../loop/errors.ts';
-import { statusOf } from '../../report/status.ts';
+import { type Status, statusOf } from '../../report/status.ts';
 import { refusal } from '../../requests/reply.ts';
 import { examineFleets } from '../inspect/doctor.ts';
 import { doctorLines } from '../inspect/doctor-lines.ts';
 import { confirm } from '../operate/order.ts';
 import { tellAnswer } from '../shared/answer.ts';
+import { CONNECT_MS } from '../shared/deployed.ts';
 import { commandLine, type GlobalOptions, openStore, WrongUsage } from '../shared/options.ts';
 import { withProgress } from '../shared/progress.ts';
 import { tellRefusal } from '../shared/refusal.ts';
 import { identifyTarget, inTarget } from '../shared/target.ts';
 import { EXIT, type Exit, paint, type Session } from '../shared/terminal.ts';
+import { leftovers, reasonToWait } from './removal.ts';
 
 interface PackageOptions extends GlobalOptions {
   readonly out: string;
@@ -104,17 +107,38 @@ export const deploy = async (options: PackageOptions, terminal: Session): Promis
   const told = async (): Promise<string> =>
     await framework(['info', '--verbose', ...argumentsOf(options)], running(options, terminal));
   const topic = (TOPIC.exec(output) ?? TOPIC.exec(await told()))?.[1] ?? null;
+  const isStarted = await startControllers(stage, fleets, terminal.nowMs());
   // The deploy has succeeded whatever the checks find, so they do not change the exit code.
   const doctor = await examineFleets(stage, fleets, 'deploy', terminal);
   tellAnswer({ ok: true, stage, fleets, topic, doctor }, terminal, (shown) => [
     `${paint(terminal, 'green', 'deployed')}  stage ${stage}, ${fleets.join(', ')}`,
     ...subscriberLines(watched.deploy, topic),
-    `next      ${commandLine('status', options)}, after a minute`,
+    `next      ${commandLine('status', options)}${isStarted ? '' : ', after a minute'}`,
     '',
     ...doctorLines(shown.doctor, terminal),
   ]);
   return EXIT.fine;
 };
+
+/**
+ * A running controller keeps the previous code and fleets file until a successor takes over, and the schedule sends that only once a
+ * minute. @returns whether all successors were started now
+ */
+const startControllers = async (
+  stage: string,
+  fleets: readonly string[],
+  nowMs: number,
+): Promise<boolean> => {
+  const caller = createFunctionCaller({ connectMs: CONNECT_MS, answerMs: START_MS });
+  const scheduledAt = new Date(nowMs).toISOString();
+  const started = fleets.map(
+    async (fleet) => await caller.start(`quorate-${stage}-schedule`, { fleet, scheduledAt }),
+  );
+  return (await readingOf(Promise.all(started)).finally(caller.close)).ok;
+};
+
+/** Lambda only has to queue the event. */
+const START_MS = 10_000;
 
 const subscriberLines = ({ email = [] }: Deployment, topic: string | null): readonly string[] => {
   if (email.length > 0) {
@@ -128,8 +152,9 @@ const subscriberLines = ({ email = [] }: Deployment, topic: string | null): read
 export const remove = async (options: RemoveOptions, terminal: Session): Promise<Exit> => {
   const name = `quorate-${options.stage}`;
   assertSameRegion(options, readDeployment(options.fleets));
-  const underWay = await actsUnderWay(options, terminal.nowMs());
-  if (underWay !== null) return tellRefusal(refusal('refused', underWay), terminal);
+  const before = await readStatuses(options, terminal.nowMs());
+  const [underWay] = before.flatMap(({ status }) => reasonToWait(status, options) ?? []);
+  if (underWay !== undefined) return tellRefusal(refusal('refused', underWay), terminal);
   const means = `leaves its fleets unmonitored${options.state === true ? ', and deletes the state table' : ''}`;
   const where = inTarget(await identifyTarget(options));
   if (!(await confirm(`remove ${name}${where}`, means, { name, options, terminal }))) {
@@ -146,10 +171,15 @@ export const remove = async (options: RemoveOptions, terminal: Session): Promise
     if (!isGone || options.state !== true) throw error;
   }
   const table = `${name}-state`;
+  const after = await readingOf(readStatuses(options, terminal.nowMs()));
+  const left = (after.ok ? after.value : before).flatMap(({ fleet, status }) =>
+    leftovers(fleet, status.state),
+  );
   if (options.state === true) await deleteState(table);
   const kept = options.state === true ? null : table;
-  tellAnswer({ ok: true, stage: options.stage, kept }, terminal, () => [
+  tellAnswer({ ok: true, stage: options.stage, kept, left }, terminal, (shown) => [
     `${paint(terminal, 'green', 'removed')}  ${name}`,
+    ...shown.left.map((line) => `left     ${line}`),
     ...(kept === null
       ? []
       : [
@@ -176,24 +206,20 @@ const deleteState = async (table: string): Promise<void> => {
   }
 };
 
-/** The first act that is under way, and how to get past it; `null`: none, or there is no table any more. */
-const actsUnderWay = async (options: RemoveOptions, nowMs: number): Promise<string | null> => {
+/** Empty if there is no table any more. */
+const readStatuses = async (
+  options: RemoveOptions,
+  nowMs: number,
+): Promise<readonly { readonly fleet: Fleet; readonly status: Status }[]> => {
   const { store, close } = await openStore(options.store, false);
   try {
-    for (const { name } of readFleetsFile(options.fleets)) {
-      const { state, pause } = statusOf(name, await store.load(name), nowMs);
-      if (state === null) continue;
-      const isEvicting = evictionsOf(state).length > 0;
-      if (!isEvicting && state.failover === null) continue;
-      // A pause stops the action, so waiting alone would never end.
-      const resume =
-        pause === null ? '' : `run ${commandLine(`resume --fleet ${name}`, options)}, `;
-      const wait = `wait until ${commandLine('status', options)} shows none, then run ${commandLine('pause --all', options)}`;
-      return `${isEvicting ? 'an eviction' : 'a failover'} of fleet ${name} is under way: ${resume}${wait}`;
-    }
-    return null;
+    const statuses = readFleetsFile(options.fleets).map(async (fleet) => ({
+      fleet,
+      status: statusOf(fleet.name, await store.load(fleet.name), nowMs),
+    }));
+    return await Promise.all(statuses);
   } catch (error) {
-    if (isAbsent(error)) return null;
+    if (isAbsent(error)) return [];
     throw error;
   } finally {
     close();

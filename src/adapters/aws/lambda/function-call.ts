@@ -1,4 +1,4 @@
-/** One synchronous question to one of our own functions, from a person's machine. */
+/** Calls one of our own functions from a person's machine. */
 import { InvokeCommand, LambdaClient } from '@aws-sdk/client-lambda';
 import { QuorateError } from '../../../loop/errors.ts';
 import { parseJson } from '../../../text/parse-json.ts';
@@ -19,6 +19,8 @@ export class FunctionFailed extends QuorateError {
 export interface FunctionCaller {
   /** @throws CallFailed, FunctionFailed */
   readonly invoke: (functionName: string, event: unknown, signal?: AbortSignal) => Promise<unknown>;
+  /** Does not wait for the function. @throws CallFailed */
+  readonly start: (functionName: string, event: unknown) => Promise<void>;
   readonly close: () => void;
 }
 
@@ -46,6 +48,11 @@ export const createFunctionCaller = ({ connectMs, answerMs }: Patience): Functio
         throw new FunctionFailed(`${functionName} failed (${FunctionError}): ${quoted(text)}`);
       }
       return parseJson(text);
+    },
+    start: async (FunctionName, event) => {
+      const Payload = JSON.stringify(event);
+      const command = new InvokeCommand({ FunctionName, Payload, InvocationType: 'Event' });
+      await call('lambda:InvokeFunction', client.send(command));
     },
     close: () => client.destroy(),
   };

@@ -1,0 +1,44 @@
+/** What a fleet's state means for `quorate remove`: an action to wait for, or changes that nobody will undo afterwards. */
+import { type Fleet, fleetOn, withFollowed } from '../../config/fleet.ts';
+import type { GroupColor } from '../../core/observation.ts';
+import { evictionsOf, isUnderWay, type State } from '../../core/state.ts';
+import { quoted } from '../../doctor/fixes.ts';
+import { isStale, type Status } from '../../report/status.ts';
+import { commandLine, type GlobalOptions } from '../shared/options.ts';
+
+const actionIn = (state: State): string => {
+  if (evictionsOf(state).length > 0) return 'an eviction';
+  return state.failover === null ? 'a replacement' : 'a failover';
+};
+
+/** The action to wait for, and how; `null`: there is none that would ever end. */
+export const reasonToWait = (status: Status, options: GlobalOptions): string | null => {
+  const { fleet, state, pause } = status;
+  if (state === null || !isUnderWay(state)) return null;
+  if (isStale(status) || state.summary?.mode === 'shadow') return null;
+  // A pause stops the action, so waiting alone would never end.
+  const resume = pause === null ? '' : `run ${commandLine(`resume --fleet ${fleet}`, options)}, `;
+  const wait = `wait until ${commandLine('status', options)} shows none (it names what blocks one), then run ${commandLine('pause --all', options)}`;
+  return `${actionIn(state)} of fleet ${fleet} is under way: ${resume}${wait}`;
+};
+
+/** The stack includes the role of the schedule that resumes Auto Scaling's processes, so that schedule does not help either. */
+export const leftovers = (fleet: Fleet, state: State | null): readonly string[] => {
+  if (state === null) return [];
+  const { still, retained, aside, failover, following } = state;
+  const groupOf = (side: GroupColor): string =>
+    quoted(fleetOn(withFollowed(fleet, following?.group), side)?.group ?? 'GROUP');
+  const ofFailover = (failover?.changed ?? []).filter((each) => each.what === 'processes');
+  const suspensions = [still ?? [], retained ?? [], ofFailover].flat();
+  return [
+    ...(isUnderWay(state) ? [`${actionIn(state)} was not completed: check the instances`] : []),
+    ...suspensions
+      .filter(({ processes }) => processes.length > 0)
+      .map(
+        ({ side, processes }) =>
+          `Auto Scaling processes are suspended: aws autoscaling resume-processes --auto-scaling-group-name ${groupOf(side)} --scaling-processes ${processes.join(' ')}`,
+      ),
+    ...(retained === undefined ? [] : [`the old group ${groupOf(retained.side)} is still running`]),
+    ...aside.map(({ instanceId }) => `${instanceId} is deregistered from its target groups`),
+  ].map((text) => `fleet ${fleet.name}: ${text}`);
+};

@@ -1,0 +1,35 @@
+/** `quorate remove` waits only for what will end, and names what it leaves behind. */
+import { expect, it } from 'vitest';
+import { leftovers, reasonToWait } from '../../src/cli/setup/removal.ts';
+import type { GlobalOptions } from '../../src/cli/shared/options.ts';
+import type { Status } from '../../src/report/status.ts';
+import { FLEET } from '../adapters/wire-fleet.ts';
+import { firstAct, hung, quorate, T0, withVictim } from '../core/world.ts';
+
+const OPTIONS = { stage: 'prod', fleets: 'fleets.yml' } as GlobalOptions;
+const { state, nowMs } = firstAct(withVictim(hung))!;
+const EVICTING: Status = { fleet: 'shop', nowMs, state, pause: null, lease: null, orders: [] };
+
+it('waits for an eviction, and lifts the pause that would freeze it', () => {
+  const pause = { by: 'ann', reason: 'removal', atMs: T0, untilMs: null };
+
+  expect(reasonToWait(EVICTING, OPTIONS)).toMatch(/^an eviction .* under way: wait until/);
+  expect(reasonToWait({ ...EVICTING, pause }, OPTIONS)).toMatch(/quorate resume.*, wait until/);
+});
+
+it('does not wait for an eviction that no controller continues, and names it', () => {
+  const shadow = { ...state, summary: { ...state.summary!, mode: 'shadow' } };
+
+  expect(reasonToWait({ ...EVICTING, nowMs: nowMs + 3_600_000 }, OPTIONS)).toBeNull();
+  expect(reasonToWait({ ...EVICTING, state: shadow }, OPTIONS)).toBeNull();
+  expect(leftovers(FLEET, state)).toEqual([expect.stringContaining('eviction was not completed')]);
+});
+
+it('prints the command that resumes suspended processes', () => {
+  const still = { side: 'blue', processes: ['HealthCheck'], badAtMs: T0, untilMs: T0 } as const;
+
+  expect(leftovers(FLEET, quorate())).toEqual([]);
+  expect(leftovers(FLEET, { ...quorate(), still })).toEqual([
+    expect.stringContaining('--auto-scaling-group-name shop-asg --scaling-processes HealthCheck'),
+  ]);
+});
