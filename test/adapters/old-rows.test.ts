@@ -95,6 +95,14 @@ it('reads every row that is written today', async () => {
   expect([...phases]).toEqual(expect.arrayContaining(['retire', 'undo', 'replace', 'settle']));
 });
 
+it('lets it read and keep the group that a fleet follows', () => {
+  const following = { group: 'api-42', doubt: null };
+  const text = textOfState({ ...stateWith(9), following, reminders: { deployment: T0 } });
+  const rewritten = JSON.stringify(v.parse(FirstSchema, JSON.parse(text)));
+
+  expect(read(rewritten)?.following).toEqual(following);
+});
+
 it('shows it a member that is only set aside as an eviction that was never confirmed', () => {
   const state = { ...stateWith(9), evictions: [] };
   const text = textOfState(state);
