@@ -3,7 +3,7 @@ import { quorumOf } from '../../src/core/state.ts';
 import type { Report } from '../../src/loop/ports.ts';
 import { POLICY, T0 } from '../core/world.ts';
 import { toleranceOf } from './judge.ts';
-import { applicationMs, isAnswering, isBooted, type Node } from './node.ts';
+import { applicationMs, isAnswering, isBooted, isWorking, type Node } from './node.ts';
 import type { Truth } from './truth.ts';
 
 const NOTIFY_MS = 30_000;
@@ -98,7 +98,7 @@ export class Silence {
         (node.process === 'island' || truth.isListed(node)),
     );
     // A member counts until its tolerance is over, and so does one that a person has detached.
-    const mayLookHealthy = (node: Node): boolean => ticksRarely && isIntermittent(node);
+    const mayLookHealthy = (node: Node): boolean => ticksRarely && (isIntermittent(node) || (node.process === 'up' && isWorking(node)));
     const isAlone = (node: Node): boolean => node.process === 'up' && isBooted(node, nowMs);
     const members =
       data.members.length > 0

@@ -85,7 +85,9 @@ export const playCured = async ([base, fault, others]: Cured): Promise<Ended> =>
     fault.what === 'node' &&
     fault.fault.kind === 'hostGone' &&
     others.some(({ what }) => what === 'die');
-  const cureMs = (mayReboot ? 8 : 5) * MINUTE_MS;
+  // A slow member's tolerance of a minute starts again after each death.
+  const deaths = fault.what === 'strain' ? others.filter(({ what }) => what === 'die').length : 0;
+  const cureMs = ((mayReboot ? 8 : 5) + deaths) * MINUTE_MS;
   // The newcomer has twice the longest boot.
   const untilMs = fault.at + cureMs + 5 * MINUTE_MS;
   const script = { ...base, untilMs, troubles: [fault, ...others] };
