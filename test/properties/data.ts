@@ -10,6 +10,8 @@ export interface Partition {
   holders: readonly Node[];
   /** When a copy was last lost with its process. */
   lostCopyAtMs: number;
+  /** When the partition last began again empty, because all its copies had been lost. */
+  createdAtMs: number;
   /** Session replication has copied the partition to the other group. */
   isCopied: boolean;
 }
@@ -19,6 +21,7 @@ export class Data {
     id,
     holders: [],
     lostCopyAtMs: -NEVER,
+    createdAtMs: -NEVER,
     isCopied: false,
   }));
   /** The member list of the cluster that serves users. */
@@ -54,7 +57,8 @@ export class Data {
     for (const partition of this.partitions) {
       // The cluster goes on with an empty partition, and the data stays on the members that it has dropped.
       if (this.isStranded(partition)) continue;
-      const { id } = partition;
+      const { id, holders } = partition;
+      if (holders.length === 0) partition.createdAtMs = this.#nowMs;
       const step = length > 1 ? 1 + (Math.floor(id / length) % (length - 1)) : 0;
       partition.holders = [...new Set([members[id % length]!, members[(id + step) % length]!])];
     }

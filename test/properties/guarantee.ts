@@ -24,6 +24,7 @@ export class Guarantee {
   /** Instances that Quorate is terminating. */
   readonly #terminated = new Set<Node>();
   readonly #fences = new Set<number>();
+  #switchedAtMs = NEVER;
 
   constructor(truth: Truth) {
     this.#truth = truth;
@@ -61,6 +62,7 @@ export class Guarantee {
 
   /** Call this after an action that took effect. */
   note(act: Act): void {
+    if (act.kind === 'switch') this.#switchedAtMs = this.#truth.nowMs;
     if (act.kind === 'kill' || act.kind === 'fence') return;
     for (const node of this.#destroyedBy(act)) this.#terminated.add(node);
   }
@@ -88,11 +90,12 @@ export class Guarantee {
       !doomed.includes(other) &&
       !this.#isDoomed(other) &&
       (isAnswering(other) || nowMs - (other.badSinceMs ?? nowMs) < UNSEEN_MS);
-    const isLast = ({ holders, lostCopyAtMs, isCopied }: Partition): boolean =>
+    const isLast = ({ holders, lostCopyAtMs, createdAtMs, isCopied }: Partition): boolean =>
       holders.includes(node) &&
       !holders.some(isKept) &&
       nowMs - lostCopyAtMs >= UNSEEN_MS &&
-      !(isCopied && node.side !== this.#truth.active);
+      // In a group that users have left, a partition that began again since then is still empty.
+      !((isCopied || createdAtMs > this.#switchedAtMs) && node.side !== this.#truth.active);
     const { length } = data.partitions.filter(isLast);
     return length === 0
       ? null
@@ -131,7 +134,7 @@ export class Guarantee {
       node.lifecycle !== 'InService' ||
       nowMs - node.failedAtMs < REPORT_AGE_MS + truth.policy.suspectTickEveryMs ||
       // The eviction of the previous process was under way, and no host has reported the new one.
-      (orderedAtMs >= node.goodSinceMs && !isRefused) ||
+      (orderedAtMs + SSM_MS >= node.goodSinceMs && !isRefused) ||
       this.#wasUnhealthy(node) ||
       // Peers beyond a network partition still wait for the previous process.
       truth.isListed(node);

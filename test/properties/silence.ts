@@ -3,7 +3,15 @@ import { quorumOf } from '../../src/core/state.ts';
 import type { Report } from '../../src/loop/ports.ts';
 import { POLICY, T0 } from '../core/world.ts';
 import { toleranceOf } from './judge.ts';
-import { applicationMs, isAnswering, isBooted, isWorking, type Node } from './node.ts';
+import {
+  applicationMs,
+  isAnswering,
+  isBooted,
+  isStall,
+  isWorking,
+  NEVER,
+  type Node,
+} from './node.ts';
 import type { Truth } from './truth.ts';
 
 const NOTIFY_MS = 30_000;
@@ -23,6 +31,8 @@ export class Silence {
   readonly #truth: Truth;
   #lasting = new Map<string, { readonly sinceMs: number; readonly ticks: number }>();
   #hasHadQuorum = false;
+  /** Slow is not dead: while a passing load delays a member's replies, a stall of that member is not timed. */
+  readonly #slowAtMs = new Map<Node, number>();
   /** People have had a message, and none yet that says that all is over. */
   isOpen = false;
   #toldAtMs = -Infinity;
@@ -89,16 +99,27 @@ export class Silence {
     const leastMs = truth.lasted('cut', nowMs - truth.policy.tickEveryMs)
       ? truth.policy.silenceToleranceMs
       : 0;
+    for (const node of staying) {
+      const isSlow = node.strains.some((each) => !isStall(each) && each.lastsMs !== NEVER);
+      if (isSlow && node.process === 'up') this.#slowAtMs.set(node, nowMs);
+    }
+    const timedFromMs = (node: Node): number =>
+      Math.max(
+        truth.leftOutUntilMs(node),
+        this.#runsSinceMs ?? nowMs,
+        this.#slowAtMs.get(node) ?? -Infinity,
+      );
     const hurting = staying.filter(
       (node) =>
         !isElusive(node) &&
-        badForMs(node, Math.max(truth.leftOutUntilMs(node), this.#runsSinceMs ?? nowMs)) >=
+        badForMs(node, timedFromMs(node)) >=
           Math.max(toleranceOf(node, truth.policy), leastMs) +
             (isIntermittent(node) ? INTERMITTENT_MS : 0) &&
         (node.process === 'island' || truth.isListed(node)),
     );
     // A member counts until its tolerance is over, and so does one that a person has detached.
-    const mayLookHealthy = (node: Node): boolean => ticksRarely && (isIntermittent(node) || (node.process === 'up' && isWorking(node)));
+    const mayLookHealthy = (node: Node): boolean =>
+      ticksRarely && (isIntermittent(node) || (node.process === 'up' && isWorking(node)));
     const isAlone = (node: Node): boolean => node.process === 'up' && isBooted(node, nowMs);
     const members =
       data.members.length > 0
