@@ -282,7 +282,9 @@ const passes = async (slice: Slice, work: Work, isOver: () => boolean): Promise<
     if (hasEnded !== null && (await carryMissedLogOuts({ ...slice, ...work, hasEnded })))
       hasEnded = null;
     if (isOver()) return;
-    if (status.passes === 0) await evictLoadedLeftovers({ ...slice, ...work });
+    // Later, a leftover cannot be told from a new login. So an incomplete sweep is not repeated, and leaves the copy unverified.
+    if (status.passes === 0 && !(await evictLoadedLeftovers({ ...slice, ...work })))
+      work.tally.conflicts += 1;
     if (urgent.length > 0) {
       status.readBack = await sample.readBack(clock.nowMs(), status.readBack);
       status.maps = await mapsIfNothingFound(source, work.tally);

@@ -43,11 +43,12 @@ export const carryMissedLogOuts = async (ending: Ending): Promise<boolean> =>
 /**
  * Evicts the entries that the new side has loaded, and that the old side does not have. The MapStore is not changed, so an
  * entry that is still valid is loaded again on use. Never rejects.
+ * @returns whether every entry could be checked
  */
-export const evictLoadedLeftovers = async (sides: Sides): Promise<void> => {
+export const evictLoadedLeftovers = async (sides: Sides): Promise<boolean> => {
   const { source, target, carrier, locks, ledgers } = sides;
   const maps = [...ledgers.keys()].filter(carrier.loadsEntries);
-  await visitTargetKeys(sides, maps, async (place) => {
+  return await visitTargetKeys(sides, maps, async (place) => {
     const { map, key } = place;
     return await locks.withKey(idOf(place), async () => {
       if (ledgers[map]?.get(digestOf(key))?.fate === 'written') return true;

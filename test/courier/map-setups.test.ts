@@ -90,6 +90,15 @@ describe('a MapStore that both sides share', () => {
     expect([thereOf(world, 'a'), thereOf(world, 'logged out')]).toEqual(['first a', null]);
   });
 
+  it('reports a conflict when a loaded session cannot be checked against the old side', async () => {
+    const bench = benchOf();
+    const { world } = bench;
+    for (const key of ['a', 'logged out']) world.fresh.set(key, entryOf('loaded'));
+    Object.assign(world.target, { page: async () => ({ ok: false, error: 'timeout' }) });
+    await copy(bench);
+    expect(bench.word().conflicts).toBe(1);
+  });
+
   it('keeps a loaded entry that was updated on the new side', async () => {
     const bench = benchOf();
     const { world } = bench;

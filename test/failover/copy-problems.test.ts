@@ -32,6 +32,11 @@ describe('a planned switchover', () => {
     ],
     ['an empty copy and unknown maps', { moved: 0 }, /maps could not be listed/],
     ['a read-back that differs', DIFFERENT, /30 of 30 read back are different/],
+    [
+      'a read-back without answers',
+      { readBack: { ...DIFFERENT.readBack, different: 0, unanswered: 30 } },
+      /none of 30/,
+    ],
     ['conflicts', { conflicts: 20 }, /20 could not be updated/],
   ])('is rolled back for %s', async (_, counts, reason) => {
     const played = await play({ happens: ordered, counts });

@@ -56,8 +56,10 @@ const copyProblemOf = (tick: Tick, failover: Failover): string | null => {
 };
 
 const describeDifferences = ({ conflicts, readBack }: ReplicationReport): string | null => {
-  const { equal = 0, different = 0, missing = 0 } = readBack ?? {};
+  const { equal = 0, different = 0, missing = 0, unanswered = 0 } = readBack ?? {};
   const wrong = different + missing;
+  if (equal + wrong + conflicts === 0 && unanswered > 0)
+    return `none of ${unanswered} sessions could be read back from the new group`;
   const counts = [
     ...(wrong > 0 ? [`${wrong} of ${equal + wrong} read back are different or missing`] : []),
     ...(conflicts > 0 ? [`${conflicts} could not be updated (conflicts)`] : []),
