@@ -482,7 +482,7 @@ export interface Routing {
 export interface VerificationObstacle {
   /**
    * `rule`: no verification rule may be created. `request`: the rule may be created, but the request does not reach it.
-   * `path`: the request's path may not exist on the port that the load balancer forwards to.
+   * `path`: the request's path may not exist on the port that the load balancer forwards to, or a rule may refuse it.
    */
   readonly cause: 'rule' | 'request' | 'path';
   /** For display, with the remedy if there is one. */

@@ -288,8 +288,7 @@ describe('preview', () => {
   it.each([
     ['/', '/'],
     ['/actuator/health?full=1', '/actuator/health'],
-    ['/a/../health', undefined],
-    ['/my%20shop', undefined],
+    ['/.well-known/health', '/.well-known/health'],
   ])('limits the rule for %s to the path %s', async (path, pattern) => {
     await perform(act, { ...TWO_SIDES, application: { port: 8080, path } });
     expect(
@@ -298,6 +297,14 @@ describe('preview', () => {
       ),
     ).toEqual([pattern]);
   });
+
+  it.each(['/a/../health', '/my%20shop'])(
+    'creates no rule for %s, which it cannot limit',
+    async (path) => {
+      const { outcome } = await perform(act, { ...TWO_SIDES, application: { port: 8080, path } });
+      expect([outcome, inputsOf('CreateRule')]).toEqual(['failed', []]);
+    },
+  );
 
   it.each([
     ['looks for another place when a deploy tool took that one', 'PriorityInUse', 'deferred'],

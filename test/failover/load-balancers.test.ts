@@ -54,7 +54,7 @@ const STAYED = { active: 'blue', serving: 3, left: [] };
 describe('direct verification', () => {
   it.each<[string, SetUp, string, number]>([
     ['no rule is allowed', NO_RULE, 'it authenticates', 0],
-    ['an earlier rule sends it to the old group', { ...INTERCEPTED, status: 504 }, 'a rule', 1],
+    ['an earlier rule may match', INTERCEPTED, 'a rule', 1],
     ['the request gets 403', { status: 403 }, 'the verification request is refused (HTTP 403)', 1],
     ['a management path gets 302', { ...OTHER_PORT, status: 302 }, 'it is another port', 1],
   ])('lets a failover and a switchover succeed if %s', async (_, setUp, reason, rules) => {
@@ -64,6 +64,10 @@ describe('direct verification', () => {
       expect(becauseOf(played)).toContain(`; nodes verified directly, because ${reason}`);
       expect(actsOf(played, 'preview')).toHaveLength(rules);
     }
+  });
+
+  it('lets a failover succeed if an earlier rule sends the request to the failed group', async () => {
+    expect(ended(await behind({ ...INTERCEPTED, status: 504 }, twoHang))).toEqual(MOVED);
   });
 
   it('pages nobody', async () => {
@@ -82,6 +86,7 @@ describe('direct verification', () => {
   it.each<[string, SetUp, Partial<Script>, RegExp]>([
     ['a 503', { status: 503 }, {}, /through the load balancer: HTTP 503$/],
     ['a 502 for a management path', { ...OTHER_PORT, status: 502 }, {}, /HTTP 502$/],
+    ['a 500 behind an earlier rule', { ...INTERCEPTED, status: 500 }, {}, /HTTP 500$/],
     ['a 404', { status: 404 }, {}, /HTTP 404: check path, host and status in routing.verify/],
     [
       'unhealthy targets behind a 403',
@@ -101,6 +106,24 @@ describe('direct verification', () => {
 describe('new targets that are unhealthy after the switch', () => {
   const UNREACHABLE = { ...NO_RULE, cutOff: 'green' } as const;
   const LATER_MS = T0 + 5 * MINUTE_MS;
+
+  it.each([15_000, 60_000])('keep the old group when the new one stalls for %i ms', async (ms) => {
+    const played = await behind(
+      UNREACHABLE,
+      (world) => {
+        twoHang(world);
+        world.at(T0 + 200_000, () => {
+          const stalled = world.staying('green').slice(-2);
+          for (const member of stalled) member.process = 'hung';
+          world.at(world.nowMs + ms, () => {
+            for (const member of stalled) member.process = 'good';
+          });
+        });
+      },
+      { untilMs: LATER_MS },
+    );
+    expect(actsOf(played, 'scale').map(({ act }) => 'side' in act && act.side)).toEqual(['green']);
+  });
 
   it('keep the old group running and page, until they are healthy', async () => {
     const played = await behind(UNREACHABLE, (world, store) => {

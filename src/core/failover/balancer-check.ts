@@ -78,7 +78,12 @@ export const checkThroughBalancer = (tick: Tick, failover: Failover): BalancerCh
     const reason = `the verification rule is missing${refusal === null ? '' : `: ${refusal}`}`;
     return { result: 'failed', reason };
   }
-  const check = judgeRequests(routing.value, previews);
+  // Before a planned switchover the old group is healthy, so a 5xx is no reason to look past the load balancer.
+  const error = previews.find(({ status = 0 }) => failover.isPlanned && status >= 500);
+  const check: BalancerCheck =
+    error === undefined
+      ? judgeRequests(routing.value, previews)
+      : { result: 'failed', reason: error.detail };
   const prefix = 'the new group does not answer through the load balancer';
   return check.result === 'failed' ? { ...check, reason: `${prefix}: ${check.reason}` } : check;
 };

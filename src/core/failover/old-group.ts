@@ -24,7 +24,13 @@ import {
 import { mayRetireGroup } from '../safety/gate.ts';
 import { blocksKept } from '../safety/operator-intent.ts';
 import { harmProblems } from '../safety/ownership.ts';
-import { clusterHasQuorum, type Failover, type GroupDiagnosis, quorumOf } from '../state.ts';
+import {
+  activeGroupState,
+  clusterHasQuorum,
+  type Failover,
+  type GroupDiagnosis,
+  quorumOf,
+} from '../state.ts';
 import { isLate, nextPhase, planFailoverActions, planUndo } from './failover.ts';
 import {
   ensureReplication,
@@ -43,14 +49,17 @@ const OLD_GROUP_KEPT_BLOCK = blockedBy(
 const hasOnlyOldGroupQuorum = ({ cluster }: Tick, seen: GroupDiagnosis | null): boolean =>
   seen !== null && clusterHasQuorum(seen.cluster) && !clusterHasQuorum(cluster);
 
+/** The new cluster needs the next failover, so this one does not wait for its targets. */
+const hasLostQuorumAgain = ({ policy, state, observation }: Tick): boolean =>
+  observation.nowMs - (activeGroupState(state).loss?.sureSinceMs ?? Infinity) >= policy.confirmMs;
+
 /**
  * The states of the new targets while too few of them are healthy; `null`: the old group may go. Without a verification
- * rule, their health checks began only with the switch. A new cluster that has lost quorum needs the next failover, so
- * this one does not wait for it.
+ * rule, their health checks began only with the switch.
  */
 const unhealthyNewTargets = (tick: Tick, { to, size }: Failover): readonly TargetState[] | null => {
   const group = inventoryOf(tick, to);
-  if (!group.ok || !clusterHasQuorum(tick.cluster)) return null;
+  if (!group.ok) return null;
   const states = group.value.instances
     .filter((each) => !isLeaving(each))
     .map(({ target }) => target);
@@ -81,7 +90,8 @@ export const drain = (tick: Tick, failover: Failover, seen: GroupDiagnosis | nul
   if (isOver && hasOnlyOldGroupQuorum(tick, seen)) {
     return blockedPlan(tick, { ...tick.state, failover }, [OLD_GROUP_KEPT_BLOCK]);
   }
-  const unhealthy = unhealthyNewTargets(tick, failover);
+  const unfit = unhealthyNewTargets(tick, failover);
+  const unhealthy = hasLostQuorumAgain(tick) ? null : unfit;
   const needsOperator =
     unhealthy?.includes('unhealthy') === true || isLate(tick, failover, policy.verifyDeadlineMs);
   if (isOver && unhealthy !== null && needsOperator) {
@@ -98,7 +108,9 @@ export const drain = (tick: Tick, failover: Failover, seen: GroupDiagnosis | nul
   if (!isReplicationRequested(failover) || isReplicationOver(observation, failover)) {
     const old = inventoryOf(tick, failover.from);
     const isDeleted = !old.ok && old.isGone === true;
-    return isDeleted || mayRetireGroup(tick, failover, seen)
+    const isWayBack =
+      unfit !== null && seen?.nodes.some(({ isResponsive }) => isResponsive) === true;
+    return isDeleted || (!isWayBack && mayRetireGroup(tick, failover, seen))
       ? nextPhase(tick, failover, 'retire')
       : retain(tick, failover);
   }

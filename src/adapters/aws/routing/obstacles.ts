@@ -2,10 +2,10 @@
 import type { Rule } from '@aws-sdk/client-elastic-load-balancing-v2';
 import { balancerOf } from '../../../config/balancer-arn.ts';
 import type { VerificationObstacle } from '../../../core/observation.ts';
-import { verificationRequestOf } from '../../verification-request.ts';
+import { type VerificationRequest, verificationRequestOf } from '../../verification-request.ts';
 import { CallFailed } from '../sdk/call.ts';
 import { authenticates, type ByRules, forwardedTo, type KnownRules } from './routing.ts';
-import { mayMatch } from './rule-match.ts';
+import { mayMatch, onlyPathOf } from './rule-match.ts';
 import type { SideTargets } from './target-pairs.ts';
 
 interface Known {
@@ -23,10 +23,15 @@ const priorityOf = ({ IsDefault, Priority }: Rule): number =>
  * The priority for the verification rule, or why there must be no such rule. It is the first free one, because rules are
  * evaluated in that order.
  */
-export const placeForRule = ({
-  rules: { all, users, previews },
-  targets,
-}: Known): { readonly priority: number } | { readonly refusal: string } => {
+export const placeForRule = (
+  { rules: { all, users, previews }, targets }: Known,
+  request: VerificationRequest,
+): { readonly priority: number } | { readonly refusal: string } => {
+  if (onlyPathOf(request).length === 0)
+    return {
+      refusal:
+        'a rule cannot be limited to the path to verify: set routing.verify.path to letters, digits and /_-.~',
+    };
   // Which rule protects the verification request's path cannot always be predicted, so any rule that authenticates counts.
   const ours = [...targets.blue, ...targets.green];
   const isProtected = (rule: Rule): boolean =>
@@ -50,13 +55,13 @@ export const findObstacle = async (
   known: Known,
   signal: AbortSignal,
 ): Promise<VerificationObstacle | null> => {
-  const place = placeForRule(known);
+  const place = placeForRule(known, verificationRequestOf(parts.fleet, parts.routing));
   if ('refusal' in place) return { cause: 'rule', reason: place.refusal };
   const [interception, otherPort] = await Promise.all([
     findInterception(parts, known.rules, place.priority, signal),
     findOtherPort(parts, known.rules, signal),
   ]);
-  if (interception !== null) return { cause: 'request', reason: interception };
+  if (interception !== null) return interception;
   return otherPort === null ? null : { cause: 'path', reason: otherPort };
 };
 
@@ -66,23 +71,35 @@ const findInterception = async (
   { all, previews, listener }: KnownRules,
   freePriority: number,
   signal: AbortSignal,
-): Promise<string | null> => {
+): Promise<VerificationObstacle | null> => {
   const request = verificationRequestOf(fleet, routing);
   const [rule] = previews;
   if (rule !== undefined && !mayMatch(rule, request))
-    return 'the path to verify was changed after the verification rule was created';
+    return {
+      cause: 'request',
+      reason: 'the path to verify was changed after the verification rule was created',
+    };
   const own = rule === undefined ? freePriority : priorityOf(rule);
-  const earlier = all.find((each) => priorityOf(each) < own && mayMatch(each, request));
+  const matching = all.filter((each) => priorityOf(each) < own && mayMatch(each, request));
+  const earlier = matching.find((each) => !onlyRefuses(each)) ?? matching[0];
   if (earlier !== undefined) {
-    return `the rule with priority ${earlier.Priority} may match the verification request first: free a priority before it, or change routing.verify`;
+    const reason = `the rule with priority ${earlier.Priority} may match the verification request first: free a priority before it, or change routing.verify`;
+    // A refusal explains a 3xx or 4xx, as a wrong path does. Any other response still comes from the new group.
+    return { cause: onlyRefuses(earlier) ? 'path' : 'request', reason };
   }
   if (!routing.isSecure) return null;
   const listeners = await layout.listeners([balancerOf(listener)], signal);
   const described = listeners.find(({ ListenerArn }) => ListenerArn === listener);
   return described?.MutualAuthentication?.Mode === 'verify'
-    ? 'the listener requires a client certificate'
+    ? { cause: 'request', reason: 'the listener requires a client certificate' }
     : null;
 };
+
+const onlyRefuses = ({ Actions = [] }: Rule): boolean =>
+  Actions.every(
+    ({ Type, FixedResponseConfig }) =>
+      Type === 'redirect' || FixedResponseConfig?.StatusCode?.startsWith('4') === true,
+  );
 
 /** The default path of the request is `application.path`, which may exist only on a management port. */
 const findOtherPort = async (

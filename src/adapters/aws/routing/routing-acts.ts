@@ -102,7 +102,7 @@ export const preview = async (
 ): Promise<Result> =>
   await leading(parts, side, signal, async (known) => {
     const { rules, wanted } = known;
-    const place = placeForRule(known);
+    const place = placeForRule(known, verificationRequestOf(parts.fleet, parts.routing));
     if ('refusal' in place) return failed(place.refusal);
     const others = rules.previews.filter((rule) => !isSame(forwardedTo(rule), wanted));
     const ended = await deleteAll(parts, others, signal);

@@ -4,7 +4,7 @@ import type { VerificationRequest } from '../../verification-request.ts';
 
 /**
  * The condition that limits the verification rule to the request's path. That rule comes before the team's own, so without
- * it the header would open pages that those rules block, or allow for some clients only.
+ * it the header would open pages that those rules block, or allow for some clients only. Empty: the path cannot be matched safely.
  */
 export const onlyPathOf = ({ path }: VerificationRequest): readonly RuleCondition[] => {
   const [pathname = ''] = path.split('?');
@@ -14,7 +14,7 @@ export const onlyPathOf = ({ path }: VerificationRequest): readonly RuleConditio
 };
 
 /** The load balancer normalizes other paths before it matches them, and a request that misses the rule reaches the old group. */
-const PLAIN_PATH = /^(\/[\w~-][\w.~-]*)*\/?$/;
+const PLAIN_PATH = /^(\/(?!\.\.?(\/|$))[\w.~-]+)*\/?$/;
 /** ELBv2's limit for a path pattern. */
 const PATTERN_LENGTH_MAX = 128;
 
