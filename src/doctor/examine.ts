@@ -11,6 +11,7 @@ import { checkDetect } from './detect.ts';
 import { checkEvict } from './evict.ts';
 import { attempt, type Doctor, type Examination, membersOf } from './examination.ts';
 import { checkFailover } from './failover.ts';
+import { quoted } from './fixes.ts';
 import { incidentIn } from './incident.ts';
 import { checkNotify } from './notify.ts';
 import { checkReplace } from './replace.ts';
@@ -112,6 +113,11 @@ const prepare = async (
   const active = withFollowed(there, followed);
   const group = await readingOf(readGroupSetup(clients, active, signal));
   if (!group.ok) return notChecked('group', byHand(group.error));
+  if (followed !== undefined && group.value.targetGroups.length === 0) {
+    const detail = `group ${followed} has no target group, so Quorate can neither deregister a member nor see the traffic move`;
+    const fix = `let each deployment run: aws autoscaling attach-load-balancer-target-groups --auto-scaling-group-name ${quoted(followed)} --target-group-arns ARN`;
+    return failed('group', detail, fix);
+  }
   const members = membersOf(inventory.value);
   let network: ReturnType<typeof readNetwork> | undefined;
   return {

@@ -27,8 +27,12 @@ const groupOf = (name: 'old' | 'new', state: string): string => {
   ].join('');
 };
 
-const read = async (scene: Scene, followed: Followed | undefined): Promise<string> => {
-  const names = (['old', 'new'] as const).filter((name) => name in scene);
+const read = async (
+  scene: Scene,
+  followed: Followed | undefined,
+  untagged?: string,
+): Promise<string> => {
+  const names = (['old', 'new'] as const).filter((name) => name in scene && name !== untagged);
   const groups = names.map((name) => groupOf(name, scene[name] ?? '')).join('');
   Object.assign(wire().answers, {
     DescribeAutoScalingGroups: xml(
@@ -71,5 +75,11 @@ describe('the followed group', () => {
     ],
   ])('of %j, following %j, is %s', async (scene, followed, expected) => {
     expect(await read(scene, followed)).toBe(expected);
+  });
+
+  it('is in doubt when a deployment forgot to tag the group that serves', async () => {
+    expect(await read({ old: 'unused', new: 'healthy' }, IDLE, 'new')).toBe(
+      'old, traffic: unclear',
+    );
   });
 });

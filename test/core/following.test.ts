@@ -71,6 +71,17 @@ const TROUBLES: readonly (readonly [string, Scene])[] = [
 ];
 
 describe('a fleet that follows its tag', () => {
+  it('gives up a rebuild once the traffic has left its group', () => {
+    const lost = TROUBLES[1]![1];
+    const { state } = run(following(lost, OLD)).find((each) => each.state.failover !== null)!;
+    const steps = run(following(lost, NEW), state, 400);
+
+    expect(actsIn(steps)).not.toContain('replace');
+    expect(steps[0]?.state.failover).toMatchObject({
+      undoneFor: 'a deployment replaced the group',
+    });
+  });
+
   it.each(TROUBLES)('acts on %s only if its group clearly receives traffic', (_, scene) => {
     expect(actsIn(run(following(scene, OLD)))).not.toEqual([]);
     expect(actsIn(run(following(scene, BOTH)))).toEqual([]);

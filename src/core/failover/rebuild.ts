@@ -6,6 +6,7 @@
  *                                             | timeout: undo, and retry after a backoff
  */
 import { type Act, blockedBy, blockedPlan, type Planned, type Tick } from '../acts.ts';
+import { hasTrafficLeft } from '../following.ts';
 import { graceOf } from '../judge/grace.ts';
 import { instanceIn, isLeaving, targetOf } from '../observation.ts';
 import { harmProblems } from '../safety/ownership.ts';
@@ -26,6 +27,9 @@ export const planRebuild = (tick: Tick, failover: Failover): Planned => {
   const { nowMs, inventory } = observation;
   const { holds } = tick;
   if (holds.length > 0) return blockedPlan(tick, state, holds);
+  // Instances that are launched now would serve the previous release.
+  if (hasTrafficLeft(inventory) && ['replace', 'form'].includes(failover.phase))
+    return beginUndo(tick, failover, 'a deployment replaced the group', { isStandbyFit: true });
   const hasRecovered = clusterHasQuorum(cluster);
   const suspensions = suspendAgain(tick, failover);
   if (failover.phase === 'replace') {

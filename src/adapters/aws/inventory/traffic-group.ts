@@ -54,8 +54,16 @@ export const readTrafficGroup = async (
   const filled = tagged.filter((each) => !isEmpty(each) || rebuilt.includes(each));
   // A fleet that is scaled to zero overnight stays with its group.
   const candidates = [filled, current].find(({ length }) => length > 0) ?? tagged;
-  const receiving =
-    candidates.length === 1 ? candidates : await readReceiving(clients, tagged, signal);
+  const served = await readServingInstances(clients, tagged, signal);
+  const isServing = ({ Instances = [] }: AutoScalingGroup): boolean =>
+    Instances.some(({ InstanceId = '' }) => served.has(InstanceId));
+  const [only, second] = candidates;
+  const isAlone = only !== undefined && second === undefined;
+  if (isAlone && rebuilt.length === 0 && served.size > 0 && !isServing(only)) {
+    const error = `only ${nameOf(only)} has ${tag}, but instances of another group receive the traffic`;
+    return { ok: false, error };
+  }
+  const receiving = isAlone ? candidates : tagged.filter(isServing);
   const [chosen, ...others] = receiving.length === 0 ? rebuilt : receiving;
   if (chosen !== undefined && others.length === 0) return { ok: true, value: nameOf(chosen) };
   const error =
@@ -66,11 +74,11 @@ export const readTrafficGroup = async (
 };
 
 /** CodeDeploy registers a new group's instances itself, so they are looked for in the target groups of every group. */
-const readReceiving = async (
+const readServingInstances = async (
   { retried }: Clients,
   groups: readonly AutoScalingGroup[],
   signal: AbortSignal,
-): Promise<readonly AutoScalingGroup[]> => {
+): Promise<ReadonlySet<string>> => {
   const entries = [...new Set(groups.flatMap(targetGroupArnsOf))].map(
     async (arn) =>
       await readTargetHealth(retried.balancing, arn, signal).catch((error: unknown) => {
@@ -79,11 +87,8 @@ const readReceiving = async (
       }),
   );
   const targets = (await Promise.all(entries)).flat();
-  const ids = new Set(
+  return new Set(
     targets.filter(({ state }) => RECEIVING.includes(state)).map(({ instanceId }) => instanceId),
-  );
-  return groups.filter(({ Instances = [] }) =>
-    Instances.some(({ InstanceId = '' }) => ids.has(InstanceId)),
   );
 };
 
