@@ -4,7 +4,7 @@ import { leftovers, reasonToWait } from '../../src/cli/setup/removal.ts';
 import type { GlobalOptions } from '../../src/cli/shared/options.ts';
 import type { Status } from '../../src/report/status.ts';
 import { FLEET } from '../adapters/wire-fleet.ts';
-import { firstAct, hung, quorate, T0, withVictim } from '../core/world.ts';
+import { firstAct, hung, play, quorate, T0, withVictim } from '../core/world.ts';
 
 const OPTIONS = { stage: 'prod', fleets: 'fleets.yml' } as GlobalOptions;
 const { state, nowMs } = firstAct(withVictim(hung))!;
@@ -23,6 +23,15 @@ it('does not wait for an eviction that no controller continues, and names it', (
   expect(reasonToWait({ ...EVICTING, nowMs: nowMs + 3_600_000 }, OPTIONS)).toBeNull();
   expect(reasonToWait({ ...EVICTING, state: shadow }, OPTIONS)).toBeNull();
   expect(leftovers(FLEET, state)).toEqual([expect.stringContaining('eviction was not completed')]);
+});
+
+it('does not wait for an eviction whose group was deleted', () => {
+  const inventory = { ok: false, isGone: true, error: 'no such group' } as const;
+  const scene = { ...withVictim(hung), more: { inventory } };
+  const last = play([{ fromMs: nowMs + 1_000, scene }], nowMs + 30_000, { state }).at(-1)!;
+
+  expect(last.state.evictions).toHaveLength(1);
+  expect(reasonToWait({ ...EVICTING, ...last }, OPTIONS)).toBeNull();
 });
 
 it('prints the command that resumes suspended processes', () => {

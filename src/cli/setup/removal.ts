@@ -1,5 +1,6 @@
 /** What a fleet's state means for `quorate remove`: an action to wait for, or changes that nobody will undo afterwards. */
 import { type Fleet, fleetOn, withFollowed } from '../../config/fleet.ts';
+import { confirmedImpacts } from '../../core/impact.ts';
 import type { GroupColor } from '../../core/observation.ts';
 import { evictionsOf, isUnderWay, type State } from '../../core/state.ts';
 import { quoted } from '../../doctor/fixes.ts';
@@ -16,6 +17,9 @@ export const reasonToWait = (status: Status, options: GlobalOptions): string | n
   const { fleet, state, pause } = status;
   if (state === null || !isUnderWay(state)) return null;
   if (isStale(status) || state.summary?.mode === 'shadow') return null;
+  // The group may have been deleted already, or replaced by several others.
+  const isBlind = confirmedImpacts(state.summary?.impacts ?? [], status.nowMs)[0]?.kind === 'blind';
+  if (isBlind || state.following?.doubt != null) return null;
   // A pause stops the action, so waiting alone would never end.
   const resume = pause === null ? '' : `run ${commandLine(`resume --fleet ${fleet}`, options)}, `;
   const wait = `wait until ${commandLine('status', options)} shows none (it names what blocks one), then run ${commandLine('pause --all', options)}`;
