@@ -104,6 +104,14 @@ it.each<[string, Partial<Fleet>, readonly Trouble[]]>([
     ],
   ],
   [
+    'a member that is rebooted after a long stall has its whole grace',
+    { nodes: 1, bootMs: 150_000, heartbeatMs: 20_000, failover: 'rebuild' },
+    [
+      { ...STRAIN, at: at(21), on: 'member', delayMs: NEVER, isPartial: true },
+      { at: at(233), what: 'service', nodes: [1], how: 'reboot', downMs: 10_000, bootMs: 100_000 },
+    ],
+  ],
+  [
     'a stall is reported although its tolerance starts again',
     { nodes: 2, heartbeatMs: 300_000 },
     [

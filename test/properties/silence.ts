@@ -119,7 +119,7 @@ export class Silence {
     );
     // A member counts until its tolerance is over, and so does one that a person has detached.
     const mayLookHealthy = (node: Node): boolean =>
-      ticksRarely && (isIntermittent(node) || (node.process === 'up' && isWorking(node)));
+      (ticksRarely && isIntermittent(node)) || (node.process === 'up' && isWorking(node));
     const isAlone = (node: Node): boolean => node.process === 'up' && isBooted(node, nowMs);
     const members =
       data.members.length > 0

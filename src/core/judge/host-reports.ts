@@ -12,6 +12,7 @@ import {
   evictionsOf,
   type HostRecord,
   type HostReport,
+  hostOf,
   type Outage,
 } from '../state.ts';
 import { operatorClusterState } from './cluster.ts';
@@ -170,6 +171,11 @@ const outageAfter = (situation: Situation, outage: Outage, node: Diagnosis): Out
   const isChanged = port !== outage.port && !(outage.port === 'open' && port === 'closed');
   // No host is queried during a pause, so operators may stop and start the service unobserved.
   const isUnderOperatorControl = isPaused(observation) || operatorClusterState(rounds) !== null;
+  // An operator may reboot a member that has been unhealthy for minutes. Its grace counts from then.
+  const hasJustGone =
+    hostOf(state, node.instanceId)?.outage?.mayRestart === false &&
+    outage.port === 'open' &&
+    port !== 'open';
   // The timers restart after a gap in observation.
   const seenSinceMs = activeGroupState(state).nodes[node.instanceId]?.failingSinceMs ?? 0;
   return {
@@ -179,7 +185,7 @@ const outageAfter = (situation: Situation, outage: Outage, node: Diagnosis): Out
     wasUnreachable: outage.wasUnreachable || port === 'unreachable',
     changedAtMs:
       isChanged || isUnderOperatorControl ? nowMs : Math.max(outage.changedAtMs, seenSinceMs),
-    graceFromMs: isUnderOperatorControl ? nowMs : outage.graceFromMs,
+    graceFromMs: isUnderOperatorControl || hasJustGone ? nowMs : outage.graceFromMs,
   };
 };
 
