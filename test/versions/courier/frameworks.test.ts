@@ -158,7 +158,7 @@ describe.skipIf(isMissing)('a failover keeps carts, logouts and expiry', () => {
 
       for (const side of [oldSide, freshSide]) {
         const lives = (await entriesOf(side, map)).map(({ endsInMs }) => endsInMs);
-        expect(Math.max(...lives), side.cluster).toBeLessThan(SESSION_TIMEOUT_MS + ROUNDING_MS);
+        expect(Math.max(...lives)).toBeLessThan(SESSION_TIMEOUT_MS + ROUNDING_MS);
       }
       expect(new Set(await visitAll(fresh, 'read', idle))).toEqual(new Set(['200 first cart']));
       expect(new Set(await visitAll(fresh, 'read', busy))).toEqual(new Set(['200 third cart']));
