@@ -13,6 +13,8 @@ const nodes = new Nodes();
 const COUNT = 3;
 /** Longer than a busy machine needs for an answer, short enough to wait for those that hang. */
 const DEADLINE_MS = 150;
+/** While nothing hangs, a long deadline costs no time and keeps a loaded machine from failing the test. */
+const PATIENT_MS = 4_000;
 
 let servers: Node[];
 let ownerOf: (key: number) => number;
@@ -64,7 +66,7 @@ const round = async (
           target(n),
           { turn, isLast },
           {
-            deadlineMs: DEADLINE_MS,
+            deadlineMs: stuck.size + held.length === 0 ? PATIENT_MS : DEADLINE_MS,
             port: servers[n]?.port ?? 0,
             isAnswering: !silent.includes(n) && !dead.includes(n),
             isSilent: silent.includes(n),
@@ -214,7 +216,7 @@ describe('the canary of 2.x', () => {
 
   it('of a member that is no longer there says nothing', async () => {
     const gone = { instanceId: 'i-9', address: '127.40.0.9' };
-    const bounds = { deadlineMs: DEADLINE_MS, port: 5701, isAnswering: true, isSilent: false };
+    const bounds = { deadlineMs: PATIENT_MS, port: 5701, isAnswering: true, isSilent: false };
     expect(await canary(gone, { turn: 0, isLast: false }, bounds)).toEqual({
       answer: 'none',
       why: 'notConnected',
