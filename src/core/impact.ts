@@ -8,6 +8,7 @@ import { holdersOf } from './data-loss.ts';
 import { hasTrafficLeft } from './following.ts';
 import type { Impact, Summary } from './history.ts';
 import { graceOf } from './judge/grace.ts';
+import { majorityPartitionOf } from './judge/membership.ts';
 import { peerVerdict } from './judge/peers.ts';
 import { isFailureUserVisible } from './judge/request-failures.ts';
 import { findingsOf } from './judge/round.ts';
@@ -19,6 +20,7 @@ import {
   type Inventory,
   instanceIn,
   isLeaving,
+  isSame,
   type Observation,
   oppositeGroup,
 } from './observation.ts';
@@ -216,14 +218,33 @@ const isBlind = ({ cluster, state }: Situation, inventory: Inventory): boolean =
  * A fleet of two serves with one member, as during each eviction and each rolling deploy. It has lost quorum if the
  * other member is still running apart from it, because that is a split-brain.
  */
-const lostQuorum = ({ cluster, state, nodes }: Situation): readonly Found[] => {
+const lostQuorum = (situation: Situation): readonly Found[] => {
+  const { cluster, state, nodes } = situation;
   const expected = activeGroupState(state).seats.length;
   const isRunningApart =
     cluster.condition === 'QuorumLost' &&
     nodes.some(({ isResponsive, suspicion }) => isResponsive === true && suspicion !== null);
   const required = expected < 3 && !isRunningApart ? Math.min(expected, 1) : quorumOf(expected);
-  const isLost = cluster.core.length < required || cluster.condition === 'Split';
+  const isLost =
+    cluster.core.length < required || cluster.condition === 'Split' || listsAreSplit(situation);
   return isLost ? [{ kind: 'quorum', instanceIds: [] }] : [];
+};
+
+/**
+ * Enough members for a quorum have reported their lists in this tick, and no quorum of them lists each other. The
+ * diagnosis believes a list only at its second reading, which in low-cost mode would delay the page by a minute.
+ */
+const listsAreSplit = ({ state, nodes }: Situation): boolean => {
+  const { seats, nodes: memory } = activeGroupState(state);
+  const listings = nodes.flatMap(({ instanceId, address }) => {
+    const { lastView: lists = null, uuid = '' } = memory[instanceId] ?? {};
+    return lists?.includes(address) === true ? [{ instanceId, address, lists, uuid }] : [];
+  });
+  const required = quorumOf(seats.length);
+  return (
+    listings.filter((each) => seats.some(isSame(each))).length >= required &&
+    majorityPartitionOf(listings, null).length < required
+  );
 };
 
 /** A member that its peers have dropped, such as one that restarts, delays no request. */
