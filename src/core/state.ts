@@ -276,6 +276,8 @@ const HostRecord = v.looseObject({
   isExhausted: v.boolean(),
   report: v.exactOptional(HostReport),
   outage: v.exactOptional(Outage),
+  /** The deadline of the last kill command. The member may recover before the host runs it. */
+  killDeadlineMs: v.exactOptional(Ms),
 });
 export type HostRecord = DataOf<typeof HostRecord>;
 

@@ -51,6 +51,29 @@ it('an island that merges back is not replaced before its data has a backup', as
   expect(flaws).toEqual([]);
 });
 
+it("a kill that lands just after a recovery is not taken for an operator's stop", async () => {
+  const { flaws } = await playHealed([
+    {
+      ...HEALTHY_FLEET,
+      nodes: 2,
+      bootMs: 150_000,
+      heartbeatMs: 20_000,
+      resyncMs: 2_000,
+      seed: 2_147_483_642,
+      failover: 'standby',
+    },
+    [
+      { ...STRAIN, at: at(21), on: 'member', node: 0, delayMs: NEVER, lastsMs: 3_000 },
+      { at: at(27), what: 'service', nodes: [1], how: 'reboot', downMs: 10_000, bootMs: 3_000 },
+      { at: at(110), what: 'console', node: 8 },
+      { ...STRAIN, at: at(164), on: 'member', node: 7, delayMs: 3_000, lastsMs: 12_000 },
+      { at: at(188), what: 'blind', observer: 'probe-b', lastsMs: 23_000 },
+      { at: at(237), what: 'node', node: 8, fault: { kind: 'hostGone' } },
+    ],
+  ]);
+  expect(flaws).toEqual([]);
+});
+
 it.each<[string, Partial<Fleet>, readonly Trouble[]]>([
   [
     'an island that is briefly all that answers has no backups in the cluster',
@@ -147,6 +170,14 @@ it.each<[string, Partial<Fleet>, readonly Trouble[]]>([
     'slow members that look stalled in every other tick are reported',
     { nodes: 3, ticksRarely: true },
     [{ ...STRAIN, at: at(216), on: 'all', delayMs: 3_000 }],
+  ],
+  [
+    'a split is reported at the second of two rare ticks',
+    { nodes: 3, bootMs: 150_000, heartbeatMs: 10_000, ticksRarely: true },
+    [
+      { at: at(142), what: 'cut', zone: 'b', lastsMs: 85_000 },
+      { at: at(168), what: 'console', node: 2 },
+    ],
   ],
   [
     'a stalled member with a long tolerance does not hide failing requests',

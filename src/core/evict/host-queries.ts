@@ -61,20 +61,23 @@ export const planHostQueries = (
   };
 };
 
-/** A host's record is kept while its member is known and is failing, has an outage, or has a query pending. */
+/** A host's record is kept while its member is known and is failing, has an outage, or has a command pending. */
 const isRecordNeeded = ({ state, nodes }: Situation, host: HostRecord): boolean =>
   activeGroupState(state).nodes[host.instanceId] !== undefined &&
   (host.commandId !== null ||
     host.outage !== undefined ||
+    host.killDeadlineMs !== undefined ||
     nodes.some((node) => isSame(host)(node) && isFailing(state, node)));
 
 /** The kill is recorded before it is sent, so that the stopped service is never attributed to an operator. */
-const withKill = (host: HostRecord, { plan }: Planned): HostRecord =>
-  host.outage !== undefined &&
-  plan.kind === 'act' &&
-  plan.acts.some((act) => act.kind === 'kill' && isSame(host)(act.target))
-    ? { ...host, outage: { ...host.outage, wasKilled: true } }
-    : host;
+const withKill = (host: HostRecord, { plan }: Planned): HostRecord => {
+  const kill = (plan.kind === 'act' ? plan.acts : [])
+    .filter((act) => act.kind === 'kill')
+    .find(({ target }) => isSame(host)(target));
+  return host.outage === undefined || kill === undefined
+    ? host
+    : { ...host, killDeadlineMs: kill.notAfterMs, outage: { ...host.outage, wasKilled: true } };
+};
 
 const isDue = (tick: Situation, node: Diagnosis): boolean => {
   if (!needsHostReport(tick, node)) return false;

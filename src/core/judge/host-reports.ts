@@ -133,8 +133,11 @@ const withOutageTracked = (situation: Situation, host: HostRecord, node: Diagnos
   const { worksSinceMs = null } = activeGroupState(situation.state).nodes[node.instanceId] ?? {};
   // A process that answers before it has joined has not recovered yet.
   if (worksSinceMs !== null && node.condition !== 'Starting') {
-    const { outage: _outage, report: _report, ...healthy } = host;
-    return healthy;
+    const { outage: _outage, report: _report, killDeadlineMs, ...healthy } = host;
+    const mayBeKilled =
+      killDeadlineMs !== undefined &&
+      situation.observation.nowMs < killDeadlineMs + DETECTION_DELAY_MS;
+    return mayBeKilled ? { ...healthy, killDeadlineMs } : healthy;
   }
   const outage =
     host.outage ?? (isInOutage(situation, node) ? newOutage(situation, node) : undefined);
@@ -153,7 +156,9 @@ const newOutage = (situation: Situation, node: Diagnosis): Outage => {
     // A member that was never seen healthy may have been restarting when it was first probed.
     mayRestart: isNewcomer,
     wasUnreachable: false,
-    wasKilled: evictionsOf(state).some((each) => isSame(node)(each) && each.rungs.length > 0),
+    wasKilled:
+      hostOf(state, node.instanceId)?.killDeadlineMs !== undefined ||
+      evictionsOf(state).some((each) => isSame(node)(each) && each.rungs.length > 0),
     changedAtMs: sinceMs,
     // However old the failure is, the host has time for one answer.
     graceFromMs: isNewcomer
