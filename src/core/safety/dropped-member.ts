@@ -1,12 +1,18 @@
 /**
  * Recognises a member that hangs outside the cluster. Killing it takes nothing from the members that have dropped it,
- * so for I2 and I3 it is enough that a quorum of them answers. They need not be healthy for every prober: for up to 10 s
- * after it drops a hung member, Hazelcast 5.7 leaves some of a peer's connections unanswered (measured).
+ * so for I2 and I3 it is enough that a quorum of them responds. They need not be healthy: a peer that reconnects to the
+ * hung member stops sending on some of its other connections until that member answers or is killed (docs/adr/0019).
  */
 import type { Situation } from '../acts.ts';
 import { MIN_MEMBERS_FOR_QUORUM } from '../judge/quorum-loss.ts';
 import { type InstanceId, instanceIn, isSame, passedSelfTest } from '../observation.ts';
-import { activeGroupState, type Diagnosis, hostOf, quorumOf } from '../state.ts';
+import {
+  activeGroupState,
+  type Diagnosis,
+  hostOf,
+  quorumOf,
+  toleratedSuspicion,
+} from '../state.ts';
 
 /** The process that was a member still runs, answers nothing, and is no longer listed. */
 export const hangsOutsideCluster = (
@@ -23,7 +29,7 @@ export const hangsOutsideCluster = (
   );
 };
 
-/** The members that work for at least one prober, and list each other without the hung one. Empty unless they are a quorum. */
+/** The members that respond, and list each other without the hung one. Empty unless they are a quorum. */
 export const quorumThatDropped = (
   situation: Situation,
   instanceId: InstanceId,
@@ -31,20 +37,46 @@ export const quorumThatDropped = (
   const { seats, nodes } = activeGroupState(situation.state);
   const victim = situation.nodes.find(isSame({ instanceId }));
   if (victim === undefined || !hangsOutsideCluster(situation, victim)) return [];
-  // A member that answers only now and then has recent failures for every prober. A stall is not counted as one.
-  const works = (id: InstanceId): boolean =>
-    situation.observation.rounds.filter(passedSelfTest).some(({ observer, findings }) => {
-      const { streaks = {}, owed = {} } = nodes[id] ?? {};
-      const failedMs = (streaks[observer]?.failedMs ?? 0) + (owed[observer]?.failedMs ?? 0);
-      return findings[id]?.judgement.says === 'works' && failedMs === 0;
-    });
   const lists = (one: InstanceId, other: InstanceId): boolean =>
     nodes[one]?.lastView?.includes(nodes[other]?.address ?? '') === true;
-  const working = seats.flatMap((seat) => seat.instanceId ?? []).filter(works);
+  const working = seats
+    .flatMap((seat) => seat.instanceId ?? [])
+    .filter((id) => worksForOneProber(situation, id) || isHeldUpBy(situation, id, victim));
   const isTogether = working.every(
     (one) => !lists(one, instanceId) && working.every((other) => lists(one, other)),
   );
   const isQuorum =
     seats.length >= MIN_MEMBERS_FOR_QUORUM && working.length >= quorumOf(seats.length);
   return isTogether && isQuorum ? working : [];
+};
+
+/** A member that answers only now and then has recent failures for every prober. A stall is not counted as one. */
+const worksForOneProber = ({ state, observation }: Situation, id: InstanceId): boolean => {
+  const { streaks = {}, owed = {} } = activeGroupState(state).nodes[id] ?? {};
+  return observation.rounds.filter(passedSelfTest).some(({ observer, findings }) => {
+    const failedMs = (streaks[observer]?.failedMs ?? 0) + (owed[observer]?.failedMs ?? 0);
+    return findings[id]?.judgement.says === 'works' && failedMs === 0;
+  });
+};
+
+/**
+ * The member reported its list in this round, has given no wrong answer, and is within its tolerance. Its missed probes
+ * began only after the victim had hung for a while, so that the two have no common cause that Quorate could see.
+ */
+const isHeldUpBy = (situation: Situation, id: InstanceId, victim: Diagnosis): boolean => {
+  const { policy, state, nodes, observation } = situation;
+  const memory = activeGroupState(state).nodes[id];
+  const node = nodes.find(isSame({ instanceId: id }));
+  if (memory?.lastView == null || node === undefined || victim.suspicion === null) return false;
+  if (node.suspicion !== null && toleratedSuspicion(node, observation.nowMs) === null) return false;
+  const [streaks, debts] = [Object.values(memory.streaks), Object.values(memory.owed)];
+  const hasAnsweredWrongly =
+    streaks.some(({ faultSinceMs }) => faultSinceMs !== null) ||
+    debts.some(({ faultMs }) => faultMs !== null);
+  const sinceMs = Math.min(
+    memory.failingSinceMs ?? Infinity,
+    ...streaks.map((streak) => streak.sinceMs),
+    ...debts.map((debt) => debt.sinceMs - debt.failedMs),
+  );
+  return !hasAnsweredWrongly && sinceMs >= victim.suspicion.sinceMs + policy.faultToleranceMs;
 };

@@ -1,7 +1,9 @@
 /** Evictions that cost nothing, and that no safety rule may block. */
 import { describe, expect, it } from 'vitest';
 import { PROFILES } from '../../../src/core/policy.ts';
-import { play, STALLED, type Story } from './cluster.ts';
+import { PARTLY_STALLED, play, STALLED, type Story } from './cluster.ts';
+
+const FAILING = { answer: 'outOfMemory', partition: 17, detail: 'Metaspace' } as const;
 
 const drains = (fromS: number) => (s: number, n: number) =>
   n === 3 && s >= fromS ? { lifecycle: 'Terminating' } : {};
@@ -50,9 +52,23 @@ describe('a silent member that its peers drop after 10 s', () => {
     ]);
   });
 
-  it('is not killed while a peer that quorum needs works for no prober', () => {
-    const story = { nodes: { ...nodes, 2: mutedFor(['probe-a', 'probe-b']) }, untilS: 20 };
-    expect(play(story).kills).toEqual([]);
+  it.each([[[2]], [[1, 2]]])('is killed although it stalls its former peers %j', (peers) => {
+    const stalled = Object.fromEntries(peers.map((n) => [n, { 10: PARTLY_STALLED }]));
+    expect(play({ nodes: { ...nodes, ...stalled }, untilS: 20 }).kills).toEqual(['11 kill 3']);
+  });
+
+  it('is killed once a peer that has missed probes since the drop has confirmed its list', () => {
+    const missed = { 10: 'hung', 13: 'healthy' } as const;
+    expect(play({ nodes: { ...nodes, 2: missed }, untilS: 20 }).kills).toEqual(['14 kill 3']);
+  });
+
+  it.each<[string, Partial<Story>]>([
+    ['does not answer', { nodes: { ...nodes, 2: { 10: 'hung' } } }],
+    ['stalled at about the same time', { nodes: { ...nodes, 2: { 4: PARTLY_STALLED } } }],
+    ['is past its tolerance', { nodes: { ...nodes, 2: { 7: STALLED } }, paused: [0, 14] }],
+    ['answers wrongly', { nodes: { ...nodes, 2: { 10: FAILING } } }],
+  ])('is not killed while a peer that quorum needs %s', (_, more) => {
+    expect(play({ nodes, untilS: 20, ...more }).kills).toEqual([]);
   });
 
   it('is not killed on one lucky answer of a peer that has been failing', () => {
