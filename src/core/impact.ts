@@ -20,7 +20,6 @@ import {
   type Inventory,
   instanceIn,
   isLeaving,
-  isSame,
   type Observation,
   oppositeGroup,
 } from './observation.ts';
@@ -232,17 +231,19 @@ const lostQuorum = (situation: Situation): readonly Found[] => {
 
 /**
  * Enough members for a quorum have reported their lists in this tick, and no quorum of them lists each other. The
- * diagnosis believes a list only at its second reading, which in low-cost mode would delay the page by a minute.
+ * diagnosis believes a list only at its second reading, which in low-cost mode would delay the page by a minute. A
+ * restarted process does not count, because it lists only itself until it has joined.
  */
 const listsAreSplit = ({ state, nodes }: Situation): boolean => {
   const { seats, nodes: memory } = activeGroupState(state);
   const listings = nodes.flatMap(({ instanceId, address }) => {
-    const { lastView: lists = null, uuid = '' } = memory[instanceId] ?? {};
-    return lists?.includes(address) === true ? [{ instanceId, address, lists, uuid }] : [];
+    const { lastView: lists = null, uuid = '', coreUuid } = memory[instanceId] ?? {};
+    const wasMember = uuid !== '' && uuid === coreUuid;
+    return lists === null ? [] : [{ address, lists, uuid, wasMember }];
   });
   const required = quorumOf(seats.length);
   return (
-    listings.filter((each) => seats.some(isSame(each))).length >= required &&
+    listings.filter(({ wasMember }) => wasMember).length >= required &&
     majorityPartitionOf(listings, null).length < required
   );
 };

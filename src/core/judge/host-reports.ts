@@ -114,13 +114,14 @@ export const isNewProcess = ({ sinceMs }: Outage, report: HostReport | undefined
  * A host's refusal to kill a newer process also counts as a report: a process is running. Its grace period starts now,
  * unless the host had already reported the new process.
  */
-const withKillRefusal = ({ state, observation }: Situation, host: HostRecord): HostRecord => {
+const withKillRefusal = ({ state, observation }: Situation, known: HostRecord): HostRecord => {
   const { commands, nowMs } = observation;
-  const { outage } = host;
-  const eviction = evictionsOf(state).find(isSame(host));
+  const eviction = evictionsOf(state).find(isSame(known));
   const result = eviction && commands.find((each) => each.commandId === commandInFlight(eviction));
-  if (outage === undefined || result?.status !== 'failed' || result.exitCode !== NEWER_PROCESS)
-    return host;
+  if (result?.status !== 'failed' || result.exitCode !== NEWER_PROCESS) return known;
+  const { killDeadlineMs: _refused, ...host } = known;
+  const { outage } = host;
+  if (outage === undefined) return host;
   const graceFromMs = isNewProcess(outage, host.report) ? outage.graceFromMs : nowMs;
   return {
     ...host,
@@ -157,7 +158,7 @@ const newOutage = (situation: Situation, node: Diagnosis): Outage => {
     mayRestart: isNewcomer,
     wasUnreachable: false,
     wasKilled:
-      hostOf(state, node.instanceId)?.killDeadlineMs !== undefined ||
+      sinceMs < (hostOf(state, node.instanceId)?.killDeadlineMs ?? 0) + DETECTION_DELAY_MS ||
       evictionsOf(state).some((each) => isSame(node)(each) && each.rungs.length > 0),
     changedAtMs: sinceMs,
     // However old the failure is, the host has time for one answer.

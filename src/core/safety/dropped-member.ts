@@ -4,6 +4,7 @@
  * hung member stops sending on some of its other connections until that member answers or is killed (docs/adr/0019).
  */
 import type { Situation } from '../acts.ts';
+import { isMemberListConfirmed } from '../judge/membership.ts';
 import { MIN_MEMBERS_FOR_QUORUM } from '../judge/quorum-loss.ts';
 import { type InstanceId, instanceIn, isSame, passedSelfTest } from '../observation.ts';
 import {
@@ -60,14 +61,15 @@ const worksForOneProber = ({ state, observation }: Situation, id: InstanceId): b
 };
 
 /**
- * The member reported its list in this round, has given no wrong answer, and is within its tolerance. Its missed probes
- * began only after the victim had hung for a while, so that the two have no common cause that Quorate could see.
+ * The member reported its confirmed list in this round, has given no wrong answer, and is within its tolerance. Its
+ * current failure began only after the victim had hung for a while: failures that begin together suggest a shared cause.
  */
 const isHeldUpBy = (situation: Situation, id: InstanceId, victim: Diagnosis): boolean => {
   const { policy, state, nodes, observation } = situation;
   const memory = activeGroupState(state).nodes[id];
   const node = nodes.find(isSame({ instanceId: id }));
-  if (memory?.lastView == null || node === undefined || victim.suspicion === null) return false;
+  if (memory === undefined || node === undefined || victim.suspicion === null) return false;
+  if (!isMemberListConfirmed(memory)) return false;
   if (node.suspicion !== null && toleratedSuspicion(node, observation.nowMs) === null) return false;
   const [streaks, debts] = [Object.values(memory.streaks), Object.values(memory.owed)];
   const hasAnsweredWrongly =

@@ -3,12 +3,13 @@ import { describe, expect, it } from 'vitest';
 import type { Situation } from '../../../src/core/acts.ts';
 import { isAllGone } from '../../../src/core/failover/verify.ts';
 import type { CommandStatus } from '../../../src/core/observation.ts';
+import { quorumThatDropped } from '../../../src/core/safety/dropped-member.ts';
 import { blocksDestruction } from '../../../src/core/safety/gate.ts';
 import { lastCopyRisk } from '../../../src/core/safety/last-copy.ts';
 import { symptomOf, withRemedy } from '../../../src/core/safety/remedy.ts';
 import { blocksDuringRestart } from '../../../src/core/safety/restart-grace.ts';
 import { blocksDroppedMember } from '../../../src/core/safety/stale-member.ts';
-import type { MemberState } from '../../../src/core/side.ts';
+import type { FailureDebt, MemberState, Streak } from '../../../src/core/side.ts';
 import {
   activeGroupState,
   type Diagnosis,
@@ -113,6 +114,13 @@ describe('a stalled member may hold the last copy', () => {
   ])('when %s: %s', (_, isAtRisk, change) => {
     const situation = change(stalled);
     expect(lastCopyRisk(situation, third(situation)) !== null).toBe(isAtRisk);
+  });
+
+  it('but not in a fleet of two, while its peer lists it', () => {
+    const two = situationOf({ 2: { 1: STALLED } }, { size: 2 });
+    const apart = memory(2, { listedSinceMs: null })(two);
+    expect(lastCopyRisk(two, two.nodes[1]!)).toBeNull();
+    expect(lastCopyRisk(apart, apart.nodes[1]!)).toContain('ran apart');
   });
 
   it('when a healthy member no longer lists a member outside the group', () => {
@@ -312,6 +320,30 @@ describe('a dropped member whose service is stopping is spared', () => {
   it('but not one that was dropped alone from a cluster that cannot report on backups', () => {
     const alone = situationOf({ 3: { 1: 'hung', 10: 'dropped' } }, { backups: () => null });
     expect(blocksDroppedMember(alone, third(alone))).toEqual([]);
+  });
+});
+
+describe('a peer that has stalled since the drop counts towards the quorum that dropped', () => {
+  const stalled = situationOf({ 2: { 10: PARTLY_STALLED }, 3: { 1: 'hung', 10: 'dropped' } });
+  const { streaks } = activeGroupState(stalled.state).nodes['i-2']!;
+  const streak = (change: Partial<Streak>): Change =>
+    memory(2, { streaks: { ...streaks, 'probe-a': { ...streaks['probe-a']!, ...change } } });
+  const debt = (change: Partial<FailureDebt>): Change => {
+    const recent = { failedMs: 500, faultMs: null, sinceMs: NOW_MS, owedMs: 500, atMs: NOW_MS };
+    return memory(2, { owed: { 'probe-a': { ...recent, ...change } } });
+  };
+
+  it.each<[string, boolean, Change]>([
+    ['nothing else is wrong', true, all()],
+    ['it missed one probe', true, debt({})],
+    ['it has missed probes for as long as the victim', false, debt({ failedMs: 9_000 })],
+    ['one prober has seen it fail for longer', false, streak({ sinceMs: T0 })],
+    ['it answers wrongly', false, streak({ faultSinceMs: NOW_MS })],
+    ['it answered wrongly a moment ago', false, debt({ faultMs: 0 })],
+    ['its list is new', false, memory(2, { view: [1, 2, 3].map(addressOf) })],
+    ['its tolerance is over', false, node(2, { suspicion: { ...SUSPICION, ripeAtMs: NOW_MS } })],
+  ])('when %s: %s', (_, counts, change) => {
+    expect(quorumThatDropped(change(stalled), 'i-3')).toEqual(counts ? ['i-1', 'i-2'] : []);
   });
 });
 

@@ -183,6 +183,10 @@ describe('the old group after a failover', () => {
     expect([mayGo({}, responsive), mayGo({}, null)]).toEqual([true, true]);
   });
 
+  it('stays when the copy had a problem before the switch', () => {
+    expect(mayGo({}, responsive, { copyProblem: 'no session was copied' })).toBe(false);
+  });
+
   it.each<[string, Partial<ReplicationReport>]>([
     ['some sessions could not be read', { unreachable: 1 }],
     ['the copy was behind', { lagMs: 1_000 }],

@@ -1,6 +1,6 @@
 /** I15: a member whose process is gone is terminated only on a current report of its host, or after its startup grace. */
 import { describe, expect, it } from 'vitest';
-import { play, type Story } from './cluster.ts';
+import { play, STALLED, type Story } from './cluster.ts';
 
 const policy = { startupGraceMs: 60_000 };
 const NEWER = { status: 'failed', detail: 'refused: another process', exitCode: 14 } as const;
@@ -109,6 +109,16 @@ describe("Quorate's own kill", () => {
       '11 kill 3',
       '49 replace 3',
     ]);
+  });
+
+  it("does not explain an operator's stop that follows the host's refusal", () => {
+    const story = {
+      nodes: { 3: { 1: STALLED, 8: 'healthy', 15: 'down' } },
+      kill: () => NEWER,
+      host: (s: number) => (s >= 15 ? 'inactive' : 'running age=9999'),
+      untilS: 40,
+    } as const;
+    expect(harms(story)).toEqual(['6 kill 3']);
   });
 
   it('makes no block on the way to the replacement', () => {

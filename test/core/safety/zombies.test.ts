@@ -73,7 +73,7 @@ describe('a silent member that its peers drop after 10 s', () => {
 
   it('is not killed on one lucky answer of a peer that has been failing', () => {
     const lucky = (s: number, observer: string) =>
-      s < 5 || (s === 12 && observer === 'probe-a') ? 'healthy' : 'hung';
+      s < 7 || (s === 12 && observer === 'probe-a') ? 'healthy' : 'hung';
     expect(play({ nodes: { ...nodes, 2: lucky }, untilS: 13 }).kills).toEqual([]);
   });
 
@@ -139,6 +139,12 @@ it('a member that stalls while scale-in drains it is evicted as any other', () =
   expect(play({ nodes: { 3: { 10: STALLED } }, instance: drains(1), untilS: 20 }).kills).toEqual([
     '15 kill 3',
   ]);
+});
+
+it('a restarted member of two that has not joined yet is no loss of quorum', () => {
+  const nodes = { 2: { 1: 'down', 6: 'island', 9: 'healthy' } } as const;
+  const { steps } = play({ size: 2, nodes, host: () => 'starting', untilS: 12 });
+  expect(steps.flatMap(({ state }) => state.summary?.impacts ?? [])).toEqual([]);
 });
 
 describe('the rule for fleets of two', () => {
