@@ -44,7 +44,7 @@ import {
   islandSince,
   type ProbedNode,
 } from './node.ts';
-import { cutsAfter } from './peers.ts';
+import { cutsAfter, withoutLinksOf } from './peers.ts';
 import { answeredAfter, judgementFor, NO_ANSWERS, type Process, processIn } from './process.ts';
 import {
   applicationFailureAfter,
@@ -108,10 +108,8 @@ const diagnoseGroup = (
   const joined = Object.entries(state.nodes)
     .filter(([, { address, listedSinceMs }]) => listedSinceMs === null && listed.has(address))
     .map(([id]) => id);
-  const known = state.cuts.filter(({ via, to }) => !joined.includes(via) && !joined.includes(to));
-  const cuts = cutsAfter(known, rounds, nowMs).filter(
-    ({ via, to }) => !busy.includes(via) && !busy.includes(to),
-  );
+  const known = withoutLinksOf(joined, state.cuts, nowMs);
+  const cuts = withoutLinksOf(busy, cutsAfter(known, rounds, nowMs), nowMs);
   const isEachFilling = areMostRunningOutOfMemory(judged, nowMs);
   const context = { ...operations, ...members, policy, observation, cuts, isEachFilling };
   const { nodes, memory } = diagnoseNodes(judged, context, state, inventory);

@@ -72,6 +72,20 @@ export const cutsAfter = (
   return [...kept, ...seen];
 };
 
+/**
+ * Forgets the broken links of these members, except while TCP recovers from a network partition. The probers'
+ * connections recover too, so that members look stalled or new just then, and forgetting would end that allowance.
+ */
+export const withoutLinksOf = (
+  members: readonly InstanceId[],
+  cuts: readonly BrokenLink[],
+  nowMs: number,
+): readonly BrokenLink[] =>
+  cuts.filter(
+    ({ via, to, stalledUntilMs = 0 }) =>
+      stalledUntilMs > nowMs || !(members.includes(via) || members.includes(to)),
+  );
+
 /** A prober cannot reach the member either, which indicates a network partition rather than one broken link. */
 const isUnreachableByProber = (id: InstanceId, rounds: readonly Round[]): boolean =>
   rounds

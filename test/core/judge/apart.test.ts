@@ -5,6 +5,7 @@ import { questionsFor } from '../../../src/core/judge/questions.ts';
 import type { PeerCheck } from '../../../src/core/observation.ts';
 import { activeGroupState } from '../../../src/core/state.ts';
 import { lastLook, step } from '../../judged.ts';
+import { STALLED } from '../safety/cluster.ts';
 import * as w from '../world.ts';
 
 const { T0, POLICY } = w;
@@ -274,6 +275,20 @@ describe('a member whose zone was cut off', () => {
       expect(steps.at(-1)?.cluster.condition).toBe('Quorate');
     },
   );
+
+  it('keeps that time when all members look stalled as the network returns', () => {
+    const stuck = { ...w.works(1, 2, 3), canary: STALLED };
+    const steps = from(
+      [
+        [1, cut()],
+        [31, { ...w.HEALTHY_THREE, sights: { 1: stuck, 2: stuck, 3: stuck } }],
+        [32, stalled],
+        [61, w.ways()],
+      ],
+      70,
+    );
+    expect(kindsOf(steps)).toEqual([]);
+  });
 
   it('is evicted when they do not reach it then either', () => {
     const steps = from(
