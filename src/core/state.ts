@@ -8,6 +8,7 @@
 import * as v from 'valibot';
 import { Attempt, FailedLaunches } from './attempts.ts';
 import { Incident, NotificationState, Summary } from './history.ts';
+import { HostRecord } from './host-record.ts';
 import {
   Address,
   type DataOf,
@@ -237,50 +238,6 @@ const HealthCheckSuspension = v.looseObject({
 });
 export type HealthCheckSuspension = DataOf<typeof HealthCheckSuspension>;
 
-/** A host's report on the member's service, with the values of infra/documents/ask-host.sh. */
-const HostReport = v.looseObject({
-  askedAtMs: Ms,
-  service: v.string(),
-  /** When the running process started; `null`: no process runs, or the host did not say. */
-  startedAtMs: MsOrNull,
-  isStopping: OptionalTrue,
-});
-export type HostReport = DataOf<typeof HostReport>;
-
-/** One failure of a member, from its first failed probe until it is healthy again. */
-const Outage = v.looseObject({
-  sinceMs: Ms,
-  /** What the probes find at the member's port: `open`, `closed` or `unreachable`. */
-  port: v.string(),
-  /** The process that failed is gone or may be, and another one may be starting. */
-  mayRestart: v.boolean(),
-  /** The host was unreachable at some time during the outage. */
-  wasUnreachable: v.boolean(),
-  /** Quorate has asked the host to kill the member, so a stopped service is not an operator's doing. */
-  wasKilled: v.boolean(),
-  /** The last start, reboot, pause or gap in observation. An older report is outdated. */
-  changedAtMs: Ms,
-  /** When the startup grace began. */
-  graceFromMs: Ms,
-});
-export type Outage = DataOf<typeof Outage>;
-
-/** One host's pending query, its last report, and the outage of its member (judge/host-reports.ts). */
-const HostRecord = v.looseObject({
-  instanceId: InstanceId,
-  address: Address,
-  askedAtMs: v.number(),
-  /** The SSM command id, while the query is pending. */
-  commandId: v.nullable(v.string()),
-  /** The member's JVM has no memory left. */
-  isExhausted: v.boolean(),
-  report: v.exactOptional(HostReport),
-  outage: v.exactOptional(Outage),
-  /** The deadline of the last kill command. The member may recover before the host runs it. */
-  killDeadlineMs: v.exactOptional(Ms),
-});
-export type HostRecord = DataOf<typeof HostRecord>;
-
 /**
  * A member outside the cluster that is deregistered until it recovers or is evicted (evict/restarts.ts). `untilMs`,
  * `askedAtMs`, `service` and `isStartedAgain` mirror the host's record for status and earlier versions only.
@@ -499,8 +456,10 @@ export const StoredFleetState = v.looseObject({
   retained: v.exactOptional(Retained),
   /** For a fleet that selects its group by tag: the monitored group, and why that may be the wrong one (following.ts). */
   following: v.exactOptional(v.looseObject({ group: v.string(), doubt: v.nullable(v.string()) })),
-  /** No automatic failover starts before this time, because the last one failed or an operator aborted it. */
+  /** No automatic failover starts before this time, because the last one was rolled back. */
   failoverAfterMs: v.optional(Ms, 0),
+  /** How many automatic failovers in a row were rolled back because the cluster recovered, and when the last one was. */
+  falseStarts: v.exactOptional(v.looseObject({ count: Integer, atMs: Ms })),
   /** Until this time the fleet is rebuilt in place, because the last failover to the standby failed. */
   standbyAfterMs: v.optional(Ms, 0),
   /** The status of session snapshots; `null`: unknown. */

@@ -172,6 +172,11 @@ it.each<[string, Partial<Fleet>, readonly Trouble[]]>([
     [{ ...STRAIN, at: at(216), on: 'all', delayMs: 3_000 }],
   ],
   [
+    'failovers that a flapping member cancels back off',
+    { nodes: 1, bootMs: 30_000, heartbeatMs: 10_000, seed: 1_855_646_448, failover: 'standby' },
+    [{ at: at(130), what: 'node', node: 0, fault: { kind: 'zombie', goodIn10: 4 } }],
+  ],
+  [
     'a split is reported at the second of two rare ticks',
     { nodes: 3, bootMs: 150_000, heartbeatMs: 10_000, ticksRarely: true },
     [

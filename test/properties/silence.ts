@@ -128,12 +128,15 @@ export class Silence {
     const healthy = members.filter(
       (node) => mayLookHealthy(node) || badForMs(node) < toleranceOf(node, truth.policy),
     );
-    const failing = staying.filter(
-      (node) => isAnswering(node) && applicationMs(node) > POLICY.probeDeadlineMs,
-    );
+    // A network partition separates the only member of a fleet from no peer.
+    const isSoleMemberCut =
+      desired === 1 && truth.nodes.some((node) => node.process === 'cut' && isWorking(node));
+    const failing = staying
+      .filter((node) => truth.leftOutUntilMs(node) <= nowMs)
+      .filter((node) => isAnswering(node) && applicationMs(node) > POLICY.probeDeadlineMs);
     const isBlind = new Set(truth.lasting('blind').map(({ observer }) => observer)).size > 1;
     const impacts: readonly (readonly [boolean, string])[] = [
-      [healthy.length < (desired < 3 ? 1 : quorumOf(desired)), QUORUM],
+      [!isSoleMemberCut && healthy.length < (desired < 3 ? 1 : quorumOf(desired)), QUORUM],
       [failing.length > 1, 'requests fail on several members'],
       [isBlind || truth.lasting('inventoryError').length > 0, 'Quorate cannot see'],
       [!data.isInSync && truth.reportsBackups, BACKUPS],

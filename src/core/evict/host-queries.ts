@@ -8,6 +8,7 @@
  * judge/host-reports.ts records the answers.
  */
 import type { HostQuery, Planned, Situation } from '../acts.ts';
+import type { HostRecord } from '../host-record.ts';
 import { HOST_ANSWER_MS, reportCountsFromMs } from '../judge/host-reports.ts';
 import { EMPTY_MEMORY_HISTORY, isMetered } from '../judge/memory.ts';
 import {
@@ -25,7 +26,6 @@ import {
   activeGroupState,
   type Diagnosis,
   evictionsOf,
-  type HostRecord,
   hostOf,
   type State,
   withNode,

@@ -249,7 +249,7 @@ const blocksDuringBackoff = (
 ): readonly SafetyBlock[] =>
   nowMs >= failoverAfterMs
     ? []
-    : [blockedBy('I9', 'the last failover failed', null, failoverAfterMs)];
+    : [blockedBy('I9', 'the last failover was rolled back', null, failoverAfterMs)];
 
 export interface RecoveryPath {
   readonly path: 'repair' | 'move' | 'rebuild';

@@ -134,7 +134,29 @@ export const planUndo = (tick: Tick, failover: Failover): Planned => {
       atMs: nowMs,
     }),
   };
-  return idlePlan(tick, ended);
+  const isFalseStart = failover.begunBy === 'loss' && undone?.isStandbyFit === true && !isUnwanted;
+  return idlePlan(tick, isFalseStart ? withFalseStart(tick, ended) : ended);
+};
+
+/** The wait after the second false start in a row. It doubles with each further one. */
+const FALSE_START_DELAY_MS = 30_000;
+
+/**
+ * A cluster that fails and recovers in turns would launch and terminate the standby's instances without end. The first
+ * false start delays nothing, because a real outage may follow a scare.
+ */
+const withFalseStart = (
+  { policy: { failoverBackoffMs }, observation: { nowMs } }: Tick,
+  state: State,
+): State => {
+  const { falseStarts: last, failoverAfterMs } = state;
+  const count = last !== undefined && nowMs - last.atMs < 2 * failoverBackoffMs ? last.count : 0;
+  const delayMs = Math.min(FALSE_START_DELAY_MS * 2 ** (count - 1), failoverBackoffMs);
+  return {
+    ...state,
+    falseStarts: { count: count + 1, atMs: nowMs },
+    failoverAfterMs: count === 0 ? failoverAfterMs : Math.max(failoverAfterMs, nowMs + delayMs),
+  };
 };
 
 /** A phase gets at least one tick to act and one to see the result, even in a fleet that is probed once a minute. */

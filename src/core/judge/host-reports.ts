@@ -3,6 +3,7 @@
  * is older than the last start, reboot or pause says nothing about now. evict/host-queries.ts asks; safety/restart-grace.ts decides by it.
  */
 import type { Situation } from '../acts.ts';
+import type { HostRecord, HostReport, Outage } from '../host-record.ts';
 import { type CommandResult, isSame, targetOf } from '../observation.ts';
 import { isPaused } from '../safety/operator-intent.ts';
 import {
@@ -10,10 +11,7 @@ import {
   commandInFlight,
   type Diagnosis,
   evictionsOf,
-  type HostRecord,
-  type HostReport,
   hostOf,
-  type Outage,
 } from '../state.ts';
 import { operatorClusterState } from './cluster.ts';
 import { graceOf } from './grace.ts';

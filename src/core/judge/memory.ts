@@ -8,6 +8,7 @@
  * that a burst of class loading does not trigger one.
  */
 
+import type { HostRecord } from '../host-record.ts';
 import {
   type CommandResult,
   type InstanceId,
@@ -16,7 +17,7 @@ import {
   type Round,
 } from '../observation.ts';
 import type { MemberState, MemorySample, MemoryTrend } from '../side.ts';
-import type { HostRecord, Shortage } from '../state.ts';
+import type { Shortage } from '../state.ts';
 
 /** The level at which a pool counts as full, in basis points (1/10,000) of its limit. */
 const FULL_LEVEL = {

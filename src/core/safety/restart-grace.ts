@@ -4,16 +4,10 @@
  * startup grace.
  */
 import { blockedBy, overrideFor, type SafetyBlock, type Situation } from '../acts.ts';
+import type { Outage } from '../host-record.ts';
 import { isNewProcess, reportCountsFromMs, restartGraceOf } from '../judge/host-reports.ts';
 import { instanceIn, isLeaving, isSame } from '../observation.ts';
-import {
-  activeGroupState,
-  type Diagnosis,
-  evictionStepOf,
-  evictionsOf,
-  hostOf,
-  type Outage,
-} from '../state.ts';
+import { activeGroupState, type Diagnosis, evictionStepOf, evictionsOf, hostOf } from '../state.ts';
 
 export const blocksDuringRestart = (
   situation: Situation,

@@ -2,6 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Situation } from '../../../src/core/acts.ts';
 import { isAllGone } from '../../../src/core/failover/verify.ts';
+import type { HostRecord, Outage } from '../../../src/core/host-record.ts';
 import type { CommandStatus } from '../../../src/core/observation.ts';
 import { quorumThatDropped } from '../../../src/core/safety/dropped-member.ts';
 import { blocksDestruction } from '../../../src/core/safety/gate.ts';
@@ -15,8 +16,6 @@ import {
   type Diagnosis,
   type Eviction,
   type EvictionStep,
-  type HostRecord,
-  type Outage,
   type State,
   withNode,
 } from '../../../src/core/state.ts';
