@@ -228,7 +228,8 @@ export class Nodes {
   }
 
   #rejoin(node: Node, nowMs: number): void {
-    if (this.#cut !== null) return;
+    // A member without peers has nobody to wait for.
+    if (this.#cut !== null && this.#joined(nowMs).some((other) => other !== node)) return;
     node.processMs = nowMs;
     turn(node, 'up', nowMs);
     this.#join(node, nowMs);
