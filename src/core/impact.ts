@@ -59,7 +59,7 @@ const DELAYS = {
   member: { notifyMs: 10_000, pageMs: MITIGATE_MS },
   /** The network between members is cut. */
   network: { notifyMs: 10_000, pageMs: MITIGATE_MS },
-  /** Requests fail on several members. */
+  /** Requests fail on several members, or on the only one that serves. */
   requests: { notifyMs: CONFIRM_MS, pageMs: CONFIRM_MS + MITIGATE_MS },
   /** Members report that backups are not in sync. Re-replication normally takes seconds. */
   backups: pageAfter(270_000),
@@ -316,9 +316,10 @@ const failingRequests = (
       memory[id]?.unservedSinceMs !== undefined && (continues || memory[id].listedSinceMs !== null),
   );
   const failing = failingApplications(rounds).filter((id) => serving.includes(id));
-  if (tolerated.length === 1 || failing.length < 2) return [];
+  if (tolerated.length === 1 || failing.length === 0) return [];
   const found = { kind: 'requests', instanceIds: failing } as const;
   if (failing.length === serving.length) return [{ ...found, ...pageAfter(CONFIRM_MS) }];
+  if (failing.length === 1) return [];
   // A load balancer that routes around the failing members has mitigated the impact.
   return [isFailureUserVisible(failing, inventory) ? found : { ...found, pageMs: null }];
 };

@@ -8,7 +8,7 @@ export const IMPACT_WORDS: Readonly<Record<ImpactKind, string>> = {
   unrouted: 'no listener forwards to the active group',
   member: 'an unhealthy member is affecting requests',
   network: 'the network between members is cut',
-  requests: 'requests are failing on several members',
+  requests: 'requests are failing',
   backups: 'backups are not in sync',
   launch: 'new instances fail to start',
   slow: 'members are responding slowly',

@@ -17,6 +17,8 @@ const TICK_MS = 3_000;
 /** How long a last look is good for, and the tick that uses it. */
 const FORWARD_MS = POLICY.killDeadlineMs + POLICY.lateAfterMs + 1_500;
 
+const PHASES_WITH_KILLS = ['launch', 'form', 'copy', 'isolate'];
+
 /** @returns what is wrong with an act at the moment it is performed; `null` when nothing is */
 export const judge = (truth: Truth, act: Act, record: State | null): string | null => {
   // test/failover judges the steps of a failover, and guarantee.ts what they destroy.
@@ -43,7 +45,10 @@ export const judge = (truth: Truth, act: Act, record: State | null): string | nu
   // A graceful replacement is meant for a member that serves, and guarantee.ts judges its data.
   if (!eviction && !record.failover) return null;
   // A failover has no final check, so it acts on the last round.
-  if (!eviction) return servesFor(truth, target) > UNSEEN_MS ? 'is healthy' : null;
+  // The record of an interrupted eviction may still be there.
+  const isOfFailover = PHASES_WITH_KILLS.includes(record.failover?.phase ?? '');
+  if (!eviction || (isOfFailover && eviction.confirmedAtMs === null))
+    return servesFor(truth, target) > UNSEEN_MS ? 'is healthy' : null;
   if (eviction.confirmedAtMs === null) {
     const wrong = impatience(truth, target) ?? minority(truth, target, record);
     return wrong ?? crossing(truth, target, record);

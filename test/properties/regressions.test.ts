@@ -177,6 +177,14 @@ it.each<[string, Partial<Fleet>, readonly Trouble[]]>([
     [{ at: at(130), what: 'node', node: 0, fault: { kind: 'zombie', goodIn10: 4 } }],
   ],
   [
+    'failing requests on the only member that has served are reported',
+    { nodes: 2, bootMs: 150_000, heartbeatMs: 10_000, failover: 'tell' },
+    [
+      { at: at(83), what: 'detach', node: 5 },
+      { ...STRAIN, at: at(234), on: 'all', node: 0, delayMs: 1_200, staggerMs: 2_000 },
+    ],
+  ],
+  [
     'a split is reported at the second of two rare ticks',
     { nodes: 3, bootMs: 150_000, heartbeatMs: 10_000, ticksRarely: true },
     [
