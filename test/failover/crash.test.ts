@@ -6,7 +6,7 @@
 import { describe, expect, it } from 'vitest';
 import type { OperatorCommand } from '../../src/core/observation.ts';
 import { T0 } from '../core/world.ts';
-import { drive, type Script } from './drive.ts';
+import { drive, type Played, type Script } from './drive.ts';
 import { asks, onceIn } from './play.ts';
 import { ended } from './told.ts';
 
@@ -44,6 +44,11 @@ const movedBack: Script['happens'] = (world, store) => {
 
 const STORIES: readonly (readonly [string, Partial<Script>, 'blue' | 'green'])[] = [
   ['two of three hang', { happens: harmed(2, 'hung') }, 'green'],
+  [
+    'two of three hang, and are killed only after the first copy',
+    { happens: harmed(2, 'hung'), policy: { prefer: 'data' } },
+    'green',
+  ],
   ['all die', { happens: harmed(3, 'dead') }, 'green'],
   [
     'all die, and there is a vault',
@@ -72,19 +77,24 @@ const STORIES: readonly (readonly [string, Partial<Script>, 'blue' | 'green'])[]
 const play = async (story: Partial<Script>) =>
   await drive({ untilMs: T0 + 15 * MINUTE_MS, isBrief: true, happens: () => undefined, ...story });
 
-describe.each(STORIES)('a controller that dies at every step: %s', (_name, story, active) => {
-  const whole = { active, serving: 3, left: [] };
+/** A hung member that is left running keeps its peers from promoting their backups, so that those sessions are not copied. */
+const outcomeOf = (played: Played) => {
+  const kills = played.world.acts.flatMap(({ act }) => (act.kind === 'kill' ? [act.target] : []));
+  return { ...ended(played), killed: new Set(kills.map(({ instanceId }) => instanceId)).size };
+};
 
+describe.each(STORIES)('a controller that dies at every step: %s', (_name, story, active) => {
   it('before the first call, and after each one that changes something', async () => {
     const played = await play(story);
-    expect(ended(played)).toEqual(whole);
+    const whole = outcomeOf(played);
+    expect(whole).toMatchObject({ active, serving: 3, left: [] });
     const after = played.moments.flatMap((moment, n) =>
       moment === played.moments[n - 1] ? [] : [{ call: n + 1, when: 'after' as const }],
     );
     expect(after.length).toBeGreaterThan(5);
     const wrong: unknown[] = [];
     for (const diesAt of [{ call: 1, when: 'before' as const }, ...after]) {
-      const end = ended(await play({ ...story, diesAt }));
+      const end = outcomeOf(await play({ ...story, diesAt }));
       if (JSON.stringify(end) !== JSON.stringify(whole)) wrong.push({ ...diesAt, ...end });
     }
     expect(wrong).toEqual([]);

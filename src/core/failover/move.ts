@@ -308,7 +308,6 @@ const continueReplication = (
 };
 
 const isolate = (tick: Tick, failover: Failover): Planned => {
-  const { policy } = tick;
   if (failover.isPlanned) return nextPhase(tick, failover, 'level');
   const isolated = killUnhealthy(tick, failover);
   if (isolated.acts.length > 0) {
@@ -319,9 +318,30 @@ const isolate = (tick: Tick, failover: Failover): Planned => {
       'killing the unhealthy members',
     );
   }
-  return membersToKill(tick).length === 0 || isLate(tick, failover, 2 * policy.killDeadlineMs)
-    ? nextPhase(tick, failover, 'level')
-    : planFailoverActions(...continueReplication(tick, failover), 'copying the sessions');
+  return isWaitingForKills(tick, failover)
+    ? planFailoverActions(...continueReplication(tick, failover), 'copying the sessions')
+    : nextPhase(tick, failover, 'level');
+};
+
+/** The wait for a member that fails and answers in turns ends after this many tolerances. */
+const TOLERANCES_MAX = 3;
+
+/**
+ * A gap between ticks restarts a zombie's tolerance, and the gate spares it meanwhile. The backups of its sessions
+ * cannot be read while it is a member, so the deadline counts from the end of that tolerance.
+ */
+const isWaitingForKills = (tick: Tick, failover: Failover): boolean => {
+  const { policy, nodes, cluster, observation } = tick;
+  const toleratedUntilMs = nodes
+    .filter(({ condition }) => condition === 'Zombie' && cluster.core.length > 0)
+    .flatMap(({ suspicion }) => suspicion?.ripeAtMs ?? []);
+  const untilMs = Math.max(failover.phaseSinceMs, ...toleratedUntilMs);
+  if (membersToKill(tick).length === 0 && untilMs <= observation.nowMs) return false;
+  const extraMs = Math.min(
+    untilMs - failover.phaseSinceMs,
+    TOLERANCES_MAX * policy.silenceToleranceMs,
+  );
+  return !isLate(tick, failover, extraMs + 2 * policy.killDeadlineMs);
 };
 
 /**
