@@ -42,7 +42,7 @@ export const alertsOf = (state: State, told: NotificationState, nowMs: number): 
   const doubtSinceMs = impactOf(summary, 'quorum')?.sinceMs ?? Infinity;
   const others = rest.flatMap((impact) => {
     const concern = concernOf(impact, told, nowMs);
-    const waits = impact.kind === 'member' && impact.sinceMs >= doubtSinceMs;
+    const waits = impact.kind === 'member' && impact.sinceMs > doubtSinceMs;
     return concern === null || (waits && !concern.needsPerson) ? [] : [concern];
   });
   return {

@@ -185,6 +185,14 @@ it.each<[string, Partial<Fleet>, readonly Trouble[]]>([
     ],
   ],
   [
+    'one of two that stalls behind a network cut is reported without waiting for the page',
+    { nodes: 2, heartbeatMs: 300_000 },
+    [
+      { ...STRAIN, at: at(235), on: 'partition', node: 0, delayMs: NEVER, isPartial: true },
+      { at: at(240), what: 'cut', zone: 'b', lastsMs: 73_000 },
+    ],
+  ],
+  [
     'a split is reported at the second of two rare ticks',
     { nodes: 3, bootMs: 150_000, heartbeatMs: 10_000, ticksRarely: true },
     [

@@ -107,6 +107,8 @@ export class Silence {
       Math.max(
         truth.leftOutUntilMs(node),
         this.#runsSinceMs ?? nowMs,
+        // The tolerance for a network partition does not count the stall that came before it.
+        node.process === 'cut' ? (truth.lasting('cut')[0]?.at ?? -Infinity) : -Infinity,
         this.#slowAtMs.get(node) ?? -Infinity,
       );
     const hurting = staying.filter(
