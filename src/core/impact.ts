@@ -294,7 +294,7 @@ const networkCut = ({ nodes, state }: Situation, known: readonly Impact[]): read
 
 /** Counts only applications that have served before: one that warms up, or a wrong path in the fleets file, is no outage. */
 const failingRequests = (
-  { nodes, state, cluster, observation: { rounds, nowMs } }: Situation,
+  { policy, nodes, state, cluster, observation: { rounds, nowMs } }: Situation,
   inventory: Inventory,
   known: readonly Impact[],
 ): readonly Found[] => {
@@ -304,8 +304,10 @@ const failingRequests = (
   const tolerated = nodes.filter((node) => {
     const { listedSinceMs = null, late } = memory[node.instanceId] ?? {};
     const suspicion = toleratedSuspicion(node, nowMs);
-    // A slow member looks stalled until each late reply arrives, so its tolerance never ends.
-    const isOnlySlow = late !== undefined && suspicion?.evidence === 'stuck';
+    // A slow member looks stalled until each late reply arrives, so its tolerance never ends. With rare ticks, waiting
+    // for such a reply would delay the alert by a whole tick.
+    const mayBeSlow = late !== undefined || policy.suspectTickEveryMs > CONFIRM_MS;
+    const isOnlySlow = mayBeSlow && suspicion?.evidence === 'stuck';
     const isRecent = suspicion !== null && nowMs - suspicion.sinceMs < CONFIRM_MS;
     return isRecent && listedSinceMs !== null && !isOnlySlow;
   });
