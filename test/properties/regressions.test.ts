@@ -193,6 +193,23 @@ it.each<[string, Partial<Fleet>, readonly Trouble[]]>([
     ],
   ],
   [
+    'the stale list of a peer that wakes does not end the grace of rebooting members',
+    { nodes: 7, bootMs: 30_000, heartbeatMs: 20_000, resyncMs: 45_000 },
+    [
+      { at: at(146), what: 'blind', observer: 'probe-b', lastsMs: 26_000 },
+      { at: at(153), what: 'service', nodes: [3, 2], how: 'reboot', downMs: 40_000, bootMs: 8_000 },
+      { at: at(155), what: 'node', node: 6, fault: { kind: 'pause', lastsMs: 12_000 } },
+    ],
+  ],
+  [
+    'a slow member that looks stalled at a rare tick does not hide failing requests',
+    { nodes: 7, ticksRarely: true },
+    [
+      { ...STRAIN, at: at(65), on: 'member', node: 3, delayMs: 1_200 },
+      { ...STRAIN, at: at(158), on: 'member', node: 7, delayMs: 1_200 },
+    ],
+  ],
+  [
     'a split is reported at the second of two rare ticks',
     { nodes: 3, bootMs: 150_000, heartbeatMs: 10_000, ticksRarely: true },
     [

@@ -64,7 +64,7 @@ export const cutsAfter = (
       const back = before.find((cut) => cut.via === to && cut.to === via);
       // TCP doubles its retransmission delay, so a connection can stay stalled for as long again as the outage lasted.
       const stalledUntilMs = isUnreachableByProber(to, rounds)
-        ? nowMs + (nowMs - sinceMs)
+        ? Math.max(nowMs + (nowMs - sinceMs), known?.stalledUntilMs ?? 0)
         : (known?.stalledUntilMs ?? back?.stalledUntilMs);
       const stalled = stalledUntilMs === undefined ? {} : { stalledUntilMs };
       return { via, to, sinceMs, seenAtMs: nowMs, ...stalled };
@@ -73,18 +73,18 @@ export const cutsAfter = (
 };
 
 /**
- * Forgets the broken links of these members, except while TCP recovers from a network partition. The probers'
- * connections recover too, so that members look stalled or new just then, and forgetting would end that allowance.
+ * Forgets that the links of these members were broken, but keeps the allowance for TCP's recovery from a network
+ * partition. The probers' connections recover too, so that members look stalled or new just then.
  */
 export const withoutLinksOf = (
   members: readonly InstanceId[],
   cuts: readonly BrokenLink[],
   nowMs: number,
 ): readonly BrokenLink[] =>
-  cuts.filter(
-    ({ via, to, stalledUntilMs = 0 }) =>
-      stalledUntilMs > nowMs || !(members.includes(via) || members.includes(to)),
-  );
+  cuts.flatMap((cut) => {
+    if (!members.includes(cut.via) && !members.includes(cut.to)) return [cut];
+    return (cut.stalledUntilMs ?? 0) > nowMs ? [{ ...cut, sinceMs: nowMs }] : [];
+  });
 
 /** A prober cannot reach the member either, which indicates a network partition rather than one broken link. */
 const isUnreachableByProber = (id: InstanceId, rounds: readonly Round[]): boolean =>

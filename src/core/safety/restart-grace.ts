@@ -18,8 +18,8 @@ export const blocksDuringRestart = (
   if (outage?.mayRestart !== true || isExhausted === true || !canComeBack(situation, node))
     return [];
   // The cluster waits for a member that it still lists, unless the host has already started another process.
-  const isListed = activeGroupState(situation.state).nodes[instanceId]?.listedSinceMs != null;
-  if (isListed && !(outage.port === 'closed' && isNewProcess(outage, report))) return [];
+  const isRestarted = outage.port === 'closed' && isNewProcess(outage, report);
+  if (isStillListed(situation, node, outage) && !isRestarted) return [];
   if (isRemovedByQuorate(situation, node, outage)) return [];
   const override = overrideFor(instanceId);
   const isStoppedByOperator = report?.service === 'inactive' && !outage.wasKilled;
@@ -38,6 +38,17 @@ export const blocksDuringRestart = (
         ),
       ]
     : [];
+};
+
+/** A peer that returns from a pause or a network partition briefly lists members that the cluster has dropped. */
+const isStillListed = (
+  { policy, state, observation }: Situation,
+  { instanceId }: Diagnosis,
+  outage: Outage,
+): boolean => {
+  const sinceMs = activeGroupState(state).nodes[instanceId]?.listedSinceMs ?? null;
+  if (sinceMs === null) return false;
+  return sinceMs <= outage.sinceMs || observation.nowMs - sinceMs >= policy.faultToleranceMs;
 };
 
 const STOPPED = 'its service was stopped on its host: start it, or replace the instance';
