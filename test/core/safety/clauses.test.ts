@@ -216,6 +216,18 @@ describe('the remedy check', () => {
 describe('a member without a process has its grace', () => {
   const down = situationOf({ 3: { 1: 'down' } });
   const listed = memory(3, { listedSinceMs: T0 });
+  const listedAgain = (agoMs: number): Change => memory(3, { listedSinceMs: NOW_MS - agoMs });
+  const failedAt = (sinceMs: number): Change => host({}, { sinceMs });
+
+  it.each<[string, boolean, Change]>([
+    ['a peer has just listed it again', true, listedAgain(1_000)],
+    ['a peer has listed it again for a tolerance', false, listedAgain(5_000)],
+    ['it joined just before it failed', false, all(listedAgain(2_000), failedAt(NOW_MS - 1_000))],
+  ])('when %s: %s', (_, hasGrace, change) => {
+    const situation = all(host({ report: undefined }), change)(down);
+    expect(blocksDuringRestart(situation, third(situation)).length > 0).toBe(hasGrace);
+  });
+
   const NEW = { report: { askedAtMs: NOW_MS, service: 'starting', startedAtMs: null } };
   const killed = (
     outcome: EvictionStep['outcome'],
@@ -327,6 +339,8 @@ describe('a peer that has stalled since the drop counts towards the quorum that 
   const { streaks } = activeGroupState(stalled.state).nodes['i-2']!;
   const streak = (change: Partial<Streak>): Change =>
     memory(2, { streaks: { ...streaks, 'probe-a': { ...streaks['probe-a']!, ...change } } });
+  const listing = (...ns: number[]): Change =>
+    memory(2, { view: ns.map(addressOf), lastView: ns.map(addressOf) });
   const debt = (change: Partial<FailureDebt>): Change => {
     const recent = { failedMs: 500, faultMs: null, sinceMs: NOW_MS, owedMs: 500, atMs: NOW_MS };
     return memory(2, { owed: { 'probe-a': { ...recent, ...change } } });
@@ -340,9 +354,27 @@ describe('a peer that has stalled since the drop counts towards the quorum that 
     ['it answers wrongly', false, streak({ faultSinceMs: NOW_MS })],
     ['it answered wrongly a moment ago', false, debt({ faultMs: 0 })],
     ['its list is new', false, memory(2, { view: [1, 2, 3].map(addressOf) })],
+    ['it still lists the victim', false, listing(1, 2, 3)],
+    ['it does not list its peer', false, listing(2)],
+    ['the victim responds', false, node(3, { isResponsive: true })],
     ['its tolerance is over', false, node(2, { suspicion: { ...SUSPICION, ripeAtMs: NOW_MS } })],
   ])('when %s: %s', (_, counts, change) => {
     expect(quorumThatDropped(change(stalled), 'i-3')).toEqual(counts ? ['i-1', 'i-2'] : []);
+  });
+
+  it('as does one that has long failed for only one prober', () => {
+    const muted = (_: number, observer: string) => (observer === 'probe-b' ? 'hung' : 'healthy');
+    const situation = situationOf({
+      2: (s, observer) => (s < 0 ? 'healthy' : muted(s, observer)),
+      3: { 1: 'hung', 10: 'dropped' },
+    });
+    expect(quorumThatDropped(situation, 'i-3')).toEqual(['i-1', 'i-2']);
+  });
+
+  it('but a fleet of two has no such quorum, even with a member that is no longer in it', () => {
+    const { seats } = activeGroupState(stalled.state);
+    const two = { ...stalled, state: withHere(stalled.state, { seats: seats.slice(0, 2) }) };
+    expect(quorumThatDropped(two, 'i-3')).toEqual([]);
   });
 });
 
