@@ -27,6 +27,7 @@ import type { GroupState } from './side.ts';
 import {
   activeGroupState,
   type Diagnosis,
+  isSlotFilledFrom,
   quorumOf,
   type State,
   toleratedSuspicion,
@@ -224,8 +225,17 @@ const lostQuorum = (situation: Situation): readonly Found[] => {
     cluster.condition === 'QuorumLost' &&
     nodes.some(({ isResponsive, suspicion }) => isResponsive === true && suspicion !== null);
   const required = expected < 3 && !isRunningApart ? Math.min(expected, 1) : quorumOf(expected);
+  // A new member alone does not stand in for expected members that have all failed.
+  const isOnlyNew =
+    cluster.condition === 'QuorumLost' &&
+    expected > 0 &&
+    !activeGroupState(state).seats.some(isSlotFilledFrom(cluster.core)) &&
+    nodes.some(({ condition }) => condition === 'Dead');
   const isLost =
-    cluster.core.length < required || cluster.condition === 'Split' || listsAreSplit(situation);
+    cluster.core.length < required ||
+    cluster.condition === 'Split' ||
+    isOnlyNew ||
+    listsAreSplit(situation);
   return isLost ? [{ kind: 'quorum', instanceIds: [] }] : [];
 };
 
@@ -299,6 +309,7 @@ const failingRequests = (
   known: readonly Impact[],
 ): readonly Found[] => {
   const memory = activeGroupState(state).nodes;
+  const failingSinceMs = known.find(({ kind }) => kind === 'requests')?.sinceMs ?? Infinity;
   // One hung member fails requests on all of them. It becomes an impact of its own when its tolerance ends, unless that
   // takes too long. Several failing members have a shared cause, which is reported without waiting for their tolerances.
   const tolerated = nodes.filter((node) => {
@@ -309,7 +320,9 @@ const failingRequests = (
     const mayBeSlow = late !== undefined || policy.suspectTickEveryMs > CONFIRM_MS;
     const isOnlySlow = mayBeSlow && suspicion?.evidence === 'stuck';
     const isRecent = suspicion !== null && nowMs - suspicion.sinceMs < CONFIRM_MS;
-    return isRecent && listedSinceMs !== null && !isOnlySlow;
+    // A member that fails long after the requests did is not their cause.
+    const isCause = isRecent && suspicion.sinceMs - failingSinceMs < policy.faultToleranceMs;
+    return isCause && listedSinceMs !== null && !isOnlySlow;
   });
   // Without a healthy member nobody is listed, and that does not end the impact.
   const continues = cluster.core.length === 0 && known.some(({ kind }) => kind === 'requests');

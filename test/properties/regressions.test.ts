@@ -210,6 +210,22 @@ it.each<[string, Partial<Fleet>, readonly Trouble[]]>([
     ],
   ],
   [
+    'a pause does not hide requests that were failing before it',
+    { nodes: 6 },
+    [
+      { ...STRAIN, at: at(107), on: 'all', delayMs: 3_000 },
+      { at: at(130), what: 'node', node: 1, fault: { kind: 'pause', lastsMs: 11_785 } },
+    ],
+  ],
+  [
+    'a member that is seen for the first time does not end a loss of quorum',
+    { nodes: 3, bootMs: 5_000, heartbeatMs: 10_000, startAtMs: T0 + 90_000 },
+    [
+      { at: at(73), what: 'leftOut', node: 2, lastsMs: 60_000 },
+      { at: at(119), what: 'service', nodes: [0, 1], how: 'stop', downMs: 90_000, bootMs: 30_000 },
+    ],
+  ],
+  [
     'a split is reported at the second of two rare ticks',
     { nodes: 3, bootMs: 150_000, heartbeatMs: 10_000, ticksRarely: true },
     [
