@@ -202,8 +202,8 @@ const mostlyStopped: Scenario = {
   expect: (played) => named(played, 'Zombie: does not answer, but is still a cluster member'),
 };
 
-/** Hazelcast sends heart-beats every 5 s; this lets it miss two. */
-const ISLAND_HEARTBEAT_S = 10;
+/** The members must split before Quorate evicts the one that no peer reaches, which it does after 10 s. */
+const ISLAND_HEARTBEAT_S = 7;
 const SPLIT_DEADLINE_MS = 60_000;
 const LOOK_EVERY_MS = 200;
 
@@ -219,6 +219,7 @@ const island: Scenario = {
   removesItself: true,
   strikes: 'member',
   heartbeatS: ISLAND_HEARTBEAT_S,
+  javaOptions: '-Dhazelcast.heartbeat.interval.seconds=1',
   logsOut: true,
   bringsBack: true,
   misleads: true,
