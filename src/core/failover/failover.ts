@@ -140,6 +140,8 @@ export const planUndo = (tick: Tick, failover: Failover): Planned => {
 
 /** The wait after the second false start in a row. It doubles with each further one. */
 const FALSE_START_DELAY_MS = 30_000;
+/** The next outage may be real, and waits this long at most. */
+const FALSE_START_DELAY_MAX_MS = 120_000;
 
 /**
  * A cluster that fails and recovers in turns would launch and terminate the standby's instances without end. The first
@@ -151,7 +153,7 @@ const withFalseStart = (
 ): State => {
   const { falseStarts: last, failoverAfterMs } = state;
   const count = last !== undefined && nowMs - last.atMs < 2 * failoverBackoffMs ? last.count : 0;
-  const delayMs = Math.min(FALSE_START_DELAY_MS * 2 ** (count - 1), failoverBackoffMs);
+  const delayMs = Math.min(FALSE_START_DELAY_MS * 2 ** (count - 1), FALSE_START_DELAY_MAX_MS);
   return {
     ...state,
     falseStarts: { count: count + 1, atMs: nowMs },

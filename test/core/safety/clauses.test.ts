@@ -224,7 +224,7 @@ describe('a member without a process has its grace', () => {
     ['a peer has listed it again for a tolerance', false, listedAgain(5_000)],
     ['it joined just before it failed', false, all(listedAgain(2_000), failedAt(NOW_MS - 1_000))],
   ])('when %s: %s', (_, hasGrace, change) => {
-    const situation = all(host({ report: undefined }), change)(down);
+    const situation = change(down);
     expect(blocksDuringRestart(situation, third(situation)).length > 0).toBe(hasGrace);
   });
 
