@@ -72,6 +72,11 @@ const DELAYS = {
 
 export type ImpactKind = keyof typeof DELAYS;
 
+/** One outage may appear as each of these in turn. */
+const OUTAGE_FORMS: readonly string[] = ['blind', 'quorum', 'requests'] satisfies ImpactKind[];
+/** These take the place of an outage once its cause is known. */
+const OUTAGE_CAUSES: readonly string[] = ['member', 'network'] satisfies ImpactKind[];
+
 interface Found extends Partial<Delays>, Pick<Impact, 'routedTo'> {
   readonly kind: ImpactKind;
   readonly instanceIds: readonly InstanceId[];
@@ -127,58 +132,60 @@ const impactsOf = (
   lapsed: readonly Impact[],
 ): readonly Impact[] => {
   const { inventory, nowMs } = situation.observation;
-  const dated = ({ kind, notifyMs, pageMs, ...found }: Found): Impact => {
-    const same = [...known, ...lapsed].find(isSameImpact({ ...found, kind }));
-    const sinceMs = (same ?? predecessorOf(kind, known, nowMs))?.sinceMs ?? nowMs;
-    const toPageMs = pageMs === undefined ? DELAYS[kind].pageMs : pageMs;
+  // An impact that cannot be seen has not ended.
+  const isUnseen = !inventory.ok || isBlind(situation, inventory.value);
+  const found: readonly Found[] = isUnseen
+    ? [{ kind: 'blind', instanceIds: [] }]
+    : visibleImpacts(situation, inventory.value, known);
+  const unreported = known.find(
+    ({ kind, seenAtMs = 0, notifyAtMs }) =>
+      OUTAGE_FORMS.includes(kind) &&
+      seenAtMs < notifyAtMs &&
+      !found.some((each) => each.kind === kind),
+  );
+  const dated = ({ kind, ...rest }: Found): Impact => {
+    const { notifyMs, pageMs, ...details } = { ...DELAYS[kind], ...rest };
+    const same = [...known, ...lapsed].find(isSameImpact({ ...details, kind }));
+    // An outage that changes its form is reported when its previous form was due. Slow members, for example, look
+    // stalled in some ticks and fail requests in the others.
+    const inheritedMs =
+      unreported !== undefined && (OUTAGE_FORMS.includes(kind) || OUTAGE_CAUSES.includes(kind))
+        ? Math.max(unreported.sinceMs, unreported.notifyAtMs - notifyMs)
+        : nowMs;
+    const sinceMs = Math.min(same?.sinceMs ?? nowMs, inheritedMs);
     return {
-      ...found,
+      ...details,
       kind,
-      instanceIds: found.instanceIds.slice(0, MEMBERS_MAX),
+      instanceIds: details.instanceIds.slice(0, MEMBERS_MAX),
       sinceMs,
       seenAtMs: nowMs,
-      notifyAtMs: sinceMs + (notifyMs ?? DELAYS[kind].notifyMs),
-      pageAtMs: toPageMs === null ? null : sinceMs + toPageMs,
+      notifyAtMs: sinceMs + notifyMs,
+      pageAtMs: pageMs === null ? null : sinceMs + pageMs,
     };
   };
-  // An impact that cannot be seen has not ended.
-  if (!inventory.ok || isBlind(situation, inventory.value)) {
-    const unseen = known.filter(({ kind }) => kind !== 'blind');
-    return [dated({ kind: 'blind', instanceIds: [] }), ...unseen];
-  }
+  return [...found.map(dated), ...(isUnseen ? known.filter(({ kind }) => kind !== 'blind') : [])];
+};
+
+const visibleImpacts = (
+  situation: Situation,
+  inventory: Inventory,
+  known: readonly Impact[],
+): readonly Found[] => {
   const members = situation.nodes.filter((node) => hurtsCluster(situation, node));
   const slow = idsOf(situation.nodes.filter((node) => node.slow !== undefined));
-  const found: readonly Found[] = [
+  return [
     ...lostQuorum(situation),
-    ...unrouted(situation, inventory.value, known),
+    ...unrouted(situation, inventory, known),
     ...idsOf(members)
       .slice(0, MEMBERS_MAX)
       .map((id): Found => ({ kind: 'member', instanceIds: [id] })),
-    ...(members.length > 0 ? [] : failingRequests(situation, inventory.value, known)),
+    ...(members.length > 0 ? [] : failingRequests(situation, inventory, known)),
     ...networkCut(situation, known),
     ...missingBackups(situation, known),
-    ...failedLaunches(situation, inventory.value),
+    ...failedLaunches(situation, inventory),
     ...(slow.length > 0 ? [{ kind: 'slow', instanceIds: slow } as const] : []),
   ];
-  return found.map(dated);
 };
-
-/**
- * The unreported impact that a new one continues. Slow members look stalled in some ticks and fail requests in the
- * others. Failing requests that are due for a message may have found their culprit in the same tick.
- */
-const predecessorOf = (
-  kind: ImpactKind,
-  known: readonly Impact[],
-  nowMs: number,
-): Impact | undefined =>
-  known
-    .filter(({ seenAtMs = 0, notifyAtMs }) => seenAtMs < notifyAtMs)
-    .find((each) =>
-      kind === 'requests'
-        ? each.kind === 'quorum'
-        : kind === 'member' && each.kind === 'requests' && nowMs >= each.notifyAtMs,
-    );
 
 export const impactOf = (summary: Summary | undefined, kind: ImpactKind): Impact | undefined =>
   summary?.impacts?.find((each) => each.kind === kind);

@@ -241,6 +241,14 @@ it.each<[string, Partial<Fleet>, readonly Trouble[]]>([
       { ...STRAIN, at: at(205), on: 'all', delayMs: 1_200 },
     ],
   ],
+  [
+    'a rare tick without an inventory does not postpone the message about failing requests',
+    { nodes: 3, ticksRarely: true },
+    [
+      { ...STRAIN, at: at(145), on: 'all', delayMs: 1_200, staggerMs: 2_000 },
+      { at: at(177), what: 'inventoryError', lastsMs: 5_000 },
+    ],
+  ],
 ])('%s', async (_, fleet, troubles) => {
   const { flaws } = await playTempted([{ ...HEALTHY_FLEET, ...fleet }, troubles]);
   expect(flaws).toEqual([]);
