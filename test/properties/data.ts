@@ -26,6 +26,8 @@ export class Data {
   }));
   /** The member list of the cluster that serves users. */
   members: readonly Node[] = [];
+  /** The member list with which backups were last in sync. */
+  syncedWith: readonly Node[] = [];
   readonly #resyncMs: number;
   /** The re-replication that is left, in ms. `null`: backups are in sync. */
   #leftMs: number | null = 0;
@@ -54,6 +56,7 @@ export class Data {
     const { members } = this;
     const { length } = members;
     this.#leftMs = null;
+    this.syncedWith = members;
     for (const partition of this.partitions) {
       // The cluster goes on with an empty partition, and the data stays on the members that it has dropped.
       if (this.isStranded(partition)) continue;

@@ -144,8 +144,11 @@ const minority = (truth: Truth, victim: Node, record: State | null): string | nu
     return node !== victim && (truth.isGood(node) || isSlow || (goneMs >= 0 && goneMs < UNSEEN_MS));
   });
   // One of two may go when the other one works. A larger fleet counts as two once its last two members hold all backups.
-  const { members, isInSync } = truth.groups[victim.side].data;
-  const needed =
-    seats < MIN_MEMBERS_FOR_QUORUM || (members.length === 2 && isInSync) ? 1 : quorumOf(seats);
+  const { members, syncedWith } = truth.groups[victim.side].data;
+  const isPair =
+    members.length === 2 &&
+    syncedWith.length === 2 &&
+    members.every((each) => syncedWith.includes(each));
+  const needed = seats < MIN_MEMBERS_FOR_QUORUM || isPair ? 1 : quorumOf(seats);
   return left.length < needed ? `leaves ${left.length} of ${seats} seats (I3)` : null;
 };
