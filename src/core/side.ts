@@ -200,9 +200,11 @@ const MemberState = v.looseObject({
   lastView: v.nullable(v.array(Address)),
   /** The confirmed view: the last one that the member returned in two consecutive rounds. */
   view: v.nullable(v.array(Address)),
-  /** The uuid of the member's process, which changes with every restart. Empty: the member does not report one. */
+  /** The uuid of the member's process, which changes with every restart and merge. Empty: the member does not report one. */
   uuid: v.optional(v.string(), ''),
   uuidSinceMs: v.optional(Ms, 0),
+  /** When the member's port last refused a connection. Unlike a new uuid, this shows that its process had ended. */
+  refusedAtMs: v.exactOptional(Ms),
   /** The host under which the member last listed itself, if that differs from its address. */
   listedAs: v.exactOptional(v.string()),
   /** The probes that the current process has answered. Absent in rows of older versions. */

@@ -28,7 +28,9 @@ type PreviousProcess = Pick<
   'address' | 'uuid' | 'uuidSinceMs' | 'answered' | 'hasWorked' | 'listedSinceMs'
 > &
   Pick<Instance, 'instanceId'>;
-export type Process = Pick<MemberState, 'uuid' | 'uuidSinceMs'> & { readonly answered: Answered };
+export type Process = Pick<MemberState, 'uuid' | 'uuidSinceMs' | 'refusedAtMs'> & {
+  readonly answered: Answered;
+};
 
 /** A member may restart unobserved when probe rounds are further apart than this. */
 const RESTART_MS = 8_000;
@@ -62,6 +64,7 @@ export const processIn = (
   return {
     uuid,
     uuidSinceMs: isRefused || uuid !== before.uuid ? nowMs : before.uuidSinceMs,
+    ...(isRefused && { refusedAtMs: nowMs }),
     answered: isOther ? NO_ANSWERS : answeredOf(before),
   };
 };

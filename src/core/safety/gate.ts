@@ -132,14 +132,13 @@ export const mayRetireGroup = (
     return old.nodes.every(({ suspicion }) => suspicion?.evidence !== 'stuck');
   const group = inventoryOf(situation, failover.from);
   if (group.ok && unprobedMembers(old.memory.nodes, group.value).length > 0) return false;
+  // A new uuid is no proof of a new process: a member that merges gets one too, and keeps its data.
   const isEmpty = (instanceId: InstanceId): boolean => {
-    const { uuidSinceMs = 0, firstSeenMs = 0 } = old.memory.nodes[instanceId] ?? {};
+    const { refusedAtMs = 0 } = old.memory.nodes[instanceId] ?? {};
     const instance = group.ok ? group.value.instances.find(isSame({ instanceId })) : undefined;
-    // An instance that AWS omitted for a while is seen anew, although its process is old.
-    const isStartKnown =
-      firstSeenMs <= failover.startedAtMs || (instance?.launchedAtMs ?? 0) > failover.startedAtMs;
+    const startedAfterMs = Math.max(refusedAtMs, instance?.launchedAtMs ?? 0);
     // Only in a move back has a group that started during the failover served users.
-    return failover.wasCopied === undefined && isStartKnown && uuidSinceMs > failover.startedAtMs;
+    return failover.wasCopied === undefined && startedAfterMs > failover.startedAtMs;
   };
   return old.nodes.every(
     ({ instanceId, isResponsive }) => isResponsive !== true || isEmpty(instanceId),

@@ -216,12 +216,15 @@ describe('the old group after a failover', () => {
     expect(mayGo({ passes: 0 }, responsive, BEFORE_LAUNCH)).toBe(true);
   });
 
-  it('may go when its members were seen to restart during the failover', () => {
+  it.each([
+    ['may go when its members were seen to restart', { refusedAtMs: T0 - 30_000 }, true],
+    ['stays when its members only got new uuids, as in a merge,', {}, false],
+  ])('%s during the failover', (_, seen, expected) => {
     const state = responsive.nodes.reduce(
-      (each, { instanceId }) => withNode(each, instanceId, { firstSeenMs: T0 - 120_000 }),
+      (each, { instanceId }) => withNode(each, instanceId, { firstSeenMs: T0 - 120_000, ...seen }),
       responsive.state,
     );
-    expect(mayGo({ passes: 0 }, { ...responsive, state }, MINUTE_AGO)).toBe(true);
+    expect(mayGo({ passes: 0 }, { ...responsive, state }, MINUTE_AGO)).toBe(expected);
   });
 
   it('stays when older instances were first seen during the failover', () => {
