@@ -322,10 +322,8 @@ const failingRequests = (
   const tolerated = nodes.filter((node) => {
     const { listedSinceMs = null, late } = memory[node.instanceId] ?? {};
     const suspicion = toleratedSuspicion(node, nowMs);
-    // A slow member looks stalled until each late reply arrives, so its tolerance never ends. With rare ticks, waiting
-    // for such a reply would delay the alert by a whole tick.
-    const mayBeSlow = late !== undefined || policy.suspectTickEveryMs > CONFIRM_MS;
-    const isOnlySlow = mayBeSlow && suspicion?.evidence === 'stuck';
+    // A slow member looks stalled until each late reply arrives, so its tolerance never ends.
+    const isOnlySlow = late !== undefined && suspicion?.evidence === 'stuck';
     const isRecent = suspicion !== null && nowMs - suspicion.sinceMs < CONFIRM_MS;
     // A member that fails long after the requests did is not their cause.
     const isCause = isRecent && suspicion.sinceMs - failingSinceMs < policy.faultToleranceMs;
@@ -338,7 +336,9 @@ const failingRequests = (
       memory[id]?.unservedSinceMs !== undefined && (continues || memory[id].listedSinceMs !== null),
   );
   const failing = failingApplications(rounds).filter((id) => serving.includes(id));
-  if (tolerated.length === 1 || failing.length === 0) return [];
+  // With rare ticks, waiting for a culprit would delay the alert by a whole tick.
+  const isWaiting = tolerated.length === 1 && policy.suspectTickEveryMs <= CONFIRM_MS;
+  if (isWaiting || failing.length === 0) return [];
   const found = { kind: 'requests', instanceIds: failing } as const;
   if (failing.length === serving.length) return [{ ...found, ...pageAfter(CONFIRM_MS) }];
   if (failing.length === 1) return [];

@@ -249,6 +249,23 @@ it.each<[string, Partial<Fleet>, readonly Trouble[]]>([
       { at: at(177), what: 'inventoryError', lastsMs: 5_000 },
     ],
   ],
+  [
+    'a reboot at a rare tick does not hide failing requests',
+    { nodes: 7, bootMs: 30_000, heartbeatMs: 300_000, ticksRarely: true },
+    [
+      { at: at(209), what: 'service', nodes: [0], how: 'reboot', downMs: 40_000, bootMs: 3_000 },
+      { ...STRAIN, at: at(236), on: 'member', node: 3, delayMs: NEVER },
+      { ...STRAIN, at: at(239), on: 'partition', node: 5, delayMs: NEVER },
+    ],
+  ],
+  [
+    'an old group whose member has a new uuid and its old data is not retired',
+    { nodes: 1, bootMs: 5_000, heartbeatMs: 10_000, resyncMs: 45_000, failover: 'standby' },
+    [
+      { ...STRAIN, at: at(25), on: 'member', node: 0, delayMs: NEVER, isPartial: true },
+      { at: at(39), what: 'node', node: 0, fault: { kind: 'pause', lastsMs: 25_000 } },
+    ],
+  ],
 ])('%s', async (_, fleet, troubles) => {
   const { flaws } = await playTempted([{ ...HEALTHY_FLEET, ...fleet }, troubles]);
   expect(flaws).toEqual([]);
