@@ -74,8 +74,8 @@ export type ImpactKind = keyof typeof DELAYS;
 
 /** One outage may appear as each of these in turn. */
 const OUTAGE_FORMS: readonly string[] = ['blind', 'quorum', 'requests'] satisfies ImpactKind[];
-/** These take the place of an outage once its cause is known. */
-const OUTAGE_CAUSES: readonly string[] = ['member', 'network'] satisfies ImpactKind[];
+/** What may take the place of an outage: another form, or its cause. */
+const SUCCESSORS: readonly string[] = [...OUTAGE_FORMS, 'member', 'network'];
 
 interface Found extends Partial<Delays>, Pick<Impact, 'routedTo'> {
   readonly kind: ImpactKind;
@@ -137,33 +137,45 @@ const impactsOf = (
   const found: readonly Found[] = isUnseen
     ? [{ kind: 'blind', instanceIds: [] }]
     : visibleImpacts(situation, inventory.value, known);
-  const unreported = known.find(
-    ({ kind, seenAtMs = 0, notifyAtMs }) =>
-      OUTAGE_FORMS.includes(kind) &&
-      seenAtMs < notifyAtMs &&
-      !found.some((each) => each.kind === kind),
-  );
+  const previous = unreportedOutage(known, found);
   const dated = ({ kind, ...rest }: Found): Impact => {
     const { notifyMs, pageMs, ...details } = { ...DELAYS[kind], ...rest };
     const same = [...known, ...lapsed].find(isSameImpact({ ...details, kind }));
     // An outage that changes its form is reported when its previous form was due. Slow members, for example, look
     // stalled in some ticks and fail requests in the others.
     const inheritedMs =
-      unreported !== undefined && (OUTAGE_FORMS.includes(kind) || OUTAGE_CAUSES.includes(kind))
-        ? Math.max(unreported.sinceMs, unreported.notifyAtMs - notifyMs)
+      previous !== undefined && previous.kind !== 'blind' && SUCCESSORS.includes(kind)
+        ? Math.max(previous.sinceMs, previous.notifyAtMs - notifyMs)
         : nowMs;
     const sinceMs = Math.min(same?.sinceMs ?? nowMs, inheritedMs);
+    // Blind time may have hidden failing requests. It brings their notification forward, but never a page.
+    const dueAtMs = kind === 'requests' ? [same, previous].flatMap((x) => x?.notifyAtMs ?? []) : [];
     return {
       ...details,
       kind,
       instanceIds: details.instanceIds.slice(0, MEMBERS_MAX),
       sinceMs,
       seenAtMs: nowMs,
-      notifyAtMs: sinceMs + notifyMs,
+      notifyAtMs: Math.min(sinceMs + notifyMs, ...dueAtMs),
       pageAtMs: pageMs === null ? null : sinceMs + pageMs,
     };
   };
   return [...found.map(dated), ...(isUnseen ? known.filter(({ kind }) => kind !== 'blind') : [])];
+};
+
+/** The outage that the previous tick saw, and that has disappeared before it was due. A blind tick saw no other one. */
+const unreportedOutage = (known: readonly Impact[], found: readonly Found[]): Impact | undefined =>
+  visibleAmong(known).find(
+    ({ kind, seenAtMs = 0, notifyAtMs }) =>
+      OUTAGE_FORMS.includes(kind) &&
+      seenAtMs < notifyAtMs &&
+      !found.some((each) => each.kind === kind),
+  );
+
+/** While Quorate is blind, the other impacts are only remembered. */
+const visibleAmong = (impacts: readonly Impact[]): readonly Impact[] => {
+  const blind = impacts.filter(({ kind }) => kind === 'blind');
+  return blind.length > 0 ? blind : impacts;
 };
 
 const visibleImpacts = (
@@ -191,10 +203,8 @@ export const impactOf = (summary: Summary | undefined, kind: ImpactKind): Impact
   summary?.impacts?.find((each) => each.kind === kind);
 
 /** The impacts that have lasted long enough to be reported. While Quorate is blind, only `blind` is reported. */
-export const confirmedImpacts = (impacts: readonly Impact[], nowMs: number): readonly Impact[] => {
-  const blind = impacts.filter(({ kind }) => kind === 'blind');
-  return (blind.length > 0 ? blind : impacts).filter(({ notifyAtMs }) => nowMs >= notifyAtMs);
-};
+export const confirmedImpacts = (impacts: readonly Impact[], nowMs: number): readonly Impact[] =>
+  visibleAmong(impacts).filter(({ notifyAtMs }) => nowMs >= notifyAtMs);
 
 export const isScaledToZero = ({ inventory }: Pick<Observation, 'inventory'>): boolean =>
   inventory.ok && inventory.value.desired === 0;

@@ -74,6 +74,17 @@ it("a kill that lands just after a recovery is not taken for an operator's stop"
   expect(flaws).toEqual([]);
 });
 
+it('a rare tick without an inventory and one with slow members cause no page', async () => {
+  const { played } = await playTempted([
+    { ...HEALTHY_FLEET, nodes: 3, ticksRarely: true },
+    [
+      { at: at(177), what: 'inventoryError', lastsMs: 5_000 },
+      { ...STRAIN, at: at(185), on: 'all', delayMs: 1_200, lastsMs: 60_000 },
+    ],
+  ]);
+  expect(played.reports.flatMap(({ message }) => message?.moment ?? [])).not.toContain('person');
+});
+
 it.each<[string, Partial<Fleet>, readonly Trouble[]]>([
   [
     'an island that is briefly all that answers has no backups in the cluster',

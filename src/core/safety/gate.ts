@@ -134,9 +134,13 @@ export const mayRetireGroup = (
   if (group.ok && unprobedMembers(old.memory.nodes, group.value).length > 0) return false;
   // A new uuid is no proof of a new process: a member that merges gets one too, and keeps its data.
   const isEmpty = (instanceId: InstanceId): boolean => {
-    const { refusedAtMs = 0 } = old.memory.nodes[instanceId] ?? {};
+    const { refusedAtMs = 0, uuidSinceMs = 0 } = old.memory.nodes[instanceId] ?? {};
     const instance = group.ok ? group.value.instances.find(isSame({ instanceId })) : undefined;
-    const startedAfterMs = Math.max(refusedAtMs, instance?.launchedAtMs ?? 0);
+    // Nor is a new launch time alone, which an instance also gets when it resumes from hibernation.
+    const startedAfterMs = Math.min(
+      uuidSinceMs,
+      Math.max(refusedAtMs, instance?.launchedAtMs ?? 0),
+    );
     // Only in a move back has a group that started during the failover served users.
     return failover.wasCopied === undefined && startedAfterMs > failover.startedAtMs;
   };
