@@ -25,6 +25,7 @@ import {
 import { isIndependentlyConfirmed } from '../judge/confirmation.ts';
 import { isRefusal } from '../judge/process.ts';
 import { findingsOf } from '../judge/round.ts';
+import { isSame } from '../observation.ts';
 import { isBackingOff } from '../safety/back-off.ts';
 import { blocksKept } from '../safety/operator-intent.ts';
 import {
@@ -59,7 +60,9 @@ export const releaseInFlightSlot = (tick: Tick): Tick => {
   const isKept =
     blocksKept(tick.observation.inventory, inFlight.instanceId).length > 0 ||
     blocksOf(plan).some(isGateBlock);
-  const isNext = isKillSent(inFlight) && isOtherMemberDue(tick, inFlight);
+  // A victim that answers again while its kill is on the way suggests a pause that the other member may wake from too.
+  const hasRecovered = tick.nodes.find(isSame(inFlight))?.suspicion === null;
+  const isNext = isKillSent(inFlight) && !hasRecovered && isOtherMemberDue(tick, inFlight);
   if (!isWaiting && !isKept && !isPermanentlyOut(tick, inFlight) && !isNext) return tick;
   return { ...tick, state: withEviction(state, asFinishing(inFlight)) };
 };
