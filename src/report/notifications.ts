@@ -156,9 +156,8 @@ interface Lasted extends Pick<NotificationState, 'sinceMs'> {
 const concernOf = (tick: Tick, state: State, { heldForMs, sinceMs }: Lasted): Concern | null => {
   const { stepped } = tick;
   const planned = plannedBy(tick, state);
-  // Without a judgement of the cluster, only its impact and a failover are reported.
-  if (UNCERTAIN_CONDITIONS.includes(stepped.cluster.condition))
-    return state.failover && underWay(state, false);
+  // Without a judgement of the cluster, only its impact and the actions under way are reported.
+  if (UNCERTAIN_CONDITIONS.includes(stepped.cluster.condition)) return underWay(state, false);
   // There is no last look in shadow mode: the next tick takes its place.
   const isBegun = stepped.unheld === null || heldForMs > 0;
   const filling = fillingOf(stepped.nodes);

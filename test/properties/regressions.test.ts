@@ -85,6 +85,18 @@ it('a rare tick without an inventory and one with slow members cause no page', a
   expect(played.reports.flatMap(({ message }) => message?.moment ?? [])).not.toContain('person');
 });
 
+it('an eviction is reported although a booting instance makes the cluster look as if it were forming', async () => {
+  const { played } = await playTempted([
+    { ...HEALTHY_FLEET, nodes: 3, bootMs: 150_000, startAtMs: T0 + 90_000 },
+    [
+      { at: at(72), what: 'console', node: 2 },
+      { at: at(160), what: 'node', node: 0, fault: { kind: 'zombie', goodIn10: 0 } },
+    ],
+  ]);
+  const { cluster, message } = played.reports.find((each) => each.message !== undefined) ?? {};
+  expect([cluster?.condition, message?.topic]).toEqual(['Forming', 'eviction']);
+});
+
 it.each<[string, Partial<Fleet>, readonly Trouble[]]>([
   [
     'an island that is briefly all that answers has no backups in the cluster',
@@ -275,6 +287,14 @@ it.each<[string, Partial<Fleet>, readonly Trouble[]]>([
     [
       { ...STRAIN, at: at(25), on: 'member', node: 0, delayMs: NEVER, isPartial: true },
       { at: at(39), what: 'node', node: 0, fault: { kind: 'pause', lastsMs: 25_000 } },
+    ],
+  ],
+  [
+    'a second eviction waits while the first victim answers again',
+    { nodes: 6, bootMs: 30_000, heartbeatMs: 20_000, resyncMs: 2_000, seed: 1_091_043_185 },
+    [
+      { at: at(86), what: 'node', node: 4, fault: { kind: 'pause', lastsMs: 12_000 } },
+      { at: at(89), what: 'node', node: 0, fault: { kind: 'pause', lastsMs: 11_866 } },
     ],
   ],
 ])('%s', async (_, fleet, troubles) => {
