@@ -23,6 +23,7 @@ import {
   type Observation,
   oppositeGroup,
 } from './observation.ts';
+import type { Policy } from './policy.ts';
 import type { GroupState } from './side.ts';
 import {
   activeGroupState,
@@ -87,6 +88,8 @@ const MEMBERS_MAX = 8;
 
 /** An impact that returns within this time has not ended. A failing member may answer several probes in a row. */
 const LAPSE_MS = 10_000;
+
+const ticksRarely = ({ suspectTickEveryMs }: Policy): boolean => suspectTickEveryMs > CONFIRM_MS;
 
 const isSameImpact =
   ({ kind, instanceIds }: Pick<Impact, 'kind' | 'instanceIds'>) =>
@@ -185,12 +188,14 @@ const visibleImpacts = (
 ): readonly Found[] => {
   const members = situation.nodes.filter((node) => hurtsCluster(situation, node));
   const slow = idsOf(situation.nodes.filter((node) => node.slow !== undefined));
+  // A member's tolerance has confirmed its failure. The wait for its eviction's message is not worth a whole rare tick.
+  const atOnce = ticksRarely(situation.policy) && { notifyMs: 0 };
   return [
     ...lostQuorum(situation),
     ...unrouted(situation, inventory, known),
     ...idsOf(members)
       .slice(0, MEMBERS_MAX)
-      .map((id): Found => ({ kind: 'member', instanceIds: [id] })),
+      .map((id): Found => ({ kind: 'member', instanceIds: [id], ...atOnce })),
     ...(members.length > 0 ? [] : failingRequests(situation, inventory, known)),
     ...networkCut(situation, known),
     ...missingBackups(situation, known),
@@ -347,7 +352,7 @@ const failingRequests = (
   );
   const failing = failingApplications(rounds).filter((id) => serving.includes(id));
   // With rare ticks, waiting for a culprit would delay the alert by a whole tick.
-  const isWaiting = tolerated.length === 1 && policy.suspectTickEveryMs <= CONFIRM_MS;
+  const isWaiting = tolerated.length === 1 && !ticksRarely(policy);
   if (isWaiting || failing.length === 0) return [];
   const found = { kind: 'requests', instanceIds: failing } as const;
   if (failing.length === serving.length) return [{ ...found, ...pageAfter(CONFIRM_MS) }];

@@ -297,6 +297,11 @@ it.each<[string, Partial<Fleet>, readonly Trouble[]]>([
       { at: at(89), what: 'node', node: 0, fault: { kind: 'pause', lastsMs: 11_866 } },
     ],
   ],
+  [
+    'a member that is past its tolerance at only one rare tick is reported',
+    { nodes: 2, heartbeatMs: 300_000, seed: 755_650_752, ticksRarely: true },
+    [{ at: at(211), what: 'node', node: 0, fault: { kind: 'zombie', goodIn10: 3 } }],
+  ],
 ])('%s', async (_, fleet, troubles) => {
   const { flaws } = await playTempted([{ ...HEALTHY_FLEET, ...fleet }, troubles]);
   expect(flaws).toEqual([]);
