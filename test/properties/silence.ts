@@ -31,6 +31,8 @@ export class Silence {
   readonly #truth: Truth;
   #lasting = new Map<string, { readonly sinceMs: number; readonly ticks: number }>();
   #hasHadQuorum = false;
+  /** The most members that the cluster has had under observation. Instances that never joined do not count towards quorum. */
+  #largest = 0;
   /** Slow is not dead: while a passing load delays a member's replies, a stall of that member is not timed. */
   readonly #slowAtMs = new Map<Node, number>();
   /** People have had a message, and none yet that says that all is over. */
@@ -63,6 +65,7 @@ export class Silence {
     if (outcome?.kind === 'prevented' && outcome.rail === 'lease') return;
     const { nowMs, groups, active } = this.#truth;
     this.#runsSinceMs ??= nowMs;
+    this.#largest = Math.max(this.#largest, groups[active].data.members.length);
     this.#hasHadQuorum ||=
       cluster.condition === 'Quorate' && seats >= quorumOf(groups[active].desired);
     if (message !== undefined && message.moment !== 'advice') {
@@ -88,6 +91,7 @@ export class Silence {
     const truth = this.#truth;
     const { nowMs } = truth;
     const { desired, data } = truth.groups[truth.active];
+    const expected = Math.min(desired, this.#largest);
     const staying = truth.staying();
     const ticksRarely = truth.policy.tickEveryMs > NOTIFY_MS;
     // Two ticks may see nothing but the good answers of a zombie, or the late ones of a slow member.
@@ -138,7 +142,7 @@ export class Silence {
       .filter((node) => isAnswering(node) && applicationMs(node) > POLICY.probeDeadlineMs);
     const isBlind = new Set(truth.lasting('blind').map(({ observer }) => observer)).size > 1;
     const impacts: readonly (readonly [boolean, string])[] = [
-      [!isSoleMemberCut && healthy.length < (desired < 3 ? 1 : quorumOf(desired)), QUORUM],
+      [!isSoleMemberCut && healthy.length < (expected < 3 ? 1 : quorumOf(expected)), QUORUM],
       [failing.length > 1, 'requests fail on several members'],
       [isBlind || truth.lasting('inventoryError').length > 0, 'Quorate cannot see'],
       [!data.isInSync && truth.reportsBackups, BACKUPS],
