@@ -74,9 +74,13 @@ const DELAYS = {
 export type ImpactKind = keyof typeof DELAYS;
 
 /** One outage may appear as each of these in turn. */
-const OUTAGE_FORMS: readonly string[] = ['blind', 'quorum', 'requests'] satisfies ImpactKind[];
-/** What may take the place of an outage: another form, or its cause. */
-const SUCCESSORS: readonly string[] = [...OUTAGE_FORMS, 'member', 'network'];
+const OUTAGE_FORMS: readonly string[] = [
+  'blind',
+  'quorum',
+  'requests',
+  'member',
+  'network',
+] satisfies ImpactKind[];
 
 interface Found extends Partial<Delays>, Pick<Impact, 'routedTo'> {
   readonly kind: ImpactKind;
@@ -141,18 +145,19 @@ const impactsOf = (
     ? [{ kind: 'blind', instanceIds: [] }]
     : visibleImpacts(situation, inventory.value, known);
   const previous = unreportedOutage(known, found);
+  const blind = previous?.kind === 'blind' ? previous : undefined;
   const dated = ({ kind, ...rest }: Found): Impact => {
     const { notifyMs, pageMs, ...details } = { ...DELAYS[kind], ...rest };
     const same = [...known, ...lapsed].find(isSameImpact({ ...details, kind }));
-    // An outage that changes its form is reported when its previous form was due. Slow members, for example, look
-    // stalled in some ticks and fail requests in the others.
+    // An outage that changes its form does not start its delay again. Slow members, for example, look stalled in some
+    // ticks and fail requests in the others.
     const inheritedMs =
-      previous !== undefined && previous.kind !== 'blind' && SUCCESSORS.includes(kind)
+      previous !== undefined && previous !== blind && OUTAGE_FORMS.includes(kind)
         ? Math.max(previous.sinceMs, previous.notifyAtMs - notifyMs)
         : nowMs;
     const sinceMs = Math.min(same?.sinceMs ?? nowMs, inheritedMs);
     // Blind time may have hidden failing requests. It brings their notification forward, but never a page.
-    const dueAtMs = kind === 'requests' ? [same, previous].flatMap((x) => x?.notifyAtMs ?? []) : [];
+    const dueAtMs = kind === 'requests' ? [same, blind].flatMap((x) => x?.notifyAtMs ?? []) : [];
     return {
       ...details,
       kind,

@@ -302,6 +302,22 @@ it.each<[string, Partial<Fleet>, readonly Trouble[]]>([
     { nodes: 2, heartbeatMs: 300_000, seed: 755_650_752, ticksRarely: true },
     [{ at: at(211), what: 'node', node: 0, fault: { kind: 'zombie', goodIn10: 3 } }],
   ],
+  [
+    'a stall that spreads just before its message does not start the delay again',
+    { nodes: 2, heartbeatMs: 300_000, seed: 248_145_844 },
+    [
+      {
+        ...STRAIN,
+        at: at(104),
+        on: 'all',
+        node: 0,
+        delayMs: NEVER,
+        isPartial: true,
+        staggerMs: 40_000,
+      },
+      { at: at(109), what: 'blind', observer: 'probe-a', lastsMs: 45_000 },
+    ],
+  ],
 ])('%s', async (_, fleet, troubles) => {
   const { flaws } = await playTempted([{ ...HEALTHY_FLEET, ...fleet }, troubles]);
   expect(flaws).toEqual([]);
