@@ -116,7 +116,7 @@ describe('the plan of the table', () => {
 });
 
 describe('the table', () => {
-  it('shows only what was measured, and keeps the indicative rows that it cannot replace', () => {
+  it('shows only what was measured', () => {
     const page = pageOf(
       reportOf(
         ...hang('aws-only', { outageMs: null, loggedOut: 2, lockedOut: 19 }),
@@ -131,8 +131,6 @@ describe('the table', () => {
     ]);
     expect(page).toContain('Only 2 of 32 cells');
     expect(page).toContain('commit abc1234');
-    expect(page).not.toContain('18.5 s');
-    expect(page).toContain('not within 90 s');
   });
 
   it('says which cells are medians, and which still wait for their repeats', () => {
@@ -161,9 +159,9 @@ describe('the table', () => {
     expect(pageOf(measured)).toContain(expected[0] ?? 'No measured cell misses it.');
   });
 
-  it('has no gap and no quoted figure once the plan is played', () => {
+  it('has no gap once the plan is played', () => {
     const runs = PLAN.map((run) => played(run, { outageMs: run.controller === 'on' ? 0 : null }));
-    expect(pageOf(reportOf(...runs))).not.toMatch(/not measured|Only \d|Indicative|Tuning alone/);
+    expect(pageOf(reportOf(...runs))).not.toMatch(/not measured|Only \d|Tuning alone/);
   });
 
   it('is published as the kept runs give it', async () => {

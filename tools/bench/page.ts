@@ -1,9 +1,8 @@
 /** Renders docs/benchmarks.md from a report. Pure. */
 import { failureSection, otherRunsSection } from './other-runs.ts';
 import { recorderSection } from './recorder/section.ts';
-import { type Report, runsOf } from './report.ts';
+import type { Report } from './report.ts';
 import { startupSection } from './startup-section.ts';
-import { indicativeSection } from './table/indicative.ts';
 import { METHOD, tableSection } from './table/section.ts';
 
 const PREFACE = [
@@ -29,7 +28,6 @@ export const pageOf = (report: Report): string => {
   const sections = [
     PREFACE,
     tableSection(report),
-    indicativeSection(runsOf(report)),
     METHOD,
     otherRunsSection(report),
     failureSection(report),

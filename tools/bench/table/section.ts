@@ -78,6 +78,8 @@ export const tableSection = (report: Report): readonly string[] => {
     '',
     ...verdictOf(runs),
     '',
+    '[Tuning](tuning.md#what-the-benchmark-shows) explains the results.',
+    '',
     ...provenanceOf(report, runs),
   ];
 };
@@ -90,7 +92,7 @@ export const METHOD: readonly string[] = [
   '',
   `- **Defaults**: Hazelcast's heartbeat every 5 s with a timeout of ${DEFAULT_HEARTBEAT_S} s. The JVM survives an OutOfMemoryError, and nothing restarts it.`,
   `- **Tuned**: a heartbeat every second with a timeout of ${TUNING.heartbeatS} s, \`-XX:+ExitOnOutOfMemoryError\`, and \`Restart=always\`.`,
-  "- **Auto Scaling**, in all columns: health check type ELB on the application's `/health`, every 5 s with a timeout of 2 s and thresholds of 2. The grace period is 60 s, and the deregistration delay 300 s. Instances boot in seconds, much faster than on EC2.",
+  "- **Auto Scaling**, in all columns: health check type ELB on the application's `/health`, every 5 s with a timeout of 2 s and thresholds of 2. The grace period is 60 s, and the deregistration delay 300 s. Instances boot in seconds, much faster than on EC2, which [affects some cells](tuning.md#what-the-benchmark-shows).",
   "- **Quorate**: the balanced profile, with the members' REST API on. SSM takes 1.5 s to deliver a command and 1.5 s to report.",
   '',
   ...table(
