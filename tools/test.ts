@@ -2,11 +2,8 @@
  * `npm test`: checks, package, all tests. Everything runs even when something before it failed. The last
  * line counts all of it: `N passed, N failed`, a tool of `npm run check` like one test.
  */
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { existsSync } from 'node:fs';
-import { constants, setPriority } from 'node:os';
-import { join, resolve } from 'node:path';
+import { join } from 'node:path';
 import { reasonOf } from '../lab/command.ts';
 import { prepare } from '../lab/prepare.ts';
 import {
@@ -17,11 +14,12 @@ import {
   setUp,
 } from '../lab/tools.ts';
 import { checkAll } from './check.ts';
+import { type Options, runScript } from './run-script.ts';
 
-const CHECKOUT = resolve(import.meta.dirname, '..');
-
-/** Against a run that hangs; the longest one takes about 15 minutes on two cores. */
-const RUN_TIMEOUT_MS = 2_400_000;
+/** The line with which test/tally-reporter.ts ends a run. */
+const TALLY = /^(\d+) passed, (\d+) failed(?:, (\d+) skipped)?\n/m;
+/** Vitest allows its own teardown 10 s; the rest is for a busy machine. */
+const EXIT_WITHIN_MS = 60_000;
 
 interface Tally {
   readonly passed: number;
@@ -35,35 +33,6 @@ const PASSED: Tally = { passed: 1, failed: 0, skipped: 0 };
 const FAILED: Tally = { passed: 0, failed: 1, skipped: 0 };
 const SKIPPED: Tally = { passed: 0, failed: 0, skipped: 1 };
 
-interface Manner {
-  /** Or in the end: of what runs beside each other only one part can be. */
-  readonly isShownAtOnce: boolean;
-  /** Only when no other process wants the processor. */
-  readonly isPatient?: boolean;
-}
-
-/** Runs Node on a script, shows what it says, and keeps it. */
-const run = async (
-  args: readonly string[],
-  { isShownAtOnce, isPatient = false }: Manner,
-): Promise<{ exit: number | null; output: string }> => {
-  const child = spawn(process.execPath, args, {
-    cwd: CHECKOUT,
-    stdio: ['ignore', 'pipe', 'inherit'],
-    timeout: RUN_TIMEOUT_MS,
-    env: process.stdout.isTTY ? { FORCE_COLOR: '1', ...process.env } : process.env,
-  });
-  if (isPatient && child.pid !== undefined) setPriority(child.pid, constants.priority.PRIORITY_LOW);
-  const chunks: Buffer[] = [];
-  child.stdout.on('data', (chunk: Buffer) => {
-    chunks.push(chunk);
-    if (isShownAtOnce) process.stdout.write(chunk);
-  });
-  await once(child, 'close');
-  if (!isShownAtOnce) process.stdout.write(Buffer.concat(chunks));
-  return { exit: child.exitCode, output: Buffer.concat(chunks).toString() };
-};
-
 const checks = async (): Promise<Tally> => {
   const checked = await checkAll();
   const passed = checked.filter(({ ok }) => ok).length;
@@ -71,8 +40,8 @@ const checks = async (): Promise<Tally> => {
 };
 
 const packaging = async (isShownAtOnce: boolean): Promise<Tally> => {
-  const { exit } = await run(['tools/package.ts'], { isShownAtOnce, isPatient: true });
-  return exit === 0 ? PASSED : FAILED;
+  const { isComplete } = await runScript(['tools/package.ts'], { isShownAtOnce, isPatient: true });
+  return isComplete ? PASSED : FAILED;
 };
 
 /** Downloads and builds of the lab, which contract and lab tests need: here, where it can be told. */
@@ -94,15 +63,16 @@ const preparation = async (): Promise<Tally> => {
 /** A run that ends badly without a failed test, or without telling, counts as one failure. */
 const testing = async (
   project: string,
-  manner: Manner,
+  options: Options,
   only: readonly string[] = [],
 ): Promise<Tally> => {
   const vitest = join('node_modules', 'vitest', 'vitest.mjs');
   const args = [vitest, 'run', '--project', project, '--passWithNoTests', ...only];
-  const { exit, output } = await run(args, manner);
-  const told = [...output.matchAll(/^(\d+) passed, (\d+) failed(?:, (\d+) skipped)?$/gm)].at(-1);
+  const exits = { result: TALLY, withinMs: EXIT_WITHIN_MS };
+  const { isComplete, output } = await runScript(args, { ...options, exits });
+  const told = TALLY.exec(output);
   const [passed = 0, failed = 0, skipped = 0] = told?.slice(1).map((n) => Number(n ?? 0)) ?? [];
-  const isBroken = told === undefined || (exit !== 0 && failed === 0);
+  const isBroken = told === null || (!isComplete && failed === 0);
   const files = [...output.matchAll(/^failed file: (.+)$/gm)].map(([, file = '']) => file);
   return { passed, failed: failed + (isBroken ? 1 : 0), skipped, files };
 };
