@@ -9,7 +9,14 @@ import { awsEnvironment } from '../adapters/listen.ts';
 import { GOOD_HOST, WELL } from '../audit/fleet.ts';
 import { quorate, T0, withHere } from '../core/world.ts';
 import { MemoryStore } from '../fakes/memory-store.ts';
-import { type Bench, clientsOf, createFakeHypervisor, startBench, until } from './cloud-bench.ts';
+import {
+  type Bench,
+  clientsOf,
+  createFakeHypervisor,
+  skipWithoutMoto,
+  startBench,
+  until,
+} from './cloud-bench.ts';
 
 /** The defaults of the JVM and of Hazelcast, with the incident's heart-beat. */
 const UNTUNED = GOOD_HOST.replace('seconds=60', 'seconds=300')
@@ -68,35 +75,39 @@ beforeAll(async () => {
 }, 120_000);
 afterAll(async () => await bench?.stop());
 
-it('leads to no finding by its own remedies', async () => {
-  const store = new MemoryStore();
-  store.put('api', { state: withHere(quorate(), { boots: [BOOT_MS], lastTickMs: T0 }) });
-  const fleet = { ...WELL.fleet, name: 'api', group: GROUP };
-  for (const [name, value] of Object.entries(awsEnvironment(bench.endpoint))) {
-    process.env[name] = value;
-  }
-  const clients = createClients();
-  const audit = async () =>
-    auditOf(await readFacts({ fleet, clients, store, stage: 'prod', nowMs: T0 }));
+it.skipIf(skipWithoutMoto)(
+  'leads to no finding by its own remedies',
+  async () => {
+    const store = new MemoryStore();
+    store.put('api', { state: withHere(quorate(), { boots: [BOOT_MS], lastTickMs: T0 }) });
+    const fleet = { ...WELL.fleet, name: 'api', group: GROUP };
+    for (const [name, value] of Object.entries(awsEnvironment(bench.endpoint))) {
+      process.env[name] = value;
+    }
+    const clients = createClients();
+    const audit = async () =>
+      auditOf(await readFacts({ fleet, clients, store, stage: 'prod', nowMs: T0 }));
 
-  const { findings: first, unread: hidden } = await audit();
-  expect(hidden).toEqual([]);
-  expect(first.map(({ name }) => name).toSorted()).toEqual(
-    [
-      'check that asks the cluster',
-      'deregistration delay',
-      'heart-beat time-out',
-      'lives on without memory',
-      'no limit of Metaspace',
-      'short grace period',
-    ].toSorted(),
-  );
-  for (const { name, commands } of first) {
-    for (const command of commands) await carryOut(command, clientsOf(bench));
-    host = BY_HAND[name]?.(host) ?? host;
-  }
+    const { findings: first, unread: hidden } = await audit();
+    expect(hidden).toEqual([]);
+    expect(first.map(({ name }) => name).toSorted()).toEqual(
+      [
+        'check that asks the cluster',
+        'deregistration delay',
+        'heart-beat time-out',
+        'lives on without memory',
+        'no limit of Metaspace',
+        'short grace period',
+      ].toSorted(),
+    );
+    for (const { name, commands } of first) {
+      for (const command of commands) await carryOut(command, clientsOf(bench));
+      host = BY_HAND[name]?.(host) ?? host;
+    }
 
-  const { findings, unread } = await audit();
-  clients.destroy();
-  expect([findings, unread]).toEqual([[], []]);
-}, 60_000);
+    const { findings, unread } = await audit();
+    clients.destroy();
+    expect([findings, unread]).toEqual([[], []]);
+  },
+  60_000,
+);
