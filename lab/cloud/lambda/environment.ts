@@ -54,8 +54,14 @@ type Died = Extract<Answer, { kind: 'died' }>;
 
 const RUNTIME = fileURLToPath(new URL('./runtime.mjs', import.meta.url));
 
-/** Node's share of a function's memory, as Lambda's own bootstrap sets it. */
-const HEAP_SHARE = 0.9;
+/** The heap limits that Lambda's bootstrap gives Node: a tenth of the memory for two semi-spaces, the rest for the old space. */
+const heapFlagsOf = (memoryMb: number): readonly string[] => {
+  const youngMb = Math.floor(memoryMb / 10);
+  return [
+    `--max-semi-space-size=${Math.floor(youngMb / 2)}`,
+    `--max-old-space-size=${memoryMb - youngMb}`,
+  ];
+};
 
 export const startEnvironment = (spec: EnvironmentSpec): Environment => {
   const child = start(spec);
@@ -117,8 +123,7 @@ const peakMbOf = ({ pid }: ChildProcess): number => {
 };
 
 const start = ({ namespace, memoryMb, variables, onOutput }: EnvironmentSpec): ChildProcess => {
-  const heapMb = Math.floor(memoryMb * HEAP_SHARE);
-  const node = [process.execPath, `--max-old-space-size=${heapMb}`, RUNTIME];
+  const node = [process.execPath, ...heapFlagsOf(memoryMb), RUNTIME];
   const command = namespace === null ? node : ['ip', 'netns', 'exec', namespace, ...node];
   const [file = '', ...rest] = command;
   const stdio: StdioOptions = ['ignore', 'pipe', 'pipe', 'ipc'];
