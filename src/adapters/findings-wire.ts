@@ -66,6 +66,7 @@ const Judgement = v.variant('says', [
     cause: Words,
     isRefused: v.exactOptional(v.literal(true)),
     isPartial: v.exactOptional(v.literal(true)),
+    isOverdue: v.exactOptional(v.literal(true)),
     isUnread: v.exactOptional(v.literal(true)),
     remedy: v.exactOptional(Words),
   }),

@@ -8,7 +8,7 @@ import type { Policy } from '../policy.ts';
 import { seconds } from '../seconds.ts';
 import type { MemberState } from '../side.ts';
 import type { Diagnosis, Suspicion } from '../state.ts';
-import { findingsOf, LATE_MS } from './round.ts';
+import { findingsOf, LATE_MS, REPLY_MAX_MS } from './round.ts';
 
 /** Late replies are reported once they have recurred for this long. */
 const SLOW_AFTER_MS = 30_000;
@@ -84,4 +84,4 @@ export const isReplyDue = (
   late !== undefined &&
   late.tookMs > probeDeadlineMs &&
   // One tick passes until the next read is sent, and one until its reply is seen.
-  nowMs - late.seenAtMs <= Math.min(late.tookMs + 2 * tickEveryMs, LATE_RUN_TIMEOUT_MS);
+  nowMs - late.seenAtMs <= Math.min(late.tookMs + 2 * tickEveryMs, REPLY_MAX_MS);

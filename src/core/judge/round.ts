@@ -47,6 +47,8 @@ const STRONGEST_EVIDENCE_FIRST: readonly Evidence[] = ['fault', 'silence', 'stuc
 
 /** Healthy members reply within 10 ms; full collections and migrations take up to 100 ms (measured). */
 export const LATE_MS = 200;
+/** A read that waits for longer is stalled, even on a member whose other partitions reply late. */
+export const REPLY_MAX_MS = 10_000;
 
 /** The findings of all working probers for one member. */
 export const findingsOf = (instanceId: InstanceId, rounds: readonly Round[]): readonly Finding[] =>
@@ -65,19 +67,20 @@ export const verdictOf = (
 ): Verdict => {
   const judgementIn = (finding: Finding): Judgement => (as && finding[as]) ?? finding.judgement;
   // One prober may still wait for the kind of reply that another one has just received. The member is then late, not stalled.
-  const isLate =
-    isReplyDue ||
-    findingsOf(instanceId, rounds).some(
-      (each) => judgementIn(each).says === 'works' && (each.latency?.slowestMs ?? 0) >= LATE_MS,
-    );
+  const hasRepliedLate = findingsOf(instanceId, rounds).some(
+    (each) => judgementIn(each).says === 'works' && (each.latency?.slowestMs ?? 0) >= LATE_MS,
+  );
+  const isLate = (judgement: Judgement): boolean =>
+    judgement.says === 'fails' &&
+    judgement.evidence === 'stuck' &&
+    (hasRepliedLate || (isReplyDue && judgement.isOverdue !== true));
   const byObserver = rounds
     .filter(passedSelfTest)
     .flatMap(({ observer, findings }): ObserverVerdict[] => {
       const finding = findings[instanceId];
       if (finding === undefined) return [];
       const judgement = judgementIn(finding);
-      const isStalled = judgement.says === 'fails' && judgement.evidence === 'stuck';
-      return [isStalled && isLate ? { observer, says: 'works' } : { observer, ...judgement }];
+      return [isLate(judgement) ? { observer, says: 'works' } : { observer, ...judgement }];
     });
   if (byObserver.length === 0) return { verdict: 'unseen', byObserver: [] };
   const failing = byObserver.filter((observed) => observed.says === 'fails');

@@ -10,6 +10,7 @@
  * speaks against a process only when that process has answered the same probe well before (ways.ts). A
  * refused connection and silence need no such proof, unless others tell that the node is there (shut-port.ts).
  */
+import { REPLY_MAX_MS } from '../../../core/judge/round.ts';
 import {
   type Answered,
   type Failure,
@@ -91,6 +92,7 @@ const canaryFailure = (canary: Canary): Failure | null => {
         evidence: 'stuck',
         cause: `responds, but partition ${canary.partition} is stalled`,
         ...(canary.fastestMs !== undefined && { isPartial: true }),
+        ...(canary.forMs > REPLY_MAX_MS && { isOverdue: true }),
       };
     case 'outOfMemory':
       return { says: 'fails', evidence: 'fault', cause: 'is out of memory' };
