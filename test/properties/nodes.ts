@@ -320,10 +320,15 @@ export class Nodes {
   }
 
   #merge(nowMs: number): void {
-    const nodes = (this.#merging?.nodes ?? []).filter(
+    const apart = (this.#merging?.nodes ?? []).filter(
       (node) => hasAddress(node, nowMs) && node.hasJoined && node.process !== 'dead',
     );
     this.#merging = null;
+    // A process merges by its own action. One that hangs finds that it was dropped when it wakes up.
+    const nodes = apart.filter(({ process }) => process !== 'hung');
+    for (const node of apart.filter((each) => !nodes.includes(each))) {
+      node.droppedAtMs = Math.min(node.droppedAtMs, nowMs);
+    }
     for (const node of nodes) node.hasJoined = false;
     for (const node of nodes) {
       if (node.process === 'island') turn(node, 'up', nowMs);
