@@ -144,7 +144,7 @@ const impactsOf = (
   const found: readonly Found[] = isUnseen
     ? [{ kind: 'blind', instanceIds: [] }]
     : visibleImpacts(situation, inventory.value, known);
-  const previous = unreportedOutage(known, found);
+  const previous = unreportedOutage(known, lapsed, found);
   const blind = previous?.kind === 'blind' ? previous : undefined;
   const dated = ({ kind, ...rest }: Found): Impact => {
     const { notifyMs, pageMs, ...details } = { ...DELAYS[kind], ...rest };
@@ -171,9 +171,13 @@ const impactsOf = (
   return [...found.map(dated), ...(isUnseen ? known.filter(({ kind }) => kind !== 'blind') : [])];
 };
 
-/** The outage that the previous tick saw, and that has disappeared before it was due. A blind tick saw no other one. */
-const unreportedOutage = (known: readonly Impact[], found: readonly Found[]): Impact | undefined =>
-  visibleAmong(known).find(
+/** The outage that has just disappeared, before it was due. A blind tick saw no other one. */
+const unreportedOutage = (
+  known: readonly Impact[],
+  lapsed: readonly Impact[],
+  found: readonly Found[],
+): Impact | undefined =>
+  [...visibleAmong(known), ...lapsed].find(
     ({ kind, seenAtMs = 0, notifyAtMs }) =>
       OUTAGE_FORMS.includes(kind) &&
       seenAtMs < notifyAtMs &&
@@ -269,18 +273,19 @@ const lostQuorum = (situation: Situation): readonly Found[] => {
 /**
  * Enough members for a quorum have reported their lists in this tick, and no quorum of them lists each other. The
  * diagnosis believes a list only at its second reading, which in low-cost mode would delay the page by a minute. A
- * restarted process does not count, because it lists only itself until it has joined.
+ * restarted process that lists only itself does not count, because it may not have joined yet.
  */
 const listsAreSplit = ({ state, nodes }: Situation): boolean => {
   const { seats, nodes: memory } = activeGroupState(state);
   const listings = nodes.flatMap(({ instanceId, address }) => {
     const { lastView: lists = null, uuid = '', coreUuid } = memory[instanceId] ?? {};
-    const wasMember = uuid !== '' && uuid === coreUuid;
-    return lists === null ? [] : [{ address, lists, uuid, wasMember }];
+    if (lists === null) return [];
+    const hasJoined = lists.length > 1 || (uuid !== '' && uuid === coreUuid);
+    return [{ address, lists, uuid, hasJoined }];
   });
   const required = quorumOf(seats.length);
   return (
-    listings.filter(({ wasMember }) => wasMember).length >= required &&
+    listings.filter(({ hasJoined }) => hasJoined).length >= required &&
     majorityPartitionOf(listings, null).length < required
   );
 };

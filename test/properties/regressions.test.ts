@@ -318,6 +318,40 @@ it.each<[string, Partial<Fleet>, readonly Trouble[]]>([
       { at: at(109), what: 'blind', observer: 'probe-a', lastsMs: 45_000 },
     ],
   ],
+  [
+    'late replies of other partitions do not hide a stall on every member',
+    { nodes: 8, bootMs: 5_000, heartbeatMs: 20_000, startAtMs: T0 + 90_000 },
+    [
+      { ...STRAIN, at: at(32), on: 'all', delayMs: 3_000, staggerMs: 2_000 },
+      { ...STRAIN, at: at(43), on: 'all', delayMs: NEVER, isPartial: true, staggerMs: 40_000 },
+    ],
+  ],
+  [
+    'a slow member with a stalled partition does not count towards quorum',
+    { nodes: 4, bootMs: 5_000, heartbeatMs: 20_000, resyncMs: 45_000, reportsBackups: false },
+    [
+      { ...STRAIN, at: at(124), on: 'member', node: 0, delayMs: NEVER, isPartial: true },
+      { at: at(138), what: 'node', node: 3, fault: { kind: 'hang' } },
+      { ...STRAIN, at: at(139), on: 'all', delayMs: 1_200 },
+    ],
+  ],
+  [
+    'short gaps between the forms of an outage do not start its delay again',
+    { nodes: 9, bootMs: 150_000, heartbeatMs: 10_000, resyncMs: 12_000, seed: 1_349_529_702 },
+    [
+      { at: at(60), what: 'cut', zone: 'a', lastsMs: 16_000 },
+      { ...STRAIN, at: at(74), on: 'member', node: 8, delayMs: NEVER },
+    ],
+  ],
+  [
+    'a member that has just rejoined does not hide an island from a rare tick',
+    { nodes: 4, bootMs: 30_000, heartbeatMs: 20_000, startAtMs: T0 - 310_000, ticksRarely: true },
+    [
+      { at: at(60), what: 'node', node: 3, fault: { kind: 'hang' } },
+      { at: at(63), what: 'service', nodes: [0], how: 'reboot', downMs: 90_000, bootMs: 3_000 },
+      { at: at(93), what: 'cut', zone: 'a', lastsMs: 23_000 },
+    ],
+  ],
 ])('%s', async (_, fleet, troubles) => {
   const { flaws } = await playTempted([{ ...HEALTHY_FLEET, ...fleet }, troubles]);
   expect(flaws).toEqual([]);
