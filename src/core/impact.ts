@@ -24,7 +24,7 @@ import {
   oppositeGroup,
 } from './observation.ts';
 import type { Policy } from './policy.ts';
-import type { GroupState } from './side.ts';
+import type { GroupState, MemberState } from './side.ts';
 import {
   activeGroupState,
   type Diagnosis,
@@ -278,10 +278,10 @@ const lostQuorum = (situation: Situation): readonly Found[] => {
 const listsAreSplit = ({ state, nodes }: Situation): boolean => {
   const { seats, nodes: memory } = activeGroupState(state);
   const listings = nodes.flatMap(({ instanceId, address }) => {
-    const { lastView: lists = null, uuid = '', coreUuid } = memory[instanceId] ?? {};
-    if (lists === null) return [];
-    const hasJoined = lists.length > 1 || (uuid !== '' && uuid === coreUuid);
-    return [{ address, lists, uuid, hasJoined }];
+    const member = memory[instanceId];
+    if (member?.lastView == null) return [];
+    const { lastView: lists, uuid } = member;
+    return [{ address, lists, uuid, hasJoined: lists.length > 1 || isFormerMember(member) }];
   });
   const required = quorumOf(seats.length);
   return (
@@ -289,6 +289,10 @@ const listsAreSplit = ({ state, nodes }: Situation): boolean => {
     majorityPartitionOf(listings, null).length < required
   );
 };
+
+/** The process that runs now has been in the majority partition. */
+const isFormerMember = ({ uuid, coreUuid }: MemberState): boolean =>
+  uuid !== '' && uuid === coreUuid;
 
 /** A member that its peers have dropped, such as one that restarts, delays no request. */
 const hurtsCluster = (situation: Situation, node: Diagnosis): boolean => {
@@ -356,11 +360,15 @@ const failingRequests = (
   });
   // Without a healthy member nobody is listed, and that does not end the impact.
   const continues = cluster.core.length === 0 && known.some(({ kind }) => kind === 'requests');
-  const serving = idsOf(inService(inventory)).filter(
-    (id) =>
-      memory[id]?.unservedSinceMs !== undefined && (continues || memory[id].listedSinceMs !== null),
-  );
-  const failing = failingApplications(rounds).filter((id) => serving.includes(id));
+  const unserved = failingApplications(rounds);
+  const serving = idsOf(inService(inventory)).filter((id) => {
+    const member = memory[id];
+    if (member?.unservedSinceMs === undefined) return false;
+    // A member that its peers have dropped still fails requests for as long as the same process answers.
+    const failsApart = unserved.includes(id) && member.lastView !== null && isFormerMember(member);
+    return continues || member.listedSinceMs !== null || failsApart;
+  });
+  const failing = unserved.filter((id) => serving.includes(id));
   // With rare ticks, waiting for a culprit would delay the alert by a whole tick.
   const isWaiting = tolerated.length === 1 && !ticksRarely(policy);
   if (isWaiting || failing.length === 0) return [];

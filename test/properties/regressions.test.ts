@@ -344,6 +344,22 @@ it.each<[string, Partial<Fleet>, readonly Trouble[]]>([
     ],
   ],
   [
+    'requests that fail on members that their peers have dropped are reported',
+    { nodes: 6, bootMs: 150_000, heartbeatMs: 10_000, resyncMs: 12_000 },
+    [
+      { at: at(21), what: 'cut', zone: 'a', lastsMs: 13_000 },
+      {
+        ...STRAIN,
+        at: at(25),
+        on: 'all',
+        node: 0,
+        delayMs: NEVER,
+        isPartial: true,
+        staggerMs: 40_000,
+      },
+    ],
+  ],
+  [
     'a member that has just rejoined does not hide an island from a rare tick',
     { nodes: 4, bootMs: 30_000, heartbeatMs: 20_000, startAtMs: T0 - 310_000, ticksRarely: true },
     [
