@@ -28,7 +28,14 @@ export const judge = (truth: Truth, act: Act, record: State | null): string | nu
   if (act.kind === 'lift') return null;
   // A person may detach it in the same second.
   const isJustOut = truth.began('detach', truth.nowMs - TICK_MS);
-  if (target.lifecycle === 'Detached' && !isJustOut) return 'is no member of the group any more';
+  // A fence from before the detach is renewed, because a fenced member must never come back.
+  const isRenewal =
+    act.kind === 'fence' &&
+    evictionsOf(record ?? { evictions: [] }).some(
+      ({ fence, startedAtMs }) => fence === act.fence && truth.began('detach', startedAtMs),
+    );
+  if (target.lifecycle === 'Detached' && !isJustOut && !isRenewal)
+    return 'is no member of the group any more';
   const isAside = record?.aside.some(({ instanceId }) => instanceId === target.instanceId);
   // It may come back, or its zone may, while the act is on its way, and is put back by the next look. Until
   // the parts of a split have merged, either may be the larger one.

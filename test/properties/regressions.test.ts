@@ -31,6 +31,21 @@ it('a rare tick that a resume overtakes is repeated, so that a recovery is not m
   expect(played.acts).toEqual([]);
 });
 
+it('a victim that an operator detaches is not terminated, and blocks no other eviction', async () => {
+  const { played } = await playHealed([
+    { ...HEALTHY_FLEET, nodes: 6, bootMs: 30_000, heartbeatMs: 20_000, resyncMs: 2_000 },
+    [
+      { at: at(64), what: 'node', node: 0, fault: { kind: 'hostGone' } },
+      { at: at(76), what: 'detach', node: 0 },
+      { at: at(108), what: 'node', node: 2, fault: { kind: 'hang' } },
+    ],
+  ]);
+  const replaced = played.acts.filter(({ act }) => ['replace', 'terminate'].includes(act.kind));
+  expect(replaced).toMatchObject([{ act: { target: { instanceId: 'i-4' } } }]);
+  expect(replaced[0].atMs).toBeLessThan(at(130));
+  expect(played.reports.at(-1)).toMatchObject({ inFlight: null, finishing: [] });
+});
+
 it('an island that merges back is not replaced before its data has a backup', async () => {
   const { flaws } = await playHealed([
     {

@@ -173,28 +173,39 @@ export const planEviction = (tick: Tick, eviction: Eviction): Planned => {
       ? idlePlan(tick, withEviction(state, asUnconfirmed(eviction)))
       : blockedPlan(tick, state, holds);
   }
-  if (isDetachedByOperator(step.eviction, context)) {
-    return evictionStepOf(step.eviction, 'kill')?.outcome === 'done'
-      ? idlePlan(tick, endEviction(state, observation, step.eviction, DETACHED_REASON))
-      : blockedPlan(tick, state, [blockedBy('I11', DETACHED_REASON, eviction.instanceId)]);
-  }
   const isReplacing = step.acts.some(({ kind }) => kind === 'replace' || kind === 'terminate');
+  const detached = planIfDetached(tick, step.eviction, context, isReplacing);
+  if (detached !== null) return detached;
   const others = isReplacing ? blocksReplacement(tick, eviction.instanceId) : [];
   return others.length > 0 ? blockedPlan(tick, state, others) : planOfStep(tick, step);
 };
 
-const DETACHED_REASON =
-  'out of the cluster; its instance was detached from the group and must be terminated manually';
+export const DETACHED_REASON =
+  'its instance was detached from the group and must be terminated manually';
 
 /**
- * Whether an operator has detached the instance meanwhile, perhaps to inspect it. The instance then keeps running,
- * unless an operator requested the eviction.
+ * An operator may detach the victim meanwhile, perhaps to inspect it. A kill or a fence that is under way continues,
+ * but the instance is terminated only if an operator requested the eviction.
+ *
+ * @returns `null` if the eviction takes its next step
  */
-const isDetachedByOperator = (
-  { begunBy, evictedAtMs }: Eviction,
-  { instance }: Pick<EvictionContext, 'instance'>,
-): boolean =>
-  begunBy !== 'order' && evictedAtMs !== null && instance !== null && isDetached(instance);
+const planIfDetached = (
+  tick: Tick,
+  eviction: Eviction,
+  { instance }: EvictionContext,
+  isReplacing: boolean,
+): Planned | null => {
+  const { state, cluster, observation } = tick;
+  const { begunBy, instanceId, evictedAtMs } = eviction;
+  if (begunBy === 'order' || instance === null || !isDetached(instance)) return null;
+  const end = (detail: string): Planned =>
+    idlePlan(tick, endEviction(state, observation, eviction, detail));
+  if (cluster.core.includes(instanceId)) return end('it has recovered, outside the group');
+  if (evictedAtMs === null && !isReplacing) return null;
+  return evictedAtMs !== null && evictionStepOf(eviction, 'kill')?.outcome === 'done'
+    ? end(`out of the cluster; ${DETACHED_REASON}`)
+    : blockedPlan(tick, state, [blockedBy('I11', DETACHED_REASON, instanceId)]);
+};
 
 /** Whether the host refused the kill because a newer process is running, and no later step has begun. */
 const isRestarted = ({ begunBy, rungs }: Eviction, { command }: EvictionContext): boolean =>

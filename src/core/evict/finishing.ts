@@ -35,7 +35,7 @@ import {
   isEvictable,
   type State,
 } from '../state.ts';
-import { planEviction } from './eviction.ts';
+import { DETACHED_REASON, planEviction } from './eviction.ts';
 import { stateOfFence } from './fence.ts';
 import { isInStartupGrace } from './restarts.ts';
 
@@ -56,10 +56,10 @@ export const releaseInFlightSlot = (tick: Tick): Tick => {
   const { plan } = planEviction(tick, inFlight);
   // Only the eviction in flight gets a final check.
   if (requiresFinalCheck(plan)) return tick;
-  // A victim that its tag or the gate protects stays where it is, and must not block other evictions.
+  // A victim that its tag, the gate or a detach protects stays where it is, and must not block other evictions.
   const isKept =
     blocksKept(tick.observation.inventory, inFlight.instanceId).length > 0 ||
-    blocksOf(plan).some(isGateBlock);
+    blocksOf(plan).some(protectsVictim);
   // A victim that answers again while its kill is on the way suggests a pause that the other member may wake from too.
   const hasRecovered = tick.nodes.find(isSame(inFlight))?.suspicion === null;
   const isNext = isKillSent(inFlight) && !hasRecovered && isOtherMemberDue(tick, inFlight);
@@ -81,8 +81,9 @@ const isPermanentlyOut = ({ state, observation }: Tick, eviction: Eviction): boo
   return eviction.evictedAtMs !== null && (isKilled || isFenced);
 };
 
-const isGateBlock = ({ rail }: SafetyBlock): boolean =>
-  rail === 'I13' || rail === 'I14' || rail === 'I15';
+/** The blocks of the gate, and the one for a detached victim. They can last indefinitely. */
+const protectsVictim = ({ rail, reason }: SafetyBlock): boolean =>
+  rail === 'I13' || rail === 'I14' || rail === 'I15' || reason === DETACHED_REASON;
 
 const isKillSent = (eviction: Eviction): boolean =>
   (evictionStepOf(eviction, 'kill')?.commandId ?? null) !== null;
@@ -126,7 +127,7 @@ export const advanceFinishingEvictions = (
       if (isFree) state = withEviction(withoutEviction(state, eviction), asInFlight(eviction));
       continue;
     }
-    holds.push(...blocksOf(plan).filter(isGateBlock));
+    holds.push(...blocksOf(plan).filter(protectsVictim));
     state = next;
     if (plan.kind === 'act') {
       acts.push(...plan.acts);
