@@ -144,7 +144,7 @@ export interface Failure {
   readonly isRefused?: true;
   /** With the evidence `stuck`: other partitions of the member still answer. */
   readonly isPartial?: true;
-  /** With the evidence `stuck`: the read has waited for longer than `REPLY_MAX_MS` (judge/round.ts). */
+  /** With `isPartial`: the read has waited for longer than `REPLY_MAX_MS` (judge/round.ts). */
   readonly isOverdue?: true;
   /** The member never answered a probe readably, and its application check fails. `remedy` is set in this case. */
   readonly isUnread?: true;

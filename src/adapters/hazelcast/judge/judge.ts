@@ -92,7 +92,7 @@ const canaryFailure = (canary: Canary): Failure | null => {
         evidence: 'stuck',
         cause: `responds, but partition ${canary.partition} is stalled`,
         ...(canary.fastestMs !== undefined && { isPartial: true }),
-        ...(canary.forMs > REPLY_MAX_MS && { isOverdue: true }),
+        ...(canary.fastestMs !== undefined && canary.forMs > REPLY_MAX_MS && { isOverdue: true }),
       };
     case 'outOfMemory':
       return { says: 'fails', evidence: 'fault', cause: 'is out of memory' };
