@@ -281,7 +281,8 @@ const listsAreSplit = ({ state, nodes }: Situation): boolean => {
     const member = memory[instanceId];
     if (member?.lastView == null) return [];
     const { lastView: lists, uuid } = member;
-    return [{ address, lists, uuid, hasJoined: lists.length > 1 || isFormerMember(member) }];
+    const hasJoined = isFormerMember(member) || (seats.length > 0 && lists.length > 1);
+    return [{ address, lists, uuid, hasJoined }];
   });
   const required = quorumOf(seats.length);
   return (

@@ -112,6 +112,19 @@ it('an eviction is reported although a booting instance makes the cluster look a
   expect([cluster?.condition, message?.topic]).toEqual(['Forming', 'eviction']);
 });
 
+it('a loss of quorum pages although a booting instance makes the cluster look as if it were forming', async () => {
+  const { played } = await playTempted([
+    { ...HEALTHY_FLEET, nodes: 3, bootMs: 150_000, failover: 'never' },
+    [
+      { at: at(72), what: 'console', node: 2 },
+      { at: at(100), what: 'node', node: 0, fault: { kind: 'kill' } },
+    ],
+  ]);
+  const page = played.reports.find(({ message }) => message?.topic === 'lost');
+  expect([page?.cluster.condition, page?.message?.moment]).toEqual(['Forming', 'person']);
+  expect(page?.atMs).toBeLessThan(at(130));
+});
+
 it.each<[string, Partial<Fleet>, readonly Trouble[]]>([
   [
     'an island that is briefly all that answers has no backups in the cluster',
