@@ -13,7 +13,14 @@ import { abort } from './failover/failover.ts';
 import { beginRetiringGroup, blocksRetiringGroup } from './failover/retained.ts';
 import { hasTrafficLeft } from './following.ts';
 import type { Summary } from './history.ts';
-import { type InstanceId, isSame, type OperatorCommand, RETAINED_GROUP } from './observation.ts';
+import {
+  type InstanceId,
+  instanceIn,
+  isDetached,
+  isSame,
+  type OperatorCommand,
+  RETAINED_GROUP,
+} from './observation.ts';
 import { blocksDestruction } from './safety/gate.ts';
 import { describeBlock, ruleName } from './safety/names.ts';
 import { blocksEviction, blocksNextEvictionStep } from './safety/rules.ts';
@@ -180,7 +187,7 @@ const blocksMemberCommand = (
   const busy = inFlightOf(state) ?? state.retirement ?? leaving ?? null;
   if (state.failover !== null) return [BUSY_FAILOVER];
   if (instanceId === RETAINED_GROUP) return blocksRetiringGroup(tick);
-  if (order.kind === 'evict' && node !== undefined && isStoppedAtGate(tick, node)) {
+  if (order.kind === 'evict' && node !== undefined && awaitsOperator(tick, node)) {
     const isBegun = evictionsOf(state).find(isSame(node))?.confirmedAtMs != null;
     return isBegun
       ? blocksNextEvictionStep(tick, node)
@@ -194,6 +201,14 @@ const blocksMemberCommand = (
     return blocksGracefulReplacement(tick, instanceId, true);
   }
   return blocksEviction(tick, instanceId, { isOrdered: true });
+};
+
+/** Only an operator can take this member's removal further. */
+const awaitsOperator = (tick: Tick, node: Diagnosis): boolean => {
+  const instance = instanceIn(tick.observation, node.instanceId);
+  const isDetachedVictim =
+    instance !== undefined && isDetached(instance) && evictionsOf(tick.state).some(isSame(node));
+  return isDetachedVictim || isStoppedAtGate(tick, node);
 };
 
 /**

@@ -192,7 +192,7 @@ export const DETACHED_REASON =
 const planIfDetached = (
   tick: Tick,
   eviction: Eviction,
-  { instance }: EvictionContext,
+  { instance, listedLast, nowMs }: EvictionContext,
   isReplacing: boolean,
 ): Planned | null => {
   const { state, cluster, observation } = tick;
@@ -200,7 +200,10 @@ const planIfDetached = (
   if (begunBy === 'order' || instance === null || !isDetached(instance)) return null;
   const end = (detail: string): Planned =>
     idlePlan(tick, endEviction(state, observation, eviction, detail));
-  if (cluster.core.includes(instanceId)) return end('it has recovered, outside the group');
+  // Member lists lag behind a new fence, and ending the eviction would lift it.
+  const isFencing = nowMs < (evictionStepOf(eviction, 'fence')?.deadlineMs ?? 0);
+  const isMember = listedLast && cluster.core.includes(instanceId);
+  if (isMember && !isFencing) return end('it has recovered, outside the group');
   if (evictedAtMs === null && !isReplacing) return null;
   return evictedAtMs !== null && evictionStepOf(eviction, 'kill')?.outcome === 'done'
     ? end(`out of the cluster; ${DETACHED_REASON}`)
