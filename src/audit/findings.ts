@@ -213,7 +213,7 @@ export const RULES: readonly Rule[] = [
     name: 'lives on without memory',
     of: 'endsOutOfMemory',
     right: () => ({ limitsMetaspace: true, endsOutOfMemory: true }),
-    remedy: ONE_BY_ONE,
+    remedy: `${ONE_BY_ONE}; with Restart=always in its unit, a member that exits comes back at once`,
     flags: ({ exit }) => [exit],
     source: 'docs/tuning.md, "Recommended settings"',
   },
