@@ -18,7 +18,7 @@ export const ROWS = [
   {
     fault: 'Slow leak',
     scenario: 'leaking-member',
-    what: 'The same over 8 min, which are watched in addition. The deregistration delay is 10 s.',
+    what: 'The same at a rate that fills it within 8 min. The 8 min are watched in addition. The deregistration delay is 10 s.',
   },
   {
     fault: 'Stuck threads',
