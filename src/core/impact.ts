@@ -366,8 +366,8 @@ const failingRequests = (
     const member = memory[id];
     if (member?.unservedSinceMs === undefined) return false;
     // A member that its peers have dropped still fails requests for as long as the same process answers.
-    const failsApart = unserved.includes(id) && member.lastView !== null && isFormerMember(member);
-    return continues || member.listedSinceMs !== null || failsApart;
+    const runsApart = cluster.core.length > 0 && member.lastView !== null && isFormerMember(member);
+    return continues || member.listedSinceMs !== null || (runsApart && unserved.includes(id));
   });
   const failing = unserved.filter((id) => serving.includes(id));
   // With rare ticks, waiting for a culprit would delay the alert by a whole tick.
