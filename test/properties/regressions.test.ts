@@ -42,7 +42,7 @@ it('a victim that an operator detaches is not terminated, and blocks no other ev
   ]);
   const replaced = played.acts.filter(({ act }) => ['replace', 'terminate'].includes(act.kind));
   expect(replaced).toMatchObject([{ act: { target: { instanceId: 'i-4' } } }]);
-  expect(replaced[0].atMs).toBeLessThan(at(130));
+  expect(replaced[0]?.atMs).toBeLessThan(at(130));
   expect(played.reports.at(-1)).toMatchObject({ inFlight: null, finishing: [] });
 });
 

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { runScript } from '../../tools/run-script.ts';
 
-const run = async (code, withinMs) =>
+const run = async (code: string, withinMs: number) =>
   await runScript(['-e', code], { isShownAtOnce: false, exits: { result: /^result$/m, withinMs } });
 const DEADLOCK_AT_EXIT = `process.on('exit', () => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0));`;
 

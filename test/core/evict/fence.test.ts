@@ -295,7 +295,7 @@ it('is about every address that EC2 gives the victim, as long as no other instan
 describe('a victim that an operator detaches at 12 s', () => {
   const detached = (scene: w.Scene, s: number): w.Scene => ({
     ...scene,
-    instances: scene.instances?.map((each) =>
+    instances: (scene.instances ?? []).map((each) =>
       each.instanceId === 'i-3' && s >= 12 ? { ...each, lifecycle: 'Detached' } : each,
     ),
   });
@@ -303,13 +303,13 @@ describe('a victim that an operator detaches at 12 s', () => {
   const kinds = (played: Played) => played.told.map(({ what }) => what.split(' ')[0]);
 
   it('stays fenced when it wakes up as its peers drop it', () => {
-    const waking = (s) => vanishing(3, 13, s >= 13 ? w.works(1, 2, 3) : w.vanished)(s);
+    const waking = (s: number) => vanishing(3, 13, s >= 13 ? w.works(1, 2, 3) : w.vanished)(s);
     const played = play((s) => detached(waking(s), s), [1, 40]);
     expect(kinds(played)).toEqual(['deregister', 'kill', 'fence', 'fence']);
   });
 
   it('is left alone when it recovers after a fence that failed', () => {
-    const waking = (s) => vanishing(3, 99, s >= 30 ? w.works(1, 2, 3) : w.vanished)(s);
+    const waking = (s: number) => vanishing(3, 99, s >= 30 ? w.works(1, 2, 3) : w.vanished)(s);
     const played = play((s) => detached(waking(s), s), [1, 60], refusing);
     expect(kinds(played)).not.toContain('replace');
     expect(played.state.evictions).toEqual([]);
@@ -323,8 +323,11 @@ describe('a victim that an operator detaches at 12 s', () => {
       atMs: T0 + 40_000,
       by: 'a',
       reason: 'b',
-    };
-    const scene = (s) => ({ ...vanishing(3, 99)(s), more: { orders: s >= 40 ? [order] : [] } });
+    } as const;
+    const scene = (s: number): w.Scene => ({
+      ...vanishing(3, 99)(s),
+      more: { orders: s >= 40 ? [order] : [] },
+    });
     const { told } = play((s) => detached(scene(s), s), [1, 45], refusing);
     expect(told.filter(({ what }) => what === 'replace')).toEqual([{ s: 41, what: 'replace' }]);
   });
