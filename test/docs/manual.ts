@@ -5,7 +5,7 @@ export const PAGES: readonly string[] = [
   'README.md',
   'CONTRIBUTING.md',
   'CHANGELOG.md',
-  'lab/README.md',
+  ...globSync('lab/*.md'),
   ...globSync('docs/**/*.md'),
 ];
 
