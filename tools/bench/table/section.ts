@@ -34,16 +34,17 @@ const provenanceOf = (report: Report, runs: readonly PlayedRun[]): readonly stri
   const machines = report.sessions
     .filter((session) => session.runs.some((run) => runs.includes(run)))
     .map(({ machine }) => machine);
-  const when = machines.map(
-    ({ date, commit }) => `${date.slice(0, 10)}, commit ${commit ?? 'unknown'}`,
-  );
+  const when = [...Map.groupBy(machines, ({ date }) => date.slice(0, 10))].map(([day, ofDay]) => {
+    const commits = [...new Set(ofDay.map(({ commit }) => commit ?? 'unknown'))];
+    return `${day}, ${commits.length === 1 ? 'commit' : 'commits'} ${commits.join(', ')}`;
+  });
   const where = machines.map(
     ({ cores, cpu, memoryGiB, os, node, java }) =>
       `${cores} cores (${cpu}), ${memoryGiB} GiB, ${os}, Node ${node}, ${java}`,
   );
   const loads = runs.flatMap(({ load }) => load?.mean ?? []);
   return [
-    `Measured on ${distinct(when)}. Machine: ${distinct(where)}.`,
+    `Measured on ${when.join('; ')}. Machine: ${distinct(where)}.`,
     ...(loads.length === 0
       ? []
       : [
