@@ -135,6 +135,29 @@ describe('where users are sent', () => {
     expect(await read()).toEqual({ ok: true, value: { side: 'blue', preview: 'green', obstacle } });
   });
 
+  const responds = (status: number): string =>
+    `<member><Type>fixed-response</Type><FixedResponseConfig><StatusCode>${status}</StatusCode></FixedResponseConfig></member>`;
+  const REDIRECTS = '<member><Type>redirect</Type></member>';
+
+  // Only a 3xx or 4xx cannot be mistaken for a response of the new group.
+  it.each([
+    ['redirects', [REDIRECTS], 'path', 1],
+    ['responds with 403', [responds(403)], 'path', 1],
+    ['responds with 200', [responds(200)], 'request', 1],
+    ['responds with 503', [responds(503)], 'request', 1],
+    ['responds with 200 behind one that redirects', [REDIRECTS, responds(200)], 'request', 2],
+  ])('names an earlier rule that %s', async (_, actions, cause, priority) => {
+    const earlier = actions.map((each, n) => ({
+      arn: `${RULE}${n}`,
+      priority: `${n + 1}`,
+      weights: {},
+      actions: each,
+    }));
+    answer({ DescribeRules: rulesXml({}, ...earlier) });
+    const reason = expect.stringContaining(`priority ${priority} may match`);
+    expect(await read()).toMatchObject({ ok: true, value: { obstacle: { cause, reason } } });
+  });
+
   it('is not read in a fleet without routing', () => {
     const fleet = { ...TWO_SIDES, routing: null, standby: null };
     expect(createMoveReader({ fleet, settings: SETTINGS, clients: clients(), clock })).toBeNull();

@@ -2,6 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Incident } from '../../src/core/history.ts';
 import { DEFAULT_POLICY, type Policy } from '../../src/core/policy.ts';
+import { INITIAL_STATE } from '../../src/core/state.ts';
 import * as w from './world.ts';
 
 const { T0, POLICY } = w;
@@ -135,4 +136,16 @@ it('blindness is an incident of its own, and ends no other', () => {
       [30, blind],
     ]),
   ).toMatchObject({ endedMs: null, quietSinceMs: null });
+});
+
+it('member lists that cannot be matched with instances are no loss of quorum in a new fleet', () => {
+  const members = [1, 2, 3].map((n) => ({ address: `54.0.0.${n}`, uuid: '' }));
+  const sight = { ...w.works(), view: { answer: 'ok', tookMs: 2, value: { members } } } as const;
+  const scene = { sights: { 1: sight, 2: sight, 3: sight } };
+
+  const steps = w.play([{ fromMs: T0, scene }], T0 + 60_000, { state: INITIAL_STATE });
+
+  const impacts = steps.flatMap(({ state }) => state.summary?.impacts ?? []);
+  expect(steps.length).toBeGreaterThan(30);
+  expect(impacts.map(({ kind }) => kind)).not.toContain('quorum');
 });

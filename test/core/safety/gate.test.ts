@@ -227,6 +227,15 @@ describe('the old group after a failover', () => {
     expect(mayGo({ passes: 0 }, { ...responsive, state }, MINUTE_AGO)).toBe(expected);
   });
 
+  it('stays when its instances resumed from hibernation, with a new launch time and the same process', () => {
+    const state = responsive.nodes.reduce(
+      (each, { instanceId }) =>
+        withNode(each, instanceId, { uuidSinceMs: BEFORE_LAUNCH.startedAtMs - 1 }),
+      responsive.state,
+    );
+    expect(mayGo({ passes: 0 }, { ...responsive, state }, BEFORE_LAUNCH)).toBe(false);
+  });
+
   it('stays when older instances were first seen during the failover', () => {
     expect(mayGo({ passes: 0 }, responsive, MINUTE_AGO)).toBe(false);
   });
