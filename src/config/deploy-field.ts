@@ -34,11 +34,11 @@ export const deployField = v.pipe(
             v.length(2, ({ input }) => `found ${input.length}; allowed: ${TWO}`),
           ),
         ),
-        v.description('Two subnets, in different zones, from which the nodes are reached.'),
+        v.description('Two subnets, in different zones, from which the probers reach the members.'),
       ),
       securityGroup: v.pipe(
         v.exactOptional(securityGroupId),
-        v.description('Your own security group for the probers. The nodes let it in.'),
+        v.description('Your own security group for the probers. The instances must admit it.'),
       ),
       vpc: v.pipe(
         v.exactOptional(text(/^vpc-[0-9a-z]{8,17}$/, 'a VPC such as vpc-0a1b2c3d4e5f60718')),

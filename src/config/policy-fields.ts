@@ -57,7 +57,7 @@ const FIELDS: Readonly<Record<PolicyKey, readonly [Range, help: string]>> = {
   ],
   startupGraceMs: [
     DURATION,
-    'Time from launch until a node that was never healthy counts as failed.',
+    'Time from launch until a member that was never healthy counts as failed.',
   ],
   stableAfterMs: [
     DURATION_OR_NONE,
@@ -72,7 +72,10 @@ const FIELDS: Readonly<Record<PolicyKey, readonly [Range, help: string]>> = {
   fenceMs: [DURATION, 'Time after which a fence expires.'],
   safetyDeadlineMs: [DURATION, 'How long the next kill waits for backups to be in sync.'],
   spareDeadlineMs: [DURATION, 'How long a spare may take to become a healthy member.'],
-  drainMs: [DURATION_OR_NONE, 'Longest time for a retiring node to finish its requests.'],
+  drainMs: [
+    DURATION_OR_NONE,
+    'Time for requests to finish on a replaced member, or on the old group after a failover. `abort` can fail back meanwhile.',
+  ],
   stopDeadlineMs: [DURATION, 'How long a member may take to shut down gracefully.'],
   retireBackoffMs: [DURATION, 'Backoff after a retirement that could not get a spare.'],
   replaceDeadlineMs: [DURATION, 'From the Auto Scaling terminate until EC2 terminates with force.'],

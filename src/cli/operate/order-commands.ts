@@ -47,7 +47,7 @@ export const addOrders = (program: Command, { terminal, setExit, optionsOf }: Ru
       throw new WrongUsage('--reason is required unless --dry-run is given');
     setExit(await order(asked, { ...optionsOf(), ...own, reason }, terminal));
   };
-  orderCommand(program, 'evict', 'kill a member and replace its instance, if that is safe')
+  orderCommand(program, 'evict', 'kill a member, even a healthy one, and replace its instance')
     .argument('<node>', 'instance id')
     .option('--dry-run', 'show whether a safety rule would block it; change nothing')
     .option(...REASON_UNLESS_DRY)

@@ -155,7 +155,7 @@ export const remove = async (options: RemoveOptions, terminal: Session): Promise
   const before = await readStatuses(options, terminal.nowMs());
   const [underWay] = before.flatMap(({ status }) => reasonToWait(status, options) ?? []);
   if (underWay !== undefined) return tellRefusal(refusal('refused', underWay), terminal);
-  const means = `leaves its fleets unmonitored${options.state === true ? ', and deletes the state table' : ''}`;
+  const means = `leaves its fleets unmonitored${options.state === true ? ', and deletes the state table and the recordings' : ''}`;
   const where = inTarget(await identifyTarget(options));
   if (!(await confirm(`remove ${name}${where}`, means, { name, options, terminal }))) {
     return tellRefusal(refusal('refused', 'not confirmed'), terminal);
