@@ -3,7 +3,7 @@
  * The cases build on each other.
  */
 import type { GenericRecord, IMap } from 'hazelcast-client';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { connectKept, connectRestored } from '../../../src/adapters/hazelcast/courier/connect.ts';
 import { systemClock } from '../../../src/adapters/system/clock.ts';
 import { findGeneration } from '../../../src/courier/vault/find.ts';
@@ -13,6 +13,7 @@ import { createMemoryVault } from '../../fakes/memory-vault.ts';
 import { eventually } from '../cluster.ts';
 import { isMissing } from '../selection.ts';
 import { applicationOf, Device, Session } from './records.ts';
+import { startRelay } from './relay.ts';
 import { type Running, type Sides, sideOf, startCourier, startSides } from './sides.ts';
 
 const NET = 96;
@@ -113,6 +114,35 @@ describe.skipIf(isMissing)('between two real clusters', () => {
     expect(await fresh.get('ttl-3')).toBeNull();
     expect(await fresh.get('ttl-4')).toBe('went on');
     expect((await running.end()).phase).toBe('ended');
+  });
+
+  it('the courier replaces a connection that stalls while its member answers on others', async () => {
+    const source: Sessions = await sides.oldUsers.getMap('stalled');
+    const copy: Sessions = await sides.freshUsers.getMap('stalled');
+    const keys = keysOf('stalled');
+    await Promise.all(keys.map(async (key) => await source.set(key, 'before', 0, 0)));
+    const [first, ...others] = sides.old.members;
+    const relay = await startRelay(`127.${NET}.9.9`, first!.address);
+    onTestFinished(relay.stop);
+    const old = { members: [relay, ...others] };
+    const carrying = startCourier({ old, fresh: sides.fresh }, 3, ['stalled']);
+    await carrying.until('all are moved', ({ moved }) => moved === EACH);
+
+    relay.holdRequests();
+    const [ended, changed] = [keys.slice(0, EACH / 2), keys.slice(EACH / 2)];
+    await Promise.all(changed.map(async (key) => await source.set(key, 'after', 0, 0)));
+    await eventually(SOON_MS, 'all changes are copied', async () =>
+      (await copy.getAll(changed)).every(([, value]) => value === 'after'),
+    );
+    await Promise.all(ended.map(async (key) => await source.delete(key)));
+    await eventually(
+      SOON_MS,
+      'all logouts are copied',
+      async () => (await copy.size()) === EACH / 2,
+    );
+
+    expect(relay.connections()).toBe(2);
+    expect(await carrying.end()).toMatchObject({ unreachable: 0, conflicts: 0 });
   });
 
   it('the courier does not hang with a member that hangs, and carries its share once it is gone', async () => {

@@ -1,6 +1,6 @@
 /**
- * Connections to the members of one side: one to each member that the request names, and to no other, reopened when it breaks. A
- * connected member itself says which partitions it owns.
+ * Connections to the members of one side: one to each member that the request names, and to no other, reopened when it breaks
+ * or stalls. A connected member itself says which partitions it owns.
  */
 
 import type { Address, Reading } from '../../../core/observation.ts';
@@ -15,6 +15,8 @@ export interface Member extends Alone {
   readonly deadlines: Deadlines;
   /** It did not answer in time and is not asked before this moment, on `performance.now()`. */
   restsUntilMs: number;
+  /** A request has missed its deadline, and it is not known yet whether the connection is the cause. */
+  isSuspect: boolean;
 }
 
 export interface Members {
@@ -33,6 +35,8 @@ export interface Side {
 const REOPEN_MS = 3_000;
 /** How long a member that did not answer is left alone. Its partitions count as unreadable meanwhile. */
 const REST_MS = 5_000;
+/** A ping needs no partition thread, so a member that has just accepted a connection answers it within milliseconds. */
+const PING_MS = 500;
 
 let opened = 0;
 
@@ -45,6 +49,8 @@ export const openMembers = async (
   prepare: (member: Member) => Promise<boolean>,
 ): Promise<Members> => {
   const open = new Map<Address, Member>();
+  /** Replaced connections stay open, because they may still deliver logouts that happened before the replacement. */
+  const stalled: Member[] = [];
   const deadlines = createDeadlines();
   let isClosed = false;
   const tryOne = async (address: Address): Promise<void> => {
@@ -52,9 +58,12 @@ export const openMembers = async (
     if (alone === null) return;
     opened += 1;
     const uuid = alone.connection.getRemoteUuid();
-    const member = { ...alone, number: opened, uuid, deadlines, restsUntilMs: 0 };
-    if (!isClosed && (await prepare(member)) && !isClosed) open.set(address, member);
-    else closeOne(member);
+    const member = { ...alone, number: opened, uuid, deadlines, restsUntilMs: 0, isSuspect: false };
+    const before = open.get(address);
+    const isNeeded = before === undefined || (await isStalled(before));
+    if (!isNeeded || isClosed || !(await prepare(member)) || isClosed) return closeOne(member);
+    if (before !== undefined) stalled.push(before);
+    open.set(address, member);
   };
   const look = async (): Promise<void> => {
     for (const [address, member] of open) {
@@ -62,7 +71,9 @@ export const openMembers = async (
       open.delete(address);
       closeOne(member);
     }
-    await Promise.all(addresses.filter((address) => !open.has(address)).map(tryOne));
+    await Promise.all(
+      addresses.filter((address) => open.get(address)?.isSuspect ?? true).map(tryOne),
+    );
     if (!isClosed) timer = setTimeout(() => void look(), REOPEN_MS);
   };
   let timer: NodeJS.Timeout | null = null;
@@ -80,9 +91,20 @@ export const openMembers = async (
       isClosed = true;
       if (timer !== null) clearTimeout(timer);
       deadlines.close();
-      for (const member of open.values()) closeOne(member);
+      for (const member of [...open.values(), ...stalled]) closeOne(member);
     },
   };
+};
+
+/**
+ * Whether this connection stalls although its member has just answered on a new one. One of a member's output threads can
+ * starve its connections while the others work (docs/adr/0019-a-dropped-member-is-killed-while-its-peers-stall.md).
+ */
+const isStalled = async (member: Member): Promise<boolean> => {
+  const request = library.ClientPingCodec.encodeRequest();
+  const { ok } = await tryAsk(member, request, { partition: -1, deadlineMs: PING_MS });
+  member.isSuspect = !ok;
+  return !ok;
 };
 
 const closeOne = ({ client }: Member): void => void client.shutdown().catch(() => {});
@@ -107,6 +129,7 @@ export const tryAsk = async (
     const answer = await member.deadlines.within(ask(member, request, partition), deadlineMs);
     if (answer !== 'late') return { ok: true, value: answer };
     member.restsUntilMs = performance.now() + REST_MS;
+    member.isSuspect = true;
     return { ok: false, error: `no answer within ${deadlineMs} ms` };
   } catch (error) {
     return { ok: false, error: error instanceof Error ? error.message : String(error) };

@@ -7,6 +7,7 @@
 import type { Client } from 'hazelcast-client';
 import * as fetchSchema from 'hazelcast-client/lib/codec/ClientFetchSchemaCodec.js';
 import * as getObjects from 'hazelcast-client/lib/codec/ClientGetDistributedObjectsCodec.js';
+import * as ping from 'hazelcast-client/lib/codec/ClientPingCodec.js';
 import * as sendSchema from 'hazelcast-client/lib/codec/ClientSendSchemaCodec.js';
 import * as addEntryListener from 'hazelcast-client/lib/codec/MapAddEntryListenerCodec.js';
 import * as remove from 'hazelcast-client/lib/codec/MapDeleteCodec.js';
@@ -111,6 +112,7 @@ interface Library {
     encodeRequest(): Message;
     decodeResponse(message: Message): readonly { serviceName: string; name: string }[];
   };
+  readonly ClientPingCodec: { encodeRequest(): Message };
   readonly ClientFetchSchemaCodec: {
     encodeRequest(id: Long): Message;
     decodeResponse(message: Message): Schema | null;
@@ -141,6 +143,7 @@ interface WriteCodec {
 export const library = {
   ...fetchSchema,
   ...getObjects,
+  ...ping,
   ...sendSchema,
   ...addEntryListener,
   ...get,
