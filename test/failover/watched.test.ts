@@ -117,3 +117,34 @@ describe('a planned move of a cluster that was whole', () => {
     expect(ended(played)).toEqual({ active: 'blue', serving: 3, left: [] });
   });
 });
+
+describe('a failover that cannot read the remaining member, after the others were dropped', () => {
+  /** @returns how long after the copy began the traffic was switched */
+  const switchedAfterMs = async (unreadMs: number): Promise<number> => {
+    const { world } = await play({
+      happens: (there) => {
+        strike(2, 'hung')(there);
+        const word = there.word.bind(there);
+        there.word = () => {
+          const report = word();
+          const isUnread = there.nowMs < (there.courier?.startedAtMs ?? 0) + unreadMs;
+          return report && { ...report, unreachable: isUnread ? 56 : 0 };
+        };
+      },
+    });
+    const atMs = (kind: string): number => world.acts.find(({ act }) => act.kind === kind)!.atMs;
+    return atMs('switch') - atMs('carry');
+  };
+
+  it('switches when its sessions have been read', async () => {
+    const afterMs = await switchedAfterMs(MINUTE_MS);
+    expect(afterMs).toBeGreaterThan(MINUTE_MS);
+    expect(afterMs).toBeLessThan(POLICY.levelDeadlineMs);
+  });
+
+  it('switches without them at the deadline', async () => {
+    const afterMs = await switchedAfterMs(Infinity);
+    expect(afterMs).toBeGreaterThan(POLICY.levelDeadlineMs);
+    expect(afterMs).toBeLessThan(POLICY.levelDeadlineMs + MINUTE_MS);
+  });
+});

@@ -23,6 +23,7 @@ import {
 import { harmProblems } from '../safety/ownership.ts';
 import { seconds } from '../seconds.ts';
 import {
+  BLOCKING_CONDITIONS,
   type Diagnosis,
   type Failover,
   type FailoverPhase,
@@ -398,11 +399,21 @@ const membersToKill = (tick: Tick): readonly Diagnosis[] =>
       blocksInFailover(tick, node).length === 0,
   );
 
+/**
+ * Unread partitions are given up at once only while an unhealthy member is in the cluster. Otherwise they belong to a
+ * member that may still serve their users, whom the switch would log out.
+ */
+const awaitsUnreadSessions = (tick: Tick, failover: Failover): boolean =>
+  (reportOf(tick.observation, failover)?.unreachable ?? 0) > 0 &&
+  !tick.nodes.some(({ condition }) => BLOCKING_CONDITIONS.includes(condition)) &&
+  !isLate(tick, failover, tick.policy.levelDeadlineMs);
+
 const catchUp = (tick: Tick, failover: Failover): Planned => {
   const { policy } = tick;
   if (isAllGone(tick) || isReplicationAbandoned(tick, failover))
     return nextPhase(tick, failover, 'verify');
-  if (hasReplicationCaughtUp(tick, failover)) return nextPhase(tick, failover, 'verify');
+  if (hasReplicationCaughtUp(tick, failover) && !awaitsUnreadSessions(tick, failover))
+    return nextPhase(tick, failover, 'verify');
   if (isLate(tick, failover, policy.levelDeadlineMs)) {
     if (failover.begunBy === 'order') {
       return beginUndo(tick, failover, 'session replication did not catch up in time');
