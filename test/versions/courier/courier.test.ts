@@ -124,11 +124,11 @@ describe.skipIf(isMissing)('between two real clusters', () => {
     const [first, ...others] = sides.old.members;
     const relay = await startRelay(`127.${NET}.9.9`, first!.address);
     onTestFinished(relay.stop);
-    const old = { members: [relay, ...others] };
-    const carrying = startCourier({ old, fresh: sides.fresh }, 3, ['stalled']);
+    const relayed = { members: [relay, ...others] };
+    const carrying = startCourier({ old: relayed, fresh: sides.fresh }, 3, ['stalled']);
     await carrying.until('all are moved', ({ moved }) => moved === EACH);
 
-    relay.holdRequests();
+    relay.stall();
     const [ended, changed] = [keys.slice(0, EACH / 2), keys.slice(EACH / 2)];
     await Promise.all(changed.map(async (key) => await source.set(key, 'after', 0, 0)));
     await eventually(SOON_MS, 'all changes are copied', async () =>

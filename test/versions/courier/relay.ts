@@ -6,8 +6,8 @@ import { PORT } from '../lines.ts';
 export interface Relay {
   readonly address: string;
   readonly connections: () => number;
-  /** Requests on the connections that are open now never arrive. Events still do. */
-  readonly holdRequests: () => void;
+  /** The connections that are open now deliver no more responses or events, as when their output thread is starved. */
+  readonly stall: () => void;
   readonly stop: () => void;
 }
 
@@ -23,8 +23,8 @@ export const startRelay = async (address: string, member: string): Promise<Relay
   return {
     address,
     connections: () => pairs.length,
-    holdRequests: () => {
-      for (const [client, upstream] of pairs) client.unpipe(upstream);
+    stall: () => {
+      for (const [client, upstream] of pairs) upstream.unpipe(client);
     },
     stop: () => {
       server.close();

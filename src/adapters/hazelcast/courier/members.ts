@@ -67,9 +67,13 @@ export const openMembers = async (
   };
   const look = async (): Promise<void> => {
     for (const [address, member] of open) {
-      if (member.connection.isAlive()) continue;
-      open.delete(address);
-      closeOne(member);
+      if (!member.connection.isAlive()) {
+        open.delete(address);
+        closeOne(member);
+      } else if (!member.isSuspect) {
+        // A stalled connection delivers no events, so no other request would reveal it.
+        void ping(member, REOPEN_MS);
+      }
     }
     await Promise.all(
       addresses.filter((address) => open.get(address)?.isSuspect ?? true).map(tryOne),
@@ -96,15 +100,21 @@ export const openMembers = async (
   };
 };
 
+/** Marks the connection as suspect unless it answers in time. Never rejects. */
+const ping = async (member: Member, deadlineMs: number): Promise<void> => {
+  const asked = ask(member, library.ClientPingCodec.encodeRequest(), -1);
+  const answer = await member.deadlines.within(asked, deadlineMs).catch(() => 'late');
+  if (answer === 'late') member.isSuspect = true;
+};
+
 /**
  * Whether this connection stalls although its member has just answered on a new one. One of a member's output threads can
  * starve its connections while the others work (docs/adr/0019-a-dropped-member-is-killed-while-its-peers-stall.md).
  */
 const isStalled = async (member: Member): Promise<boolean> => {
-  const request = library.ClientPingCodec.encodeRequest();
-  const { ok } = await tryAsk(member, request, { partition: -1, deadlineMs: PING_MS });
-  member.isSuspect = !ok;
-  return !ok;
+  member.isSuspect = false;
+  await ping(member, PING_MS);
+  return member.isSuspect;
 };
 
 const closeOne = ({ client }: Member): void => void client.shutdown().catch(() => {});
