@@ -120,10 +120,13 @@ describe('a planned move of a cluster that was whole', () => {
 
 describe('a failover that cannot read the remaining member, after the others were dropped', () => {
   /** @returns how long after the copy began the traffic was switched */
-  const switchedAfterMs = async (unreadMs: number): Promise<number> => {
+  const switchedAfterMs = async (unreadMs: number, isFailing = false): Promise<number> => {
     const { world } = await play({
       happens: (there) => {
         strike(2, 'hung')(there);
+        there.at(FAULT_MS, () => {
+          there.isDatabaseDown = isFailing;
+        });
         const word = there.word.bind(there);
         there.word = () => {
           const report = word();
@@ -140,6 +143,10 @@ describe('a failover that cannot read the remaining member, after the others wer
     const afterMs = await switchedAfterMs(MINUTE_MS);
     expect(afterMs).toBeGreaterThan(MINUTE_MS);
     expect(afterMs).toBeLessThan(POLICY.levelDeadlineMs);
+  });
+
+  it('does not wait while requests fail on that member', async () => {
+    expect(await switchedAfterMs(Infinity, true)).toBeLessThan(MINUTE_MS);
   });
 
   it('switches without them at the deadline', async () => {

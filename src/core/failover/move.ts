@@ -17,6 +17,7 @@ import {
   isDetached,
   isLeaving,
   oppositeGroup,
+  passedSelfTest,
   type ReplicationReport,
   targetOf,
 } from '../observation.ts';
@@ -400,13 +401,24 @@ const membersToKill = (tick: Tick): readonly Diagnosis[] =>
   );
 
 /**
- * Unread partitions are given up at once only while an unhealthy member is in the cluster. Otherwise they belong to a
- * member that may still serve their users, whom the switch would log out.
+ * After a loss of quorum, the remaining members may serve requests again once they have dropped the failed ones. The switch
+ * would then log out the users whose partitions are unread, and waiting costs nothing.
  */
-const awaitsUnreadSessions = (tick: Tick, failover: Failover): boolean =>
-  (reportOf(tick.observation, failover)?.unreachable ?? 0) > 0 &&
-  !tick.nodes.some(({ condition }) => BLOCKING_CONDITIONS.includes(condition)) &&
-  !isLate(tick, failover, tick.policy.levelDeadlineMs);
+const awaitsUnreadSessions = (tick: Tick, failover: Failover): boolean => {
+  const { policy, observation, nodes } = tick;
+  const isServing =
+    !nodes.some(({ condition }) => BLOCKING_CONDITIONS.includes(condition)) &&
+    observation.rounds
+      .filter(passedSelfTest)
+      .flatMap(({ findings }) => Object.values(findings))
+      .some(({ application }) => application.answer === 'ok');
+  return (
+    failover.begunBy === 'loss' &&
+    isServing &&
+    (reportOf(observation, failover)?.unreachable ?? 0) > 0 &&
+    !isLate(tick, failover, policy.levelDeadlineMs)
+  );
+};
 
 const catchUp = (tick: Tick, failover: Failover): Planned => {
   const { policy } = tick;
