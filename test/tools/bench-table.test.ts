@@ -159,6 +159,17 @@ describe('the table', () => {
     expect(pageOf(measured)).toContain(expected[0] ?? 'No measured cell misses it.');
   });
 
+  it('does not let a median hide a run that lost sessions', () => {
+    const runs = hang('on', {}, {}, {}).map((run) => {
+      const result = run.result!;
+      const sessions = { ...result.sessions, lost: run.seed === 3 ? 36 : 0 };
+      return { ...run, result: { ...result, sessions } };
+    });
+    expect(unmet(reportOf(...runs))).toEqual([
+      'Hang, tuned with Quorate: 36 sessions with a live copy were lost in run 3',
+    ]);
+  });
+
   it('has no gap once the plan is played', () => {
     const runs = PLAN.map((run) => played(run, { outageMs: run.controller === 'on' ? 0 : null }));
     expect(pageOf(reportOf(...runs))).not.toMatch(/not measured|Only \d|Tuning alone/);

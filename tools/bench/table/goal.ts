@@ -25,6 +25,9 @@ const worseThan = (own: Figures, other: Figures | undefined): readonly string[] 
 const harmIn = (runs: readonly PlayedRun[]): readonly string[] =>
   runs.flatMap(({ result, seed }) => [
     ...(result?.wronglyKilled ? [`a member was wrongly killed in run ${seed}`] : []),
+    ...(result?.sessions.lost
+      ? [`${result.sessions.lost} sessions with a live copy were lost in run ${seed}`]
+      : []),
     ...(result?.railsBroken ?? []).map((rule) => `safety rule ${rule} was violated in run ${seed}`),
   ]);
 
