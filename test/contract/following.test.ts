@@ -91,4 +91,14 @@ describe.skipIf(skipWithoutMoto)('a fleet that follows its tag', { timeout: 300_
     );
     expect(bench.journal.find().filter(({ status }) => status === 403)).toEqual([]);
   });
+
+  it('fails doctor when the followed group has no target group', async () => {
+    const group = (await fleet.status()).following?.group ?? '';
+    fleet.bench.scaling.groups.get(group)?.targetGroupArns.clear();
+
+    expect(await untilChecked('group')).toMatchObject({
+      status: 'failed',
+      detail: expect.stringContaining(`group ${group} has no target group`),
+    });
+  });
 });
