@@ -402,7 +402,8 @@ const membersToKill = (tick: Tick): readonly Diagnosis[] =>
 
 /**
  * After a loss of quorum, the remaining members may serve requests again once they have dropped the failed ones. The switch
- * would then log out the users whose partitions are unread, and waiting costs nothing.
+ * would then log out the users whose partitions are unread. A shallow health check can pass while requests fail, so the
+ * wait has a deadline.
  */
 const awaitsUnreadSessions = (tick: Tick, failover: Failover): boolean => {
   const { policy, observation, nodes } = tick;
