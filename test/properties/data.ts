@@ -2,7 +2,7 @@
 import { isWorking, NEVER, type Node } from './node.ts';
 
 /** Hazelcast's default. Every pair of up to 17 members shares a partition. */
-const PARTITIONS = 271;
+export const PARTITIONS = 271;
 
 export interface Partition {
   readonly id: number;
@@ -28,6 +28,8 @@ export class Data {
   members: readonly Node[] = [];
   /** The member list with which backups were last in sync. */
   syncedWith: readonly Node[] = [];
+  /** Called when a partition has lost its last copy. */
+  onLoss: ((partition: Partition) => void) | null = null;
   readonly #resyncMs: number;
   /** The re-replication that is left, in ms. `null`: backups are in sync. */
   #leftMs: number | null = 0;
@@ -90,6 +92,7 @@ export class Data {
       if (!partition.holders.includes(node)) continue;
       partition.holders = partition.holders.filter((each) => each !== node);
       partition.lostCopyAtMs = nowMs;
+      if (partition.holders.length === 0) this.onLoss?.(partition);
     }
   }
 

@@ -2,18 +2,24 @@
  * The whole controller (watch, cycle, observe, core) against a ground truth, one invocation after the other. Time passes
  * only when the controller sleeps, looks, reads or acts. Every act is judged against the truth at the moment it is performed.
  */
+import { judgeUserView } from '../../lab/user-judge/judge.ts';
+import type { Breach, SeenMessage } from '../../lab/user-judge/view.ts';
 import type { Act, Performed } from '../../src/core/acts.ts';
+import { RETAINED_GROUP } from '../../src/core/observation.ts';
+import type { State } from '../../src/core/state.ts';
 import type { Deps, Report } from '../../src/loop/ports.ts';
 import { watch } from '../../src/loop/watch.ts';
 import { instanceOf, T0 } from '../core/world.ts';
 import { MemoryStore } from '../fakes/memory-store.ts';
 import { inSimulatedTime } from '../fakes/simulated-time.ts';
 import { Guarantee } from './guarantee.ts';
-import { judge } from './judge.ts';
-import { Mitigation } from './mitigation.ts';
-import { Silence } from './silence.ts';
+import type { Node } from './node.ts';
+import { OnCall } from './on-call.ts';
+import { endlessIn } from './repeats.ts';
 import type { Trouble } from './troubles.ts';
 import { type Story, Truth } from './truth.ts';
+import { Users } from './users.ts';
+import { wrongWith } from './wrong-acts.ts';
 
 export interface Script extends Story {
   readonly untilMs: number;
@@ -21,6 +27,8 @@ export interface Script extends Story {
   readonly healAtMs?: number;
   /** From then on nothing new goes wrong, and the story ends when all has been well for a minute. */
   readonly quietFromMs: number;
+  /** Replaces that minute. */
+  readonly calmMs?: number;
 }
 
 export interface Done {
@@ -34,8 +42,12 @@ export interface Played {
   readonly reports: readonly Report[];
   /** Acts that should not have been, in words. */
   readonly wrongs: readonly string[];
-  readonly silence: Silence;
-  readonly mitigation: Mitigation;
+  readonly users: Users;
+  readonly messages: readonly SeenMessage[];
+  /** What the users' judge finds. */
+  readonly breaches: readonly Breach[];
+  /** The stored state at the end. */
+  readonly state: State | null;
 }
 
 /** The end of an invocation at the worst moment. */
@@ -56,22 +68,29 @@ class Stage {
   readonly acts: Done[] = [];
   readonly reports: Report[] = [];
   readonly wrongs: string[] = [];
-  readonly silence: Silence;
-  readonly mitigation: Mitigation;
+  readonly users: Users;
+  readonly onCall = new OnCall(() => this.store.row('api'));
   readonly over = new AbortController();
   #calmSinceMs: number;
+  readonly #calmMs: number;
   readonly #guarantee: Guarantee;
   readonly #deaths: Extract<Trouble, { what: 'die' }>[];
 
   constructor(script: Script) {
     this.truth = new Truth(script);
     this.#guarantee = new Guarantee(this.truth);
-    this.silence = new Silence(this.truth);
-    this.mitigation = new Mitigation(this.truth);
+    this.users = new Users(this.truth);
     this.truth.onPass = () => {
-      this.mitigation.look();
-      this.silence.look();
+      const { nowMs } = this.truth;
+      // Nothing is promised for the time before Quorate is deployed.
+      if (nowMs < script.startAtMs) return;
+      this.users.look();
+      if ((this.users.requests.at(-1)?.failed ?? 0) === 0) return;
+      this.onCall.watch(nowMs);
+      this.#calmSinceMs = Math.max(this.#calmSinceMs, nowMs);
     };
+    this.truth.onCommand = (command, node) => this.#command(command, node);
+    this.#calmMs = script.calmMs ?? CALM_MS;
     this.#calmSinceMs = script.quietFromMs;
     this.#deaths = script.troubles.flatMap((each) => (each.what === 'die' ? [each] : []));
     this.store.beforeSave = () => {
@@ -80,12 +99,19 @@ class Stage {
     };
   }
 
+  #command({ kind, at }: Extract<Trouble, { what: 'command' }>, node?: Node): void {
+    const about =
+      kind === 'retire'
+        ? ({ kind: 'replace', instanceId: RETAINED_GROUP } as const)
+        : { kind, instanceId: node?.instanceId ?? null };
+    const order = { id: `${kind}-${at}`, ...about, by: 'ops', reason: 'test', atMs: at };
+    this.store.put('api', { orders: [...this.store.row('api').orders, order] });
+  }
+
   #dieIfDue(when: 'commit' | 'act' | 'settle'): void {
     const due = this.#deaths.findIndex((each) => each.when === when && each.at <= this.truth.nowMs);
     if (due < 0) return;
     this.#deaths.splice(due, 1);
-    this.silence.interrupt();
-    this.mitigation.interrupt();
     throw new Died(when);
   }
 
@@ -100,7 +126,7 @@ class Stage {
   async #perform(act: Act): Promise<Performed> {
     this.#dieIfDue('act');
     const startedAtMs = this.truth.nowMs;
-    const wrong = judge(this.truth, act, this.store.row('api').state);
+    const wrong = wrongWith(this.truth, act, this.store.row('api').state);
     for (const each of [...this.#guarantee.check(act), ...(wrong === null ? [] : [wrong])]) {
       this.wrongs.push(`${(startedAtMs - T0) / 1000} s: ${act.kind} ${instanceOf(act)}: ${each}`);
     }
@@ -167,7 +193,7 @@ class Stage {
       inventory: {
         read: async (side) => {
           const atMs = truth.nowMs;
-          const read = truth.inventory(side);
+          const read = truth.aws.inventory(side);
           await Promise.resolve();
           truth.advance(atMs + (truth.lasting('slow').length > 0 ? SLOW_READ_MS : READ_MS));
           return read;
@@ -188,11 +214,10 @@ class Stage {
       reporter: {
         report: async (report) => {
           this.reports.push(report);
-          this.silence.note(report);
-          this.mitigation.note(report);
-          if (this.silence.isOpen || !isCalm(report))
+          this.onCall.receive(report, truth.nowMs);
+          if (this.onCall.isIncidentOpen || !isCalm(report))
             this.#calmSinceMs = Math.max(this.#calmSinceMs, report.atMs);
-          if (report.atMs - this.#calmSinceMs >= CALM_MS) this.over.abort();
+          if (report.atMs - this.#calmSinceMs >= this.#calmMs) this.over.abort();
           await Promise.resolve();
         },
       },
@@ -217,6 +242,14 @@ const isCalm = ({
   failover === null &&
   finishing.length === 0 &&
   message === undefined;
+
+/** All that went wrong in a story: the first harmful action, and what the users' judge finds. */
+export const failuresOf = ({ wrongs: [first], breaches }: Played): readonly Breach[] => [
+  ...(first === undefined
+    ? []
+    : [{ rule: 'harm', atS: Math.round(Number.parseFloat(first)), detail: first } as const]),
+  ...breaches,
+];
 
 export const drive = async (script: Script): Promise<Played> =>
   await inSimulatedTime(async () => await play(script));
@@ -252,5 +285,16 @@ const play = async (script: Script): Promise<Played> => {
       truth.advance(begunMs + Math.ceil((truth.nowMs - begunMs) / MINUTE_MS) * MINUTE_MS);
     }
   }
-  return stage;
+  const { acts, reports, users, onCall, store } = stage;
+  const wrongs = [...stage.wrongs, ...endlessIn(acts)];
+  const { messages, statuses } = onCall;
+  const breaches = judgeUserView({
+    originMs: T0,
+    requests: users.requests,
+    lossesAtMs: users.lossesAtMs.filter((atMs) => atMs >= script.startAtMs),
+    messages,
+    statuses,
+    ...(script.ticksRarely && { rareTickMs: policy.tickEveryMs }),
+  });
+  return { truth, acts, reports, wrongs, users, messages, breaches, state: store.row('api').state };
 };

@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { cured, futile, healed, playCured, playHealed, playTempted, tempted } from './stories.ts';
 
 describe('the controller, whatever happens', () => {
-  it('harms no member that serves and no majority, acts one at a time, reports impact, and is quiet once all is well', async () => {
+  it('harms no member that serves and no majority, acts one at a time, and is quiet once all is well', async () => {
     const property = fc.asyncProperty(healed, async (story) => {
       expect((await playHealed(story)).flaws).toEqual([]);
     });

@@ -35,7 +35,9 @@ export class Guarantee {
     // A fence is judged when it begins. It is then renewed, because a fenced member is never let back in.
     if (act.kind === 'fence' && this.#fences.has(act.fence)) return [];
     if (act.kind === 'fence') this.#fences.add(act.fence);
-    const doomed = this.#destroyedBy(act).filter((node) => !this.#isDoomed(node));
+    const doomed = this.#destroyedBy(act).filter(
+      (node) => !this.#isDoomed(node) && !this.#truth.wasCommanded(node, ...OVERRIDING),
+    );
     const responsive = doomed.filter((node) => this.#truth.isResponsive(node));
     const isRetired = (node: Node): boolean => node.side !== this.#truth.active;
     // A host refuses to kill a process that is newer than the fault. What follows that refusal is judged.
@@ -143,5 +145,8 @@ export class Guarantee {
       : `restart grace: ${node.instanceId} has been starting again for ${sinceMs} ms`;
   }
 }
+
+/** The commands that override the guarantee (docs/safety.md). */
+const OVERRIDING = ['evict', 'failover', 'retire'];
 
 const DESTRUCTIVE: readonly Act['kind'][] = ['kill', 'fence', 'replace', 'terminate'];

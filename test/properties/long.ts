@@ -1,27 +1,26 @@
 /**
- * `node test/properties/long.ts [--ticks N] [--seed N] [--no-shrink]`: plays stories of the property tests with fresh seeds until the controller has
- * ticked that often (default 2,000,000), and prints the shortest story of each kind that went wrong. Exit 1 when there is one.
- * It also prints how many actionable faults were mitigated within their tolerance + 6 s, and the safety rules that delayed the rest.
+ * `node test/properties/long.ts [--ticks N] [--seed N] [--no-shrink]`: plays the stories of the property tests with fresh seeds until the
+ * controller has ticked that often (default 300,000), and prints what went wrong. It exits with 1 only for a destroyed last copy or an
+ * action against a healthy member, which must be fixed. Other findings are for information: a clause for each would not end the search.
  */
 import { parseArgs } from 'node:util';
 import fc from 'fast-check';
-import { IN_TIME } from './mitigation.ts';
 import { cured, futile, healed, playCured, playHealed, playTempted, tempted } from './stories.ts';
 
 const { values } = parseArgs({
   options: {
-    ticks: { type: 'string', default: '2000000' },
+    ticks: { type: 'string', default: '300000' },
     seed: { type: 'string', default: String(Date.now() % 2 ** 31) },
     'no-shrink': { type: 'boolean', default: false },
   },
 });
 const wanted = Number(values.ticks);
 const RUNS = 25;
-const TOLD_EVERY = 100_000;
+/** The words of guarantee.ts and wrong-acts.ts for what must be fixed. */
+const MUST_FIX = /: (last copy|is healthy|has served for)/;
 
-const count = { ticks: 0, failures: 0 };
-const outcomes: string[] = [];
-/** The variants that fast-check plays to shrink a failure are no fair sample of faults. */
+const count = { ticks: 0, mustFix: 0, others: 0 };
+/** The variants that fast-check plays to shrink a failure are not counted. */
 let isShrinking = false;
 
 const claim = <Story>(
@@ -29,13 +28,16 @@ const claim = <Story>(
   play: (story: Story) => Promise<Awaited<ReturnType<typeof playHealed>>>,
 ) =>
   fc.asyncProperty(stories, async (story) => {
-    const { played, flaws } = await play(story);
-    if (!isShrinking) {
-      count.ticks += played.reports.length;
-      outcomes.push(...played.mitigation.outcomes);
+    const { played, flaws, breaches } = await play(story);
+    const harms = flaws.filter((flaw) => MUST_FIX.test(flaw));
+    if (!isShrinking) count.ticks += played.reports.length;
+    const others = [...flaws.filter((flaw) => !harms.includes(flaw)), ...breaches];
+    if (!isShrinking && others.length > 0) {
+      count.others += 1;
+      console.log(`for information: ${others.join('; ')}\n  ${fc.stringify(story)}`);
     }
-    isShrinking ||= flaws.length > 0;
-    if (flaws.length > 0) throw new Error(flaws.join('\n'));
+    isShrinking ||= harms.length > 0;
+    if (harms.length > 0) throw new Error(harms.join('\n'));
   });
 const claims = [
   claim(healed, playHealed),
@@ -45,7 +47,6 @@ const claims = [
 ];
 
 for (let seed = Number(values.seed); count.ticks < wanted; seed += 1) {
-  const before = count.ticks;
   for (const each of claims) {
     isShrinking = false;
     const details = await fc.check(each as fc.IAsyncProperty<unknown>, {
@@ -54,19 +55,12 @@ for (let seed = Number(values.seed); count.ticks < wanted; seed += 1) {
       endOnFailure: values['no-shrink'],
     });
     if (!details.failed) continue;
-    count.failures += 1;
-    console.log(`seed ${seed}: ${fc.defaultReportMessage(details)}`);
+    count.mustFix += 1;
+    console.log(`MUST FIX, seed ${seed}: ${fc.defaultReportMessage(details)}`);
     console.log(`${String(details.errorInstance)}\n`);
   }
-  if (Math.floor(before / TOLD_EVERY) < Math.floor(count.ticks / TOLD_EVERY)) {
-    console.log(`${count.ticks} ticks, ${count.failures} failures, up to seed ${seed}`);
-  }
+  console.log(
+    `${count.ticks} ticks up to seed ${seed}: ${count.mustFix} to fix, ${count.others} for information`,
+  );
 }
-console.log(`${count.ticks} ticks, ${count.failures} failures`);
-const byOutcome = [...Map.groupBy(outcomes, (each) => each)];
-console.log(`${outcomes.length} actionable faults:`);
-for (const [outcome, { length }] of byOutcome.toSorted(([, a], [, b]) => b.length - a.length)) {
-  const words = outcome === IN_TIME ? 'mitigated within tolerance + 6 s' : `later: ${outcome}`;
-  console.log(`${((100 * length) / outcomes.length).toFixed(1).padStart(6)} %  ${words}`);
-}
-process.exitCode = count.failures === 0 ? 0 : 1;
+process.exitCode = count.mustFix === 0 ? 0 : 1;

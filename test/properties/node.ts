@@ -1,6 +1,6 @@
 /** One instance and its member process as they really are. */
 import type { GroupColor } from '../../src/core/observation.ts';
-import type { Strain } from './troubles.ts';
+import type { Fault, Strain } from './troubles.ts';
 
 export const NEVER = Number.POSITIVE_INFINITY;
 /** From launch until EC2 says `running`. */
@@ -37,6 +37,8 @@ export interface Node {
   /** The last moment at which the process gave no Hazelcast-level answer to any prober. */
   silentAtMs: number;
   pauseUntilMs: number;
+  /** The pauses that recur, and when the next one begins. */
+  waves: (Extract<Fault, { kind: 'waves' }> & { nextAtMs: number }) | null;
   /** When peers drop the hung process. */
   droppedAtMs: number;
   /** When an island joins the cluster again. */
@@ -54,8 +56,21 @@ export interface Node {
   isMasked: boolean;
   lifecycle: string;
   terminatedAtMs: number;
+  /** EC2 has ended or will end the instance by itself, and Auto Scaling notices from then on. `null`: it knows all there is. */
+  noticedFromMs: number | null;
+  /** When Auto Scaling's health check found the instance gone. */
+  noticedAtMs: number;
+  /** When a Spot notice runs out. */
+  reclaimedAtMs: number;
+  /** Since when the load balancer's check fails, as far as Auto Scaling's health check has seen. */
+  unhealthySinceMs: number;
+  isMarkedUnhealthy: boolean;
+  /** The member holds no data. */
+  isLite: boolean;
   /** When the target was taken out of the load balancer. `NEVER`: it is registered. */
   deregisteredAtMs: number;
+  /** When a deregistered target was last registered again. */
+  registeredAtMs: number;
 }
 
 type Launch = Pick<Node, 'n' | 'side' | 'instanceId' | 'address' | 'zone' | 'launchedAtMs'>;
@@ -76,6 +91,7 @@ export const launched = (launch: Launch, bootMs: number): Node => {
     goodSinceMs: bootedAtMs,
     silentAtMs: bootedAtMs,
     pauseUntilMs: 0,
+    waves: null,
     droppedAtMs: NEVER,
     mergesAtMs: NEVER,
     hostGone: false,
@@ -86,9 +102,19 @@ export const launched = (launch: Launch, bootMs: number): Node => {
     isMasked: false,
     lifecycle: 'InService',
     terminatedAtMs: NEVER,
+    noticedFromMs: null,
+    noticedAtMs: -NEVER,
+    reclaimedAtMs: NEVER,
+    unhealthySinceMs: NEVER,
+    isMarkedUnhealthy: false,
+    isLite: false,
     deregisteredAtMs: NEVER,
+    registeredAtMs: -NEVER,
   };
 };
+
+/** The lifecycle of an instance that no group has. */
+export const OUTSIDE = 'Outside';
 
 /** EC2 takes the address back when it has terminated the instance. */
 export const hasAddress = (node: Node, nowMs: number): boolean => nowMs < node.terminatedAtMs;
@@ -116,6 +142,9 @@ export const isHarmful = (strain: Strain): boolean =>
 /** The health page waits with the partition threads, and with a shared dependency however few of those it stalls. */
 export const applicationMs = ({ strains }: Node): number =>
   Math.max(0, ...strains.map((each) => (each.on === 'all' || !each.isPartial ? each.delayMs : 0)));
+
+export const replyMsOf = ({ strains }: Node): number =>
+  Math.max(0, ...strains.map(({ replyMs = 0 }) => replyMs));
 
 export const turn = (node: Node, process: Node['process'], nowMs: number): void => {
   node.process = process;

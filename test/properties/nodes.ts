@@ -13,6 +13,7 @@ import {
   launched,
   NEVER,
   type Node,
+  OUTSIDE,
   SSM_MS,
   turn,
 } from './node.ts';
@@ -58,13 +59,14 @@ export class Nodes {
   suspended: readonly string[] = [];
   /** Users have been routed to this group since it was last empty. */
   hasHadUsers: boolean;
+  /** The service of every new instance fails. */
+  hasBadRelease = false;
+  readonly size: Size;
   readonly #side: GroupColor;
   /** Each strain that lasts, with the process that it is bound to, if any. */
   readonly #strains = new Map<Strain, Node | null>();
   /** The network partition that last made each member useless. */
   readonly #cutOf = new Map<Node, object>();
-  readonly #bootMs: number;
-  readonly #heartbeatMs: number;
   readonly #lists = new Lists();
   readonly #refusals: Refusal[] = [];
   #cut: Cut | null = null;
@@ -73,19 +75,25 @@ export class Nodes {
   /** Nodes that have to merge, and when. */
   #merging: { readonly nodes: readonly Node[]; readonly atMs: number } | null = null;
 
-  constructor(side: GroupColor, nowMs: number, { nodes, bootMs, heartbeatMs, resyncMs }: Size) {
+  constructor(side: GroupColor, nowMs: number, size: Size) {
+    const { nodes, resyncMs, outsider } = size;
+    this.size = size;
     this.#side = side;
     this.data = new Data(resyncMs);
     this.desired = nodes;
     this.min = nodes;
     this.hasHadUsers = nodes > 0;
-    this.#bootMs = bootMs;
-    this.#heartbeatMs = heartbeatMs;
     for (let n = 1; n <= nodes; n += 1) this.#launch(nowMs, nowMs - 3_600_000, 0);
+    if (outsider !== undefined && nodes > 0) {
+      Object.assign(this.#launch(nowMs, nowMs - 3_600_000, 0), {
+        lifecycle: OUTSIDE,
+        isLite: false,
+      });
+    }
     this.live(nowMs);
   }
 
-  #launch(nowMs: number, atMs: number, bootMs: number): void {
+  #launch(nowMs: number, atMs: number, bootMs: number): Node {
     const first = this.#side === 'blue' ? 1 : FIRST_GREEN + 1;
     const n = first + this.all.length;
     const taken = new Set(this.all.filter((node) => hasAddress(node, nowMs)).map((x) => x.address));
@@ -95,7 +103,11 @@ export class Nodes {
     const address = few.find((each) => !taken.has(each)) ?? w.addressOf(n + 50);
     const zone = zones[n % zones.length] ?? 'a';
     const names = { n, side: this.#side, instanceId: w.idOf(n), address, zone };
-    this.all.push(launched({ ...names, launchedAtMs: atMs }, bootMs));
+    const node = launched({ ...names, launchedAtMs: atMs }, bootMs);
+    node.isLite = this.size.outsider === 'data';
+    if (this.hasBadRelease) this.#die(node, 'failed', nowMs);
+    this.all.push(node);
+    return node;
   }
 
   cutOf(node: Node): object | undefined {
@@ -137,6 +149,14 @@ export class Nodes {
     return this.all.filter((node) => node.lifecycle === 'InService' && hasAddress(node, nowMs));
   }
 
+  /** The instances that Auto Scaling counts towards its desired capacity. */
+  #counted(nowMs: number): readonly Node[] {
+    return this.all.filter(
+      (node) =>
+        node.lifecycle === 'InService' && (hasAddress(node, nowMs) || node.noticedFromMs !== null),
+    );
+  }
+
   /** Whether packets go from one zone to another. */
   reaches(from: string, to: string): boolean {
     const zone = this.#cut?.zone;
@@ -150,7 +170,7 @@ export class Nodes {
         if (!node.hasJoined) continue;
         node.hasJoined = false;
         this.data.lose(node, nowMs);
-        const lagMs = node.hostGone ? this.#heartbeatMs : BREAK_MS;
+        const lagMs = node.hostGone ? this.size.heartbeatMs : BREAK_MS;
         this.#lists.drop(node, node.terminatedAtMs + lagMs);
       } else if (!node.hostGone) {
         this.#liveOn(node, nowMs);
@@ -160,10 +180,14 @@ export class Nodes {
     }
     this.#shutOut(nowMs);
     const viewer = this.#viewer(nowMs);
-    this.data.live(viewer === undefined ? [] : this.listOf(viewer, nowMs), nowMs);
+    const listed = viewer === undefined ? [] : this.listOf(viewer, nowMs);
+    this.data.live(
+      listed.filter(({ isLite }) => !isLite),
+      nowMs,
+    );
     this.#applyStrains(nowMs);
-    for (let missing = this.desired - this.staying(nowMs).length; missing > 0; missing -= 1) {
-      this.#launch(nowMs, nowMs + LAUNCH_MS, this.#bootMs);
+    for (let missing = this.desired - this.#counted(nowMs).length; missing > 0; missing -= 1) {
+      this.#launch(nowMs, nowMs + LAUNCH_MS, this.size.bootMs);
     }
   }
 
@@ -203,6 +227,12 @@ export class Nodes {
   }
 
   #liveOn(node: Node, nowMs: number): void {
+    if (node.waves !== null && nowMs >= node.waves.nextAtMs) {
+      const { nextAtMs, pauseMs, everyMs } = node.waves;
+      node.waves.nextAtMs += everyMs;
+      if (node.process === 'up' || node.pauseUntilMs <= nowMs)
+        this.#hang(node, nextAtMs + pauseMs, nowMs);
+    }
     if (node.process === 'hung' && nowMs >= node.pauseUntilMs) {
       const isDropped = nowMs >= node.droppedAtMs && this.#viewer(nowMs) !== undefined;
       if (isDropped) this.#isolate(node, nowMs);
@@ -237,6 +267,7 @@ export class Nodes {
 
   #die(node: Node, unit: Node['unit'], nowMs: number): void {
     node.strains = [];
+    node.waves = null;
     turn(node, 'dead', nowMs);
     node.hasJoined = false;
     node.unit = unit;
@@ -275,7 +306,7 @@ export class Nodes {
   cutOff(zone: string, nowMs: number, lastsMs: number): void {
     if (this.#cut !== null || this.#merging !== null) return;
     const untilMs = nowMs + lastsMs;
-    this.#cut = { zone, untilMs, splitsAtMs: nowMs + this.#heartbeatMs, isSplit: false };
+    this.#cut = { zone, untilMs, splitsAtMs: nowMs + this.size.heartbeatMs, isSplit: false };
     const there = this.#joined(nowMs);
     const inside = there.filter((node) => node.zone === zone);
     const outside = there.filter((node) => node.zone !== zone);
@@ -344,6 +375,9 @@ export class Nodes {
       case 'pause':
         this.#hang(node, nowMs + fault.lastsMs, nowMs);
         break;
+      case 'waves':
+        node.waves = { ...fault, nextAtMs: nowMs };
+        break;
       case 'hang':
       case 'hostGone':
         node.hostGone = fault.kind === 'hostGone';
@@ -361,8 +395,8 @@ export class Nodes {
 
   #hang(node: Node, untilMs: number, nowMs: number): void {
     node.pauseUntilMs = untilMs;
-    if (untilMs > nowMs + this.#heartbeatMs) {
-      node.droppedAtMs = nowMs + this.#heartbeatMs;
+    if (untilMs > nowMs + this.size.heartbeatMs) {
+      node.droppedAtMs = nowMs + this.size.heartbeatMs;
       this.#lists.drop(node, node.droppedAtMs);
     }
     turn(node, 'hung', nowMs);
@@ -374,13 +408,15 @@ export class Nodes {
     this.#divide(nowMs);
     this.#merge(nowMs);
     this.#strains.clear();
+    this.hasBadRelease = false;
     for (const node of this.all.filter((each) => hasAddress(each, nowMs))) {
       node.hostGone = false;
       node.pauseUntilMs = 0;
+      node.waves = null;
       node.strains = [];
       if (node.process === 'dead' && node.returnsFromMs === NEVER) {
         node.isMasked = false;
-        this.restart(node, { how: 'restart', downMs: 0, bootMs: this.#bootMs }, nowMs);
+        this.restart(node, { how: 'restart', downMs: 0, bootMs: this.size.bootMs }, nowMs);
       }
       if (node.process === 'dead') continue;
       turn(node, 'up', nowMs);
@@ -388,8 +424,11 @@ export class Nodes {
     }
   }
 
-  terminate(node: Node, nowMs: number, afterMs: number = DRAIN_MS): void {
-    node.lifecycle = 'Terminating';
+  terminate(node: Node, nowMs: number, afterMs: number = this.size.drainMs ?? DRAIN_MS): void {
+    if (node.noticedFromMs !== null) node.noticedAtMs = nowMs;
+    node.noticedFromMs = null;
+    // A second call does not end a lifecycle hook.
+    if (!node.lifecycle.startsWith('Terminating')) node.lifecycle = 'Terminating';
     node.deregisteredAtMs = Math.min(node.deregisteredAtMs, nowMs);
     node.terminatedAtMs = Math.min(node.terminatedAtMs, nowMs + afterMs);
   }
@@ -402,7 +441,7 @@ export class Nodes {
   scale(min: number, desired: number, nowMs: number): void {
     this.min = min;
     this.desired = desired;
-    for (const node of this.staying(nowMs).slice(desired)) this.terminate(node, nowMs);
+    for (const node of this.#counted(nowMs).slice(desired)) this.terminate(node, nowMs);
     if (desired > 0) return;
     this.hasHadUsers = false;
     for (const partition of this.data.partitions) partition.isCopied = false;
@@ -471,12 +510,13 @@ export class Nodes {
       this.#fence(node, act, nowMs);
       return;
     }
-    if (!hasAddress(node, nowMs)) return;
+    if (!hasAddress(node, nowMs) && node.noticedFromMs === null) return;
     switch (act.kind) {
       case 'deregister':
         node.deregisteredAtMs = Math.min(node.deregisteredAtMs, nowMs);
         break;
       case 'register':
+        if (node.deregisteredAtMs !== NEVER) node.registeredAtMs = nowMs;
         node.deregisteredAtMs = NEVER;
         break;
       case 'kill':

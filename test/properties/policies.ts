@@ -19,7 +19,8 @@ const RARE_TICKS: Partial<Policy> = {
   faultToleranceMs: 120_000,
 };
 
-export const policyOf = ({ failover, ticksRarely }: Fleet): Policy => ({
+export const policyOf = ({ failover, ticksRarely, policy }: Fleet): Policy => ({
   ...POLICIES[failover],
   ...(ticksRarely && RARE_TICKS),
+  ...policy,
 });

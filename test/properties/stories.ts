@@ -1,9 +1,10 @@
 /** The kinds of stories, and what is wrong with how one of them ended. */
 import fc from 'fast-check';
+import { knownFailureOf } from '../../lab/user-judge/known-failures.ts';
+import { describeBreach } from '../../lab/user-judge/view.ts';
 import { T0 } from '../core/world.ts';
-import { drive, type Played } from './drive.ts';
+import { drive, type Played, type Script } from './drive.ts';
 import { NEVER } from './node.ts';
-import { endlessIn } from './repeats.ts';
 import {
   anyFleet,
   type Fleet,
@@ -24,6 +25,8 @@ interface Ended {
   readonly played: Played;
   /** In words; empty: all is as it should be. */
   readonly flaws: readonly string[];
+  /** What the users' judge finds beyond the known failures. long.ts reports these; random stories do not fail for them. */
+  readonly breaches: readonly string[];
 }
 
 /** People who heard that it began hear that it is over. */
@@ -31,6 +34,14 @@ const untold = ({ reports }: Played): readonly string[] => {
   const last = reports.findLast(({ message }) => message !== undefined)?.message;
   return last === undefined || last.moment === 'over' ? [] : [`no end was told of: ${last.topic}`];
 };
+
+/** The users' judge covers faults of the cluster, its hosts and its group. An alarm reports a controller that has died. */
+const unknownBreaches = ({ ticksRarely, troubles }: Script, { breaches }: Played): string[] =>
+  troubles.some(({ what }) => what === 'die')
+    ? []
+    : breaches
+        .filter((each) => !knownFailureOf(ticksRarely ? 'random, rare ticks' : 'random', each))
+        .map(describeBreach);
 
 /** Whatever happens, until people put everything right after five minutes. */
 export const healed: fc.Arbitrary<Healed> = fc.tuple(anyFleet, fc.array(trouble, { maxLength: 8 }));
@@ -44,17 +55,25 @@ export const tempted = fc
 /** Actions that never help, until people come. */
 export const futile: fc.Arbitrary<Healed> = fc.tuple(anyFleet, futility);
 
-export const playTempted = async (story: Healed): Promise<Ended> =>
-  await playHealed(story, OVER_MS + 6 * MINUTE_MS);
-
-export const playHealed = async (
-  [base, troubles]: Healed,
-  healAtMs: number = OVER_MS,
-): Promise<Ended> => {
-  const script = { ...base, troubles, untilMs: healAtMs + 20 * MINUTE_MS };
+const scriptOf = ([base, troubles]: Healed, healAtMs: number): Script => ({
+  ...base,
+  troubles,
+  healAtMs,
+  untilMs: healAtMs + 20 * MINUTE_MS,
   // People come when an invocation ends, which is two minutes later at most.
-  const quietFromMs = OVER_MS + 2 * MINUTE_MS;
-  const played = await drive({ ...script, healAtMs, quietFromMs });
+  quietFromMs: OVER_MS + 2 * MINUTE_MS,
+});
+
+const LATE_HEAL_MS = OVER_MS + 6 * MINUTE_MS;
+export const temptedScript = (story: Healed): Script => scriptOf(story, LATE_HEAL_MS);
+
+export const playTempted = async (story: Healed): Promise<Ended> =>
+  await playHealed(story, LATE_HEAL_MS);
+
+export const playHealed = async (story: Healed, healAtMs: number = OVER_MS): Promise<Ended> => {
+  const script = scriptOf(story, healAtMs);
+  const { troubles } = script;
+  const played = await drive(script);
   const { truth, reports, wrongs } = played;
   const last = reports.at(-1);
   const isCalm = last?.plan.kind === 'watch' && last.inFlight === null && !last.finishing.length;
@@ -69,10 +88,8 @@ export const playHealed = async (
     ...left.map(({ instanceId }) => `${instanceId} is left out of the load balancer`),
     ...truth.fenced().map((fence) => `a fence is left: ${fence}`),
     ...untold(played),
-    ...played.silence.flaws,
-    ...endlessIn(played.acts),
   ];
-  return { played, flaws };
+  return { played, flaws, breaches: unknownBreaches(script, played) };
 };
 
 /** One member is lastingly sick, and the controller has troubles of its own. */
@@ -90,8 +107,8 @@ export const playCured = async ([base, fault, others]: Cured): Promise<Ended> =>
   const cureMs = ((mayReboot ? 8 : 5) + deaths) * MINUTE_MS;
   // The newcomer has twice the longest boot.
   const untilMs = fault.at + cureMs + 5 * MINUTE_MS;
-  const script = { ...base, untilMs, troubles: [fault, ...others] };
-  const played = await drive({ ...script, quietFromMs: OVER_MS });
+  const script = { ...base, untilMs, troubles: [fault, ...others], quietFromMs: OVER_MS };
+  const played = await drive(script);
   const victim = played.truth.nodes.find(({ badSinceMs }) => badSinceMs !== null);
   const goneMs = (victim?.terminatedAtMs ?? Infinity) - fault.at;
   const last = played.reports.at(-1);
@@ -100,8 +117,6 @@ export const playCured = async ([base, fault, others]: Cured): Promise<Ended> =>
     ...(goneMs < cureMs ? [] : ['the sick member was not replaced in time']),
     ...(last?.cluster.condition === 'Quorate' ? [] : [`it ends with: ${last?.sentence}`]),
     ...untold(played),
-    ...played.silence.flaws,
-    ...endlessIn(played.acts),
   ];
-  return { played, flaws };
+  return { played, flaws, breaches: unknownBreaches(script, played) };
 };

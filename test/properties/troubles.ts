@@ -1,11 +1,15 @@
 /** What may go wrong in a story, and how such stories are drawn. Numbers of nodes count those in service at that moment. */
 import fc from 'fast-check';
 import type { Act } from '../../src/core/acts.ts';
+import type { OperatorCommand } from '../../src/core/observation.ts';
+import type { Policy } from '../../src/core/policy.ts';
 import { T0 } from '../core/world.ts';
 
 export type Fault =
-  /** Silent for a while, then as before: a long collection. */
+  /** Silent for a while, then as before: a full collection. */
   | { readonly kind: 'pause'; readonly lastsMs: number }
+  /** A pause at the start of each period, for as long as the process lives: a nearly full heap. */
+  | { readonly kind: 'waves'; readonly pauseMs: number; readonly everyMs: number }
   | { readonly kind: 'hang' }
   /** Closes connections; answers `goodIn10` of ten probes. */
   | { readonly kind: 'zombie'; readonly goodIn10: number }
@@ -26,6 +30,8 @@ export interface Strain {
   readonly node: number;
   /** How long a read takes. `Infinity`: a stall. */
   readonly delayMs: number;
+  /** How long the member takes to answer anything at all, as when it is starved of CPU. Absent: no time. */
+  readonly replyMs?: number;
   /** The member's other partitions answer in time. */
   readonly isPartial: boolean;
   /** With `all`: the members are hit in three waves that are this far apart. */
@@ -47,6 +53,38 @@ export type Trouble =
   | { readonly at: number; readonly what: 'node'; readonly node: number; readonly fault: Fault }
   | { readonly at: number; readonly what: 'scaleIn'; readonly node: number }
   | { readonly at: number; readonly what: 'console' | 'detach'; readonly node: number }
+  /** EC2 ends the instances, and Auto Scaling lists them as in service until its health check notices. */
+  | { readonly at: number; readonly what: 'ended'; readonly nodes: readonly number[] }
+  /** EC2 announces that it ends the instances in 2 min. */
+  | { readonly at: number; readonly what: 'spot'; readonly nodes: readonly number[] }
+  /** Auto Scaling is terminating the instance, whose member runs on in that lifecycle state. */
+  | {
+      readonly at: number;
+      readonly what: 'terminating';
+      readonly node: number;
+      readonly state: 'Terminating' | `Terminating:${'Wait' | 'Proceed' | 'Retained'}`;
+      readonly lastsMs: number;
+    }
+  /** An instance refresh replaces the members one by one, whether or not their successors join. */
+  | { readonly at: number; readonly what: 'refresh'; readonly everyMs: number }
+  /** From now on the service of every new instance fails. */
+  | { readonly at: number; readonly what: 'badRelease' }
+  /** The member outside the group (`Fleet.outsider`) fails. */
+  | { readonly at: number; readonly what: 'outsider'; readonly fault: Fault }
+  /** Two members cannot reach each other. Both stay listed, as they do when neither is the master. */
+  | {
+      readonly at: number;
+      readonly what: 'link';
+      readonly nodes: readonly [number, number];
+      readonly lastsMs: number;
+    }
+  /** An operator's command. */
+  | {
+      readonly at: number;
+      readonly what: 'command';
+      readonly kind: OperatorCommand['kind'] | 'retire';
+      readonly node?: number;
+    }
   /** Nothing reaches a zone from outside, nor the other way round. */
   | { readonly at: number; readonly what: 'cut'; readonly zone: string; readonly lastsMs: number }
   | { readonly at: number; readonly what: 'rolling'; readonly bootMs: number }
@@ -258,6 +296,14 @@ export interface Size {
   readonly heartbeatMs: number;
   /** How long re-replication takes after a change of the member list. */
   readonly resyncMs: number;
+  /** From Auto Scaling's decision to terminate an instance until EC2 ends it. Absent: 8 s. */
+  readonly drainMs?: number;
+  /** How long the load balancer takes to obey a deregistration, and to check a target that is registered again. Absent: no time. */
+  readonly balancerLagMs?: number;
+  /** The group's health check type is ELB. */
+  readonly hasElbChecks?: boolean;
+  /** One more member runs outside the group. `data`: only that one holds data, and the group's members are lite members. */
+  readonly outsider?: 'peer' | 'data';
 }
 
 export interface Fleet extends Size {
@@ -270,6 +316,7 @@ export interface Fleet extends Size {
   readonly failover: 'never' | 'tell' | 'rebuild' | 'standby';
   /** The controller ticks once a minute. */
   readonly ticksRarely: boolean;
+  readonly policy?: Partial<Policy>;
 }
 
 /** For stories that are written by hand. */
@@ -284,6 +331,13 @@ export const HEALTHY_FLEET: Fleet = {
   failover: 'never',
   ticksRarely: false,
 };
+
+/** The assumptions of the lab's `--production` (lab/differences.md), and AWS's default deregistration delay. */
+export const PRODUCTION = {
+  bootMs: 105_000,
+  drainMs: 300_000,
+  balancerLagMs: 5_000,
+} as const satisfies Partial<Fleet>;
 
 /** The first member stalls on all its partitions for good. */
 export const STALL: Strain = {

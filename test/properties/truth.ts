@@ -10,19 +10,16 @@ import type { Act, GroupAction, Performed } from '../../src/core/acts.ts';
 import {
   type ExtraProbes,
   type GroupColor,
-  type Instance,
-  type Inventory,
   oppositeGroup,
   type PeerCheck,
-  type Reading,
   type ReplicationReport,
-  type TargetState,
 } from '../../src/core/observation.ts';
 import type { Policy } from '../../src/core/policy.ts';
 import * as w from '../core/world.ts';
 import { Balancer } from '../failover/balancer.ts';
 import { type SentCourier, wordOf } from '../failover/sent-courier.ts';
 import type { Round } from '../judged.ts';
+import { Aws, CHECK_TIMEOUT_MS } from './aws.ts';
 import { Canaries, delaysOf } from './canaries.ts';
 import { Hosts, isForHosts } from './hosts.ts';
 import {
@@ -32,27 +29,20 @@ import {
   isBooted,
   isHostUp,
   isWorking,
-  LAUNCH_MS,
   NEVER,
   type Node,
+  OUTSIDE,
+  replyMsOf,
 } from './node.ts';
 import { Nodes } from './nodes.ts';
 import { policyOf } from './policies.ts';
 import type { Fleet, Trouble } from './troubles.ts';
 
-/** How long the load balancer's check takes to notice. */
-const CHECK_MS = 5_000;
-/** How long a deregistered target is shown as draining. */
-const DRAINING_MS = 30_000;
-/** An application that takes longer fails the load balancer's check. */
-const CHECK_TIMEOUT_MS = 2_000;
-/** How long a terminated instance stays in the group's list. */
-const LISTED_MS = 5_000;
-
 /** Until a deployment restarts the next member: the others have made their copies by then. */
 const CALM_MS = 15_000;
 
-const GROUP_MAX = 18;
+/** The longest step of time, so that the world and its users move on between rare ticks too. */
+const STEP_MS = 1_000;
 
 const LOSSY = { vanished: w.vanished, hung: w.hung, zombie: w.zombie };
 
@@ -61,6 +51,8 @@ const ZONE_OF: Readonly<Record<string, string>> = { 'probe-a': 'a', 'probe-b': '
 
 export interface Story extends Fleet {
   readonly troubles: readonly Trouble[];
+  /** Troubles number the instances in the order of their launch, and not those that are in service at that moment. */
+  readonly namesInstances?: boolean;
 }
 
 interface Asked {
@@ -77,9 +69,12 @@ export class Truth {
   readonly policy: Policy;
   readonly groups: Readonly<Record<GroupColor, Nodes>>;
   readonly balancer = new Balancer();
+  readonly aws = new Aws(this);
   readonly hosts = new Hosts((node) => this.groups[node.side]);
   /** Called whenever time has passed. */
   onPass: (() => void) | null = null;
+  /** Called when an operator gives a command, with the member that it names. */
+  onCommand: ((command: Extract<Trouble, { what: 'command' }>, node?: Node) => void) | null = null;
   readonly #canaries = new Canaries();
   readonly reportsBackups: boolean;
   #courier: (SentCourier & { readonly from: GroupColor }) | null = null;
@@ -87,11 +82,11 @@ export class Truth {
   /** The nodes that a trouble struck. */
   readonly #struck = new Map<Trouble, readonly Node[]>();
   readonly #knowsAgents: boolean;
+  readonly #namesInstances: boolean;
   #seed: number;
   #commands = 0;
   /** Partitions that gave no answer in the last pass of session replication. */
   #unreachable = 0;
-  #stale: Readonly<Record<GroupColor, readonly Instance[]>> = { blue: [], green: [] };
   #answers: Extract<Trouble, { what: 'answer' }>[] = [];
   /** All of them are restarted, one after the other: those that are left. */
   #rolling: { readonly nodes: Node[]; readonly bootMs: number } | null = null;
@@ -101,6 +96,7 @@ export class Truth {
     this.policy = policyOf(story);
     this.#seed = story.seed;
     this.#knowsAgents = story.seed % 2 === 1;
+    this.#namesInstances = story.namesInstances === true;
     this.reportsBackups = story.reportsBackups;
     this.#troubles = [...story.troubles].sort((a, b) => a.at - b.at);
     this.groups = {
@@ -141,7 +137,8 @@ export class Truth {
   advance(toMs: number): void {
     do {
       const next = this.#troubles.find((each) => !this.#struck.has(each));
-      this.#pass(Math.min(toMs, next?.at ?? NEVER, this.hosts.nextAfter(this.nowMs)));
+      const stepMs = (Math.floor(this.nowMs / STEP_MS) + 1) * STEP_MS;
+      this.#pass(Math.min(toMs, stepMs, next?.at ?? NEVER, this.hosts.nextAfter(this.nowMs)));
       if (next === undefined || next.at > this.nowMs) continue;
       this.#strike(next);
       this.#pass(this.nowMs);
@@ -153,6 +150,7 @@ export class Truth {
     this.nowMs = Math.max(this.nowMs, toMs);
     this.#rollOn();
     this.hosts.live(this.nowMs);
+    this.aws.live();
     blue.live(this.nowMs);
     if (green.desired + green.all.length > 0) green.live(this.nowMs);
     this.onPass?.();
@@ -174,6 +172,7 @@ export class Truth {
   heal(): void {
     this.#rolling = null;
     this.#answers = [];
+    this.aws.heal();
     for (const group of Object.values(this.groups)) group.heal(this.nowMs);
   }
 
@@ -246,6 +245,31 @@ export class Truth {
     return Math.max(-NEVER, ...ends);
   }
 
+  /** Whether a trouble of one kind has struck the node. */
+  wasStruck(what: Trouble['what'], node: Node): boolean {
+    return this.#troubles.some((each) => each.what === what && this.#hit(each, node));
+  }
+
+  /** Whether an operator has given one of these commands, for this member or for the whole fleet. */
+  wasCommanded(node: Node, ...kinds: readonly string[]): boolean {
+    return this.#troubles.some(
+      (each) =>
+        each.what === 'command' &&
+        each.at <= this.nowMs &&
+        kinds.includes(each.kind) &&
+        (each.node === undefined || this.#hit(each, node)),
+    );
+  }
+
+  /** Whether packets go from one member to another. */
+  connects(from: Node, to: Node): boolean {
+    return (
+      from === to ||
+      (this.groups[from.side].reaches(from.zone, to.zone) &&
+        !this.lasting('link').some((each) => this.#hit(each, from) && this.#hit(each, to)))
+    );
+  }
+
   #hit(trouble: Trouble, node: Node): boolean {
     return this.#struck.get(trouble)?.includes(node) === true;
   }
@@ -255,10 +279,17 @@ export class Truth {
     const there = this.staying().filter(
       (node) => isBooted(node, this.nowMs) || node.process === 'dead',
     );
-    const struck = numbers.flatMap((n) => there[n % Math.max(1, there.length)] ?? []);
+    const candidates = this.#namesInstances ? this.nodes : there;
+    const struck = numbers
+      .flatMap((n) => candidates[n % Math.max(1, candidates.length)] ?? [])
+      .filter((node) => hasAddress(node, this.nowMs));
     this.#struck.set(trouble, struck);
-    if (trouble.what === 'stale')
-      this.#stale = { blue: this.#instances('blue'), green: this.#instances('green') };
+    this.aws.strike(trouble, struck);
+    if (trouble.what === 'command') this.onCommand?.(trouble, struck[0]);
+    if (trouble.what === 'outsider') {
+      for (const node of this.nodes.filter(({ lifecycle }) => lifecycle === OUTSIDE))
+        this.#nodes.harm(node, trouble.fault, this.nowMs);
+    }
     if (trouble.what === 'rolling') {
       this.#rolling = { nodes: [...there], bootMs: trouble.bootMs };
     }
@@ -269,14 +300,10 @@ export class Truth {
       if (trouble.on === 'all') this.groups[oppositeGroup(this.active)].strain(trouble, null);
     }
     for (const node of struck) {
-      if (trouble.what === 'strain' && trouble.on === 'member') this.#nodes.strain(trouble, node);
-      if (trouble.what === 'service') this.#nodes.restart(node, trouble, this.nowMs);
-      if (trouble.what === 'node') this.#nodes.harm(node, trouble.fault, this.nowMs);
-      if (trouble.what === 'scaleIn' && this.#nodes.desired > 3) {
-        this.#nodes.scaleIn(node, this.nowMs);
-      }
-      if (trouble.what === 'console') node.terminatedAtMs = this.nowMs + 2_000;
-      if (trouble.what === 'detach') this.#nodes.detach(node, this.nowMs);
+      const group = this.groups[node.side];
+      if (trouble.what === 'strain' && trouble.on === 'member') group.strain(trouble, node);
+      if (trouble.what === 'service') group.restart(node, trouble, this.nowMs);
+      if (trouble.what === 'node') group.harm(node, trouble.fault, this.nowMs);
     }
   }
 
@@ -326,7 +353,7 @@ export class Truth {
       target !== undefined &&
       isAnswering(target) &&
       target.process !== 'island' &&
-      this.groups[from.side].reaches(from.zone, target.zone) &&
+      this.connects(from, target) &&
       this.#canaries.isAnsweredVia(
         `${observer} ${from.instanceId}`,
         target,
@@ -344,6 +371,7 @@ export class Truth {
     if (lossy !== undefined) return LOSSY[lossy.as];
     if (node.process === 'dead' || !isBooted(node, this.nowMs)) return w.killed;
     if (node.process === 'hung' && node.pauseUntilMs > this.nowMs + deadlineMs) return w.hung;
+    if (replyMsOf(node) > deadlineMs) return w.hung;
     if (node.process === 'zombie' && this.#draw(10) >= node.goodIn10) return w.zombie;
     const isTorn = this.lasting('torn').some((each) => this.#hit(each, node));
     const listed = this.groups[node.side].listOf(node, this.nowMs);
@@ -353,7 +381,9 @@ export class Truth {
     const isWaiting = node.strains.length > 0 && applicationMs(node) > deadlineMs;
     return {
       ...WORKS,
-      canary: this.#canaries.read(observer, node, this.nowMs, deadlineMs),
+      canary: node.isLite
+        ? { answer: 'none', why: 'noPartition' }
+        : this.#canaries.read(observer, node, this.nowMs, deadlineMs),
       view: { answer: 'ok', tookMs: 2, value: { members } },
       application: isWaiting ? w.NO_ANSWER : WORKS.application,
       safe: questions.safety ? this.#safe(node, listed) : null,
@@ -364,79 +394,10 @@ export class Truth {
   #safe(node: Node, listed: readonly Node[]): Sight['safe'] {
     if (!this.reportsBackups) return NO_SUCH_PAGE;
     const group = this.groups[node.side];
-    const isAnswered = listed.every((x) => isWorking(x) && group.reaches(node.zone, x.zone));
+    const isAnswered = listed.every((x) => isWorking(x) && this.connects(node, x));
     if (!isAnswered) return w.NO_ANSWER;
     const { members, isInSync } = group.data;
     return { answer: 'ok', value: isInSync || !members.includes(node), tookMs: 2 };
-  }
-
-  inventory(side: GroupColor): Reading<Inventory> {
-    if (this.lasting('inventoryError').length > 0) return { ok: false, error: 'Throttling' };
-    const instances = this.lasting('stale').length > 0 ? this.#stale[side] : this.#instances(side);
-    const omitted = this.lasting('leftOut').flatMap((each) => this.#struck.get(each) ?? []);
-    const isOmitted = ({ instanceId }: Instance): boolean =>
-      omitted.some((node) => node.instanceId === instanceId);
-    const shown = instances.filter((each) => !isOmitted(each));
-    const { desired, min, suspended, all } = this.groups[side];
-    const [there, gone] = [true, false].map((isThere) =>
-      all.filter((node) => hasAddress(node, this.nowMs) === isThere),
-    );
-    const idsOf = (nodes: readonly Node[] = []) => nodes.map(({ instanceId }) => instanceId);
-    // EC2 is asked for those that the group has listed before.
-    const outside = idsOf(there?.filter((node) => omitted.includes(node)));
-    const more = {
-      readAtMs: this.nowMs,
-      desired,
-      min: Math.min(min, desired),
-      max: GROUP_MAX,
-      suspended,
-      departed: idsOf(gone),
-      outside,
-    };
-    return { ok: true, value: w.inventoryOf(shown, more) };
-  }
-
-  #instances(side: GroupColor): readonly Instance[] {
-    return this.groups[side].all
-      .filter(
-        ({ launchedAtMs, terminatedAtMs, lifecycle }) =>
-          launchedAtMs <= this.nowMs &&
-          this.nowMs < terminatedAtMs + (lifecycle === 'Detached' ? 0 : LISTED_MS),
-      )
-      .map((node) =>
-        w.instance(node.n, {
-          address: hasAddress(node, this.nowMs) ? node.address : '',
-          zone: node.zone,
-          ec2State: this.#ec2State(node),
-          lifecycle: node.lifecycle,
-          launchedAtMs: node.launchedAtMs,
-          target: this.#target(node),
-        }),
-      );
-  }
-
-  #ec2State(node: Node): string {
-    if (!hasAddress(node, this.nowMs)) return 'terminated';
-    return this.nowMs < node.launchedAtMs + LAUNCH_MS ? 'pending' : 'running';
-  }
-
-  #target(node: Node): TargetState {
-    const { side, preview } = this.balancer.routing;
-    if (node.deregisteredAtMs !== NEVER) {
-      return this.nowMs - node.deregisteredAtMs < DRAINING_MS ? 'draining' : 'unknown';
-    }
-    if (node.side !== side && node.side !== preview) return 'unused';
-    const isPartial = node.process === 'up' && delaysOf(node).fastestMs <= CHECK_TIMEOUT_MS;
-    if (node.badSinceMs !== null && !isPartial) {
-      return this.nowMs - node.badSinceMs > CHECK_MS ? 'unhealthy' : 'healthy';
-    }
-    if (applicationMs(node) > CHECK_TIMEOUT_MS) return 'unhealthy';
-    if (!isBooted(node, this.nowMs)) return 'initial';
-    const isAnyBad = this.staying().some(({ badSinceMs }) => badSinceMs !== null);
-    const suffers = this.#troubles.some(
-      (each) => each.what === 'symptoms' && this.#hit(each, node),
-    );
-    return isAnyBad && suffers ? 'unhealthy' : 'healthy';
   }
 
   /** Addresses that some host still refuses, needed or not. */
@@ -503,10 +464,9 @@ export class Truth {
         group.scale(act.min, act.desired, nowMs);
         break;
       case 'suspend':
-        group.suspended = [...new Set([...group.suspended, ...act.processes])];
-        break;
       case 'unsuspend':
-        group.suspended = group.suspended.filter((each) => !act.processes.includes(each));
+      case 'markHealthy':
+        this.aws.obey(act);
         break;
       case 'preview':
       case 'endPreview':
@@ -533,10 +493,9 @@ export class Truth {
       case 'dismiss':
         this.#touch({ kind: 'replace', target: act.node, shrink: false });
         break;
-      // These fleets have neither snapshots nor ELB health checks.
+      // These fleets have no snapshots.
       case 'restore':
       case 'keep':
-      case 'markHealthy':
         break;
     }
     return null;

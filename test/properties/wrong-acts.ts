@@ -5,7 +5,7 @@ import type { Policy } from '../../src/core/policy.ts';
 import { activeGroupState, evictionsOf, quorumOf, type State } from '../../src/core/state.ts';
 import { instanceOf, POLICY } from '../core/world.ts';
 import { UNSEEN_MS } from './guarantee.ts';
-import { isHarmful, isStall, isWorking, type Node } from './node.ts';
+import { isHarmful, isStall, isWorking, NEVER, type Node } from './node.ts';
 import { MERGE_MS } from './nodes.ts';
 import type { Strain } from './troubles.ts';
 import type { Truth } from './truth.ts';
@@ -20,7 +20,7 @@ const FORWARD_MS = POLICY.killDeadlineMs + POLICY.lateAfterMs + 1_500;
 const PHASES_WITH_KILLS = ['launch', 'form', 'copy', 'isolate'];
 
 /** @returns what is wrong with an act at the moment it is performed; `null` when nothing is */
-export const judge = (truth: Truth, act: Act, record: State | null): string | null => {
+export const wrongWith = (truth: Truth, act: Act, record: State | null): string | null => {
   // test/failover judges the steps of a failover, and guarantee.ts what they destroy.
   if (!('target' in act) || act.kind === 'ask') return null;
   const target = truth.find(instanceOf(act));
@@ -56,6 +56,12 @@ export const judge = (truth: Truth, act: Act, record: State | null): string | nu
   const isOfFailover = PHASES_WITH_KILLS.includes(record.failover?.phase ?? '');
   if (!eviction || (isOfFailover && eviction.confirmedAtMs === null))
     return servesFor(truth, target) > UNSEEN_MS ? 'is healthy' : null;
+  // An operator's command needs no fault, and a graceful replacement ends as an eviction.
+  if (truth.wasCommanded(target, 'evict', 'replace') || target.reclaimedAtMs !== NEVER) return null;
+  const peers = truth.staying().filter((peer) => peer !== target);
+  const isSevered =
+    truth.wasStruck('link', target) && !peers.some((peer) => truth.connects(target, peer));
+  if (isSevered) return null;
   if (eviction.confirmedAtMs === null) {
     const wrong = impatience(truth, target) ?? minority(truth, target, record);
     return wrong ?? crossing(truth, target, record);
@@ -119,7 +125,7 @@ const toleranceFor = (strain: Strain, policy: Policy): number => {
 };
 
 /** How long Quorate must leave an unhealthy member alone. */
-export const toleranceOf = ({ process, strains }: Node, policy: Policy): number => {
+const toleranceOf = ({ process, strains }: Node, policy: Policy): number => {
   const isSilent = process === 'hung' || process === 'cut';
   const own = isSilent ? policy.silenceToleranceMs : policy.faultToleranceMs;
   return Math.min(
