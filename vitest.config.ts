@@ -10,26 +10,45 @@ const CONTRACT = {
   hookTimeout: 300_000,
 };
 
+/** The scripts that run on hosts, against real processes, JVMs and namespaces. */
+const HOST = [
+  'test/adapters/{*-script,host-*,kill-*}.test.ts',
+  'test/{audit/read-member,doctor/hosts}.test.ts',
+];
+/** Real sockets, threads and child processes, with deadlines in real time. */
+const PROCESS = [
+  'test/adapters/{act*,bad-nodes,by-client,call-rate,client-lines,client-peers,courier-calls,findings-wire}.test.ts',
+  'test/adapters/{inventory*,log*,moved-port,preview,probe-*,reporter,rest-canary,resumer}.test.ts',
+  'test/lab-unit/{balancer,child,clients}.test.ts',
+  'test/{cli/process,handlers/probe,loop/metrics-schedule,postmortem/page,tools/run-script}.test.ts',
+];
+const UNIT = {
+  setupFiles: ['./test/property-seed.ts'],
+  globalSetup: ['./test/scratch.ts'],
+  // What is imported is read once for many files: most of these have no state, and none may leave any behind.
+  isolate: false,
+  // Vitest leaves one core free, which of two is half; and most of the time these tests wait for a deadline.
+  maxWorkers: Math.max(2, availableParallelism() - 1),
+  // Stories by the hundred, on a machine that may be busy with something else.
+  testTimeout: 600_000,
+  hookTimeout: 300_000,
+};
+
 export default defineConfig({
   test: {
     reporters: ['default', './test/tally-reporter.ts'],
     projects: [
       {
         test: {
+          ...UNIT,
           name: 'unit',
           include: ['test/**/*.test.ts'],
-          exclude: ['test/lab/**', 'test/contract/**', 'test/versions/**'],
-          setupFiles: ['./test/property-seed.ts'],
-          globalSetup: ['./test/scratch.ts'],
-          // What is imported is read once for many files: most of these have no state, and none may leave any behind.
-          isolate: false,
-          // Vitest leaves one core free, which of two is half; and most of the time these tests wait for a deadline.
-          maxWorkers: Math.max(2, availableParallelism() - 1),
-          // Stories drawn by the hundred, on a machine that may be busy with something else.
-          testTimeout: 300_000,
-          hookTimeout: 300_000,
+          exclude: ['test/{lab,contract,versions,decisions}/**', ...HOST, ...PROCESS],
         },
       },
+      { test: { ...UNIT, name: 'decisions', include: ['test/decisions/*.test.ts'] } },
+      { test: { ...UNIT, name: 'process', include: PROCESS } },
+      { test: { ...UNIT, name: 'host', include: HOST } },
       {
         test: {
           ...CONTRACT,

@@ -1,9 +1,10 @@
 /**
  * `npm test`: checks, package, all tests. Everything runs even when something before it failed. The last
  * line counts all of it: `N passed, N failed`, a tool of `npm run check` like one test.
+ * With `--quick` (`npm run test:quick`) nothing is prepared or installed, and nothing runs that needs a JVM or a namespace.
  */
-import { existsSync } from 'node:fs';
 import { join } from 'node:path';
+import { parseArgs } from 'node:util';
 import { reasonOf } from '../lab/command.ts';
 import { prepare } from '../lab/prepare.ts';
 import {
@@ -15,19 +16,12 @@ import {
 } from '../lab/tools.ts';
 import { checkAll } from './check.ts';
 import { type Options, runScript } from './run-script.ts';
+import { closingLines, retried, type Tally } from './tally.ts';
 
 /** The line with which test/tally-reporter.ts ends a run. */
 const TALLY = /^(\d+) passed, (\d+) failed(?:, (\d+) skipped)?\n/m;
 /** Vitest allows its own teardown 10 s; the rest is for a busy machine. */
 const EXIT_WITHIN_MS = 60_000;
-
-interface Tally {
-  readonly passed: number;
-  readonly failed: number;
-  readonly skipped: number;
-  /** The test files with failures, as test/tally-reporter.ts names them. */
-  readonly files?: readonly string[];
-}
 
 const PASSED: Tally = { passed: 1, failed: 0, skipped: 0 };
 const FAILED: Tally = { passed: 0, failed: 1, skipped: 0 };
@@ -74,35 +68,8 @@ const testing = async (
   const [passed = 0, failed = 0, skipped = 0] = told?.slice(1).map((n) => Number(n ?? 0)) ?? [];
   const isBroken = told === null || (!isComplete && failed === 0);
   const files = [...output.matchAll(/^failed file: (.+)$/gm)].map(([, file = '']) => file);
-  return { passed, failed: failed + (isBroken ? 1 : 0), skipped, files };
-};
-
-/** More failed files than this are no accident. */
-const REPEATED_FILES_MAX = 6;
-
-/**
- * Real processes and sockets have deadlines of seconds, which they miss now and then while the lanes share the processor. So
- * failed files run once more, alone. Simulations are seeded, and fail again.
- */
-const repeated = async (project: string, first: Tally): Promise<Tally> => {
-  const { files = [] } = first;
-  if (
-    files.length === 0 ||
-    files.length > REPEATED_FILES_MAX ||
-    !files.every((file) => existsSync(file))
-  )
-    return first;
-  console.log(`\n=== ${project}: the failed files once more, alone`);
-  const { passed, failed } = await testing(project, { isShownAtOnce: true }, files);
-  if (failed > 0 || passed === 0) return first;
-  console.log(`passed only on the second run: ${files.join(', ')}`);
-  return { passed: first.passed + first.failed, failed: 0, skipped: first.skipped };
-};
-
-const sumOf = (tallies: readonly Tally[]): Tally => {
-  const sum = (key: 'passed' | 'failed' | 'skipped'): number =>
-    tallies.reduce((total, each) => total + each[key], 0);
-  return { passed: sum('passed'), failed: sum('failed'), skipped: sum('skipped') };
+  const names = [...output.matchAll(/^failed test: (.+)$/gm)].map(([, name = '']) => name);
+  return { passed, failed: failed + (isBroken ? 1 : 0), skipped, files, names };
 };
 
 interface Part {
@@ -115,46 +82,59 @@ const tests = (project: string, isPatient = false): Part => ({
   play: async (isShownAtOnce) => await testing(project, { isShownAtOnce, isPatient }),
 });
 
-/** Two lanes need it. */
-const prepared = preparation();
-
-const contracts: Part = {
-  name: 'contract',
-  play: async (isShownAtOnce) => {
+const prepareOnce = (): readonly [prepare: Part, contract: Part] => {
+  const prepared = preparation();
+  const contract = async (isShownAtOnce: boolean): Promise<Tally> => {
     await prepared;
     return await testing('contract', { isShownAtOnce });
-  },
+  };
+  return [
+    { name: 'prepare', play: async () => await prepared },
+    { name: 'contract', play: contract },
+  ];
 };
 
-/**
- * Three lanes beside each other, each with its parts in turn. Real members and contracts wait most of their time: they begin at
- * once, and what computes (checks, package, units) runs beside them with what they leave of the processor. Never real members
- * beside real members: they would take it from each other while they boot. Fences are contracts that need nothing prepared.
- */
-const LANES: readonly (readonly Part[])[] = [
-  [{ name: 'check', play: checks }, { name: 'package', play: packaging }, tests('unit', true)],
-  [tests('fence'), contracts],
-  [{ name: 'prepare', play: async () => await prepared }, tests('versions'), tests('lab')],
+const COMPUTING: readonly Part[] = [
+  { name: 'check', play: checks },
+  { name: 'package', play: packaging },
+  tests('unit', true),
+  tests('decisions', true),
 ];
 
-const toldOf = ({ passed, failed, skipped }: Tally): string =>
-  `${passed} passed, ${failed} failed${skipped > 0 ? `, ${skipped} skipped` : ''}`;
+/**
+ * Lanes beside each other, each with its parts in turn. Real members and contracts wait most of their time: they begin at
+ * once, and what computes runs beside them with what they leave of the processor. Never real members beside real members: they
+ * would take it from each other while they boot. Fences are contracts that need nothing prepared. Without the lab's preparation,
+ * the contracts that need moto skip themselves unless an earlier run has installed it.
+ */
+const lanesOf = (isQuick: boolean): readonly (readonly Part[])[] => {
+  if (isQuick) return [COMPUTING, [tests('process'), tests('contract')]];
+  const [preparing, contracts] = prepareOnce();
+  return [
+    [...COMPUTING, tests('process', true), tests('host', true)],
+    [tests('fence'), contracts],
+    [preparing, tests('versions'), tests('lab')],
+  ];
+};
 
-const tallies: (readonly [name: string, tally: Tally])[] = [];
+const tallies = new Map<string, Tally>();
 const playInTurn = async (lane: readonly Part[], isShownAtOnce: boolean): Promise<void> => {
   for (const { name, play } of lane) {
     if (isShownAtOnce) console.log(`\n=== ${name}`);
-    tallies.push([name, await play(isShownAtOnce)]);
+    tallies.set(name, await play(isShownAtOnce));
   }
 };
 
-await Promise.all(LANES.map(async (lane, index) => await playInTurn(lane, index === 0)));
-if (process.env['CI'] === 'true') {
-  for (const [at, [name, tally]] of tallies.entries())
-    tallies[at] = [name, await repeated(name, tally)];
+const { values } = parseArgs({ options: { quick: { type: 'boolean', default: false } } });
+await Promise.all(
+  lanesOf(values.quick).map(async (lane, index) => await playInTurn(lane, index === 0)),
+);
+for (const [name, tally] of process.env['CI'] === 'true' ? tallies : []) {
+  const again = async (files: readonly string[]): Promise<Tally> => {
+    console.log(`\n=== ${name}: the failed files once more, alone`);
+    return await testing(name, { isShownAtOnce: true }, files);
+  };
+  tallies.set(name, await retried(name, tally, again));
 }
-console.log('');
-for (const [name, tally] of tallies) console.log(`${name.padEnd(20)}${toldOf(tally)}`);
-const total = sumOf(tallies.map(([, tally]) => tally));
-process.exitCode = total.failed === 0 ? 0 : 1;
-console.log(`\n${toldOf(total)}`);
+process.exitCode = [...tallies.values()].some(({ failed }) => failed > 0) ? 1 : 0;
+console.log(`\n${closingLines(tallies).join('\n')}`);

@@ -1,0 +1,4 @@
+import { NAMED } from './named.ts';
+import { pin } from './pin.ts';
+
+pin('named', NAMED);
