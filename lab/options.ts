@@ -1,13 +1,23 @@
 /** The command line of the lab, and what it means for each run. */
 import { Command, InvalidArgumentError, Option } from 'commander';
 import { APP_NAMES, type AppName, SESSION_FORMATS, type SessionFormat } from './apps.ts';
+import { type Conditions, extraBootMsOf, PRODUCTION, QUICK } from './conditions.ts';
 import { CONTROLLERS, type Controller } from './controllers.ts';
 import { PLAN } from './parts.ts';
 import type { RunOptions } from './rehearse.ts';
 import { findScenario, heartbeatOf, lineOf } from './scenarios/all.ts';
 import { TUNING } from './tuning.ts';
 
-export interface LabOptions {
+/** The figures are in seconds, and each replaces that of `--production` or of the quick lab. */
+interface ConditionOptions {
+  readonly production?: boolean;
+  readonly instanceBoot?: number;
+  readonly appStart?: number;
+  readonly deregistrationLag?: number;
+  readonly registrationLag?: number;
+}
+
+export interface LabOptions extends ConditionOptions {
   /** Scenario name, `list`, `all`, or `cloud`: the region alone, for other programs. */
   readonly scenario: string;
   readonly controller: Controller;
@@ -44,6 +54,57 @@ const count = (text: string): number => {
   const value = Number(text);
   if (!Number.isInteger(value) || value < 0) throw new InvalidArgumentError('Not a whole number.');
   return value;
+};
+
+/** A larger figure was probably meant as milliseconds. */
+const DELAY_MAX_S = 900;
+
+const delay = (text: string): number => {
+  if (!/^\d+(\.\d+)?$/.test(text) || Number(text) > DELAY_MAX_S) {
+    throw new InvalidArgumentError(`Expected seconds from 0 to ${DELAY_MAX_S}, such as 5 or 2.5.`);
+  }
+  return Number(text);
+};
+
+const delayOption = (flag: string, meaning: string, productionMs: number): Option =>
+  new Option(
+    `${flag} <s>`,
+    `${meaning} (default: 0, or ${productionMs / 1_000} with --production)`,
+  ).argParser(delay);
+
+const conditionOptions = (): readonly Option[] => [
+  new Option('--production', 'slow boots and a load balancer that lags: the next four options'),
+  delayOption(
+    '--instance-boot',
+    "from a new instance's launch until its service starts",
+    PRODUCTION.instanceBootMs,
+  ),
+  delayOption('--app-start', 'what the application needs at every start', PRODUCTION.appStartMs),
+  delayOption(
+    '--deregistration-lag',
+    'how long a deregistered target still gets requests',
+    PRODUCTION.deregistrationLagMs,
+  ),
+  delayOption(
+    '--registration-lag',
+    'how long a target that is registered again waits for the health check that admits it',
+    PRODUCTION.registrationLagMs,
+  ),
+];
+
+const msOr = (seconds: number | undefined, usualMs: number): number =>
+  seconds === undefined ? usualMs : Math.round(seconds * 1_000);
+
+/** @returns no field where the lab stays quick */
+export const conditionsOf = (options: ConditionOptions): { readonly conditions?: Conditions } => {
+  const usual = options.production === true ? PRODUCTION : QUICK;
+  const conditions = {
+    instanceBootMs: msOr(options.instanceBoot, usual.instanceBootMs),
+    appStartMs: msOr(options.appStart, usual.appStartMs),
+    deregistrationLagMs: msOr(options.deregistrationLag, usual.deregistrationLagMs),
+    registrationLagMs: msOr(options.registrationLag, usual.registrationLagMs),
+  };
+  return Object.values(conditions).some((ms) => ms > 0) ? { conditions } : {};
 };
 
 const LONGEST_CAP_S = OFF_CAP_S['aws-only'];
@@ -96,7 +157,7 @@ export const readLabOptions = (argv: readonly string[]): LabOptions => {
     .option('--seed <n>', 'random seed for simulated users', count, 1)
     .option(
       '--cap <s>',
-      `how long a run without Quorate continues after the fault (default: ${OFF_CAP_S.off} without a controller, ${LONGEST_CAP_S} with AWS)`,
+      `how long a run without Quorate continues after the fault (default: ${OFF_CAP_S.off} without a controller, ${LONGEST_CAP_S} with AWS, plus --instance-boot and --app-start)`,
       count,
     )
     .option('--json <file>', 'write the result as JSON (an array for several runs)')
@@ -104,6 +165,7 @@ export const readLabOptions = (argv: readonly string[]): LabOptions => {
     .option('--untuned', 'for "cloud": use untuned settings, to try quorate audit')
     .option('--unprepared', 'for "cloud": no tags and closed security groups, to try quorate init')
     .exitOverride((error) => process.exit(error.exitCode === 0 ? 0 : 2));
+  for (const option of conditionOptions()) program.addOption(option);
   program.parse([...argv], { from: 'user' });
   const [scenario = ''] = program.args;
   return { scenario, ...program.opts<Omit<LabOptions, 'scenario'>>() };
@@ -128,7 +190,11 @@ export const runOptionsOf = (
   ...(options.restOff && { isRestOff: true }),
   ...(options.tuned && { isTuned: true }),
   seed: options.seed + run,
-  offCapMs: (options.cap ?? usualCapS(name, options.controller)) * 1_000,
+  ...conditionsOf(options),
+  offCapMs: msOr(
+    options.cap,
+    usualCapS(name, options.controller) * 1_000 + extraBootMsOf(conditionsOf(options).conditions),
+  ),
 });
 
 const usualCapS = (name: string, controller: Controller): number =>

@@ -1,6 +1,7 @@
 /** Before and around a run: what it needs is checked, downloaded and built outside; the run itself happens inside. */
 import { mkdir, mkdtemp, open, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { extraCapMsOf } from './conditions.ts';
 import { enter } from './enter.ts';
 import { type ScenarioResult, validate } from './measure/result.ts';
 import { PATHS } from './paths.ts';
@@ -55,10 +56,12 @@ export const rehearseWithFiles = async (
   const result = join(logs, 'result.json');
   const errand: Errand = { scenario, play: { ...options, logs }, result };
   const story = told === 'file' ? await open(join(logs, 'story.txt'), 'w') : null;
+  // The conditions lengthen both the preparation of a fault and its remediation.
+  const deadlineMs = RUN_DEADLINE_MS + options.offCapMs + 2 * extraCapMsOf(options.conditions);
   try {
     const code = await enter(join(PATHS.lab, 'inside.ts'), [JSON.stringify(errand)], {
       stdio: story === null ? 'inherit' : ['ignore', story.fd, story.fd],
-      signal: AbortSignal.timeout(RUN_DEADLINE_MS + options.offCapMs),
+      signal: AbortSignal.timeout(deadlineMs),
     });
     if (code !== 0) throw new Error(`it ended with code ${code}`);
     return {

@@ -2,6 +2,7 @@
 import type { AppName, SessionFormat } from './apps.ts';
 import type { Call } from './clients/call.ts';
 import type { Pace } from './cloud/pace.ts';
+import type { Conditions } from './conditions.ts';
 import type { Controller } from './controllers.ts';
 import type { ScenarioResult } from './measure/result.ts';
 import type { Cast, Scenario } from './scenarios/scenario.ts';
@@ -37,6 +38,8 @@ export interface PlayOptions {
   readonly logs: string;
   /** How soon EC2 and Auto Scaling act; AWS's pace where nothing else is said. */
   readonly pace?: Partial<Pace>;
+  /** Absent: hosts start and the load balancer obeys at once. */
+  readonly conditions?: Conditions;
   /** Folder with the template and the bundles of what is deployed; `null`: nothing is. */
   readonly build: string | null;
 }

@@ -11,7 +11,7 @@ const SIZE = 3;
 
 // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- written by serve.ts, the same program
 const served = JSON.parse(process.argv[2] ?? '{}') as Served;
-const { logs, socket, endpoint, isUntuned, isUnprepared } = served;
+const { logs, socket, endpoint, isUntuned, isUnprepared, conditions } = served;
 
 /** A JVM as it comes, and Auto Scaling that believes a load balancer which asks the whole cluster. */
 const UNTUNED = { controller: 'aws-only-deep', javaOptions: '' } as const;
@@ -36,6 +36,7 @@ try {
     seed: 1,
     logs,
     onCalls: () => {},
+    ...(conditions && { conditions }),
     ...(isUnprepared && UNPREPARED),
     ...(isUntuned && UNTUNED),
   });

@@ -2,8 +2,9 @@
 import { mkdir, mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import type { Conditions } from './conditions.ts';
 import { enter } from './enter.ts';
-import type { LabOptions } from './options.ts';
+import { conditionsOf, type LabOptions } from './options.ts';
 import { PATHS } from './paths.ts';
 import { prepare } from './prepare.ts';
 import { canRehearse } from './rehearse.ts';
@@ -20,6 +21,7 @@ export interface Served {
   readonly isUntuned: boolean;
   /** A fleet without tags, whose security groups do not admit the probers. */
   readonly isUnprepared: boolean;
+  readonly conditions?: Conditions;
 }
 
 /** By number: the SDK then names buckets in the path. */
@@ -39,7 +41,14 @@ export const serve = async (options: LabOptions): Promise<number> => {
   try {
     await startRelay({ host: HOST, port }, { path: socket });
     const endpoint = `http://${HOST}:${port}`;
-    const told: Served = { logs, socket, endpoint, isUntuned, isUnprepared };
+    const told: Served = {
+      logs,
+      socket,
+      endpoint,
+      isUntuned,
+      isUnprepared,
+      ...conditionsOf(options),
+    };
     return await enter(join(PATHS.lab, 'serve-inside.ts'), [JSON.stringify(told)]);
   } finally {
     await rm(folder, { recursive: true, force: true });

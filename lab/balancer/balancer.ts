@@ -1,9 +1,10 @@
 /** An Application Load Balancer, emulated: the parent's side. */
 import { startChild } from '../child.ts';
+import { QUICK } from '../conditions.ts';
 import { type Balancer, type BalancerSpec, NAMESPACES, PLAN, ZONES } from '../parts.ts';
 import type { ForwardTimeouts } from './forward.ts';
 import { activeTargets, type Checks, groupsInUse, targetHealth, targetKey } from './health.ts';
-import type { BalancerProtocol, Listen } from './messages.ts';
+import type { BalancerProtocol, Lags, Listen } from './messages.ts';
 
 export interface BalancerOptions {
   /** Network namespace; `null`: the caller's own. */
@@ -12,6 +13,8 @@ export interface BalancerOptions {
   readonly listen: readonly Listen[];
   /** Parts of `ALB_TIMEOUTS` to change. */
   readonly timeouts?: Partial<ForwardTimeouts>;
+  /** Absent: a change of registration takes effect at once. */
+  readonly lags?: Lags;
 }
 
 /** AWS's defaults, ALB guide: "HTTP 504" and "Connection idle timeout". */
@@ -47,9 +50,13 @@ export const startBalancer = async (options: BalancerOptions): Promise<Balancer>
   const child = await startChild<BalancerProtocol>({
     namespace: options.namespace,
     script: new URL('./process.ts', import.meta.url),
-    argument: { listen: options.listen, timeouts: { ...ALB_TIMEOUTS, ...options.timeouts } },
+    argument: {
+      listen: options.listen,
+      timeouts: { ...ALB_TIMEOUTS, ...options.timeouts },
+      lags: options.lags ?? QUICK,
+    },
     onMessage: (told) => {
-      if (told.revision === current.revision) checks = told.checks;
+      if (told.revision === current.revision) checks = stillValid(told.checks, current.spec);
     },
   });
   return {

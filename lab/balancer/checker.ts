@@ -62,12 +62,16 @@ interface Loop {
 }
 
 export interface Checker {
-  configure(spec: BalancerSpec): void;
+  /** @param returned targets that were registered again, by `targetKey`: their checks start anew */
+  configure(spec: BalancerSpec, returned?: readonly string[]): void;
   checks(): Checks;
 }
 
-/** @param onResult called after every check that was counted. */
-export const createChecker = (onResult: () => void): Checker => {
+/**
+ * @param onResult called after every check that was counted.
+ * @param registrationLagMs how long a target that was registered again waits for its first check; 0: it is treated like a new one
+ */
+export const createChecker = (onResult: () => void, registrationLagMs: number): Checker => {
   const loops = new Map<string, Loop>();
   let groups = new Map<string, TargetGroupSpec>();
 
@@ -87,7 +91,20 @@ export const createChecker = (onResult: () => void): Checker => {
     onResult();
   };
 
-  const configure = (spec: BalancerSpec): void => {
+  const begin = (key: string, groupArn: string, target: BalancerTarget, lagMs: number): void => {
+    const check = (): void => void run(key, groupArn, target);
+    if (lagMs > 0) {
+      loops.set(key, {
+        state: { ...UNCHECKED, isHeldBack: true },
+        timer: setTimeout(check, lagMs),
+      });
+      return;
+    }
+    loops.set(key, { state: UNCHECKED, timer: null });
+    check();
+  };
+
+  const configure: Checker['configure'] = (spec, returned = []) => {
     groups = new Map(spec.targetGroups.map((group) => [group.arn, group]));
     const used = groupsInUse(spec);
     const wanted = new Map(
@@ -97,14 +114,13 @@ export const createChecker = (onResult: () => void): Checker => {
         .map((each) => [targetKey(each.group.arn, each.target), each] as const),
     );
     for (const [key, loop] of loops) {
-      if (wanted.has(key)) continue;
+      if (wanted.has(key) && !returned.includes(key)) continue;
       if (loop.timer !== null) clearTimeout(loop.timer);
       loops.delete(key);
     }
     for (const [key, { group, target }] of wanted) {
       if (loops.has(key)) continue;
-      loops.set(key, { state: UNCHECKED, timer: null });
-      void run(key, group.arn, target);
+      begin(key, group.arn, target, returned.includes(key) ? registrationLagMs : 0);
     }
   };
 

@@ -16,6 +16,8 @@ export interface CheckState {
   readonly reason: string | null;
   /** Results in a row that speak against `state`. */
   readonly against: number;
+  /** The target was registered again and is still `initial`, so it gets no request even when the load balancer fails open. */
+  readonly isHeldBack?: true;
 }
 
 /** By `targetKey`. */
@@ -58,7 +60,7 @@ export const afterCheck = (
       : { state: 'unhealthy', reason: result, against: 0 };
   }
   const reason = before.state === 'initial' ? 'Elb.InitialHealthChecking' : before.reason;
-  return { state: before.state, reason, against };
+  return { ...before, reason, against };
 };
 
 /** Groups that a rule forwards to, weight 0 included. Others are not checked. */

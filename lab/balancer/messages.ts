@@ -1,4 +1,5 @@
 /** What the balancer's two processes tell each other. */
+import type { Conditions } from '../conditions.ts';
 import type { BalancerSpec } from '../parts.ts';
 import type { ForwardTimeouts } from './forward.ts';
 import type { Checks } from './health.ts';
@@ -8,8 +9,14 @@ export interface Listen {
   readonly port: number;
 }
 
+export type Lags = Pick<Conditions, 'deregistrationLagMs' | 'registrationLagMs'>;
+
 export interface BalancerProtocol {
-  readonly argument: { readonly listen: readonly Listen[]; readonly timeouts: ForwardTimeouts };
+  readonly argument: {
+    readonly listen: readonly Listen[];
+    readonly timeouts: ForwardTimeouts;
+    readonly lags: Lags;
+  };
   /** A configuration; `revision` counts up. */
   readonly toChild: { readonly revision: number; readonly spec: BalancerSpec };
   /** After every configuration and every check; `revision` is that of the configuration they belong to. */

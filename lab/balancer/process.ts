@@ -8,24 +8,33 @@ import { createChecker } from './checker.ts';
 import { readAffinity, writeAffinity } from './cookie.ts';
 import { answerError, type Connections, forward, openConnections } from './forward.ts';
 import { targetKey } from './health.ts';
+import { createLag } from './lag.ts';
 import type { BalancerProtocol, Listen } from './messages.ts';
 import { type Route, Router } from './routing.ts';
 
 const router = new Router();
 const connections = new Map<string, { instanceId: string; groupArn: string; to: Connections }>();
 let current: BalancerProtocol['toChild'] = { revision: 0, spec: { targetGroups: [], rules: [] } };
+/** What requests are routed by: the current configuration, without the deregistrations that have not arrived yet. */
+let known: BalancerSpec = current.spec;
 
 const parent = followParent<BalancerProtocol>((message) => {
   current = message;
-  checker.configure(current.spec);
+  apply(lag.note(current.spec));
   closeLeftOver(current.spec);
   tellChecks();
 });
-const { listen, timeouts } = parent.argument;
+const { listen, timeouts, lags } = parent.argument;
 
 const tellChecks = (): void =>
   parent.tell({ revision: current.revision, checks: checker.checks() });
-const checker = createChecker(tellChecks);
+const checker = createChecker(tellChecks, lags.registrationLagMs);
+
+const apply = (returned: readonly string[] = []): void => {
+  known = lag.asKnown(current.spec);
+  checker.configure(known, returned);
+};
+const lag = createLag(lags.deregistrationLagMs, apply);
 
 const connectionsTo = ({ group, target }: Route): Connections => {
   const key = targetKey(group.arn, target);
@@ -38,10 +47,10 @@ const connectionsTo = ({ group, target }: Route): Connections => {
 const closeLeftOver = (spec: BalancerSpec): void => {
   for (const [key, { instanceId, groupArn, to }] of connections) {
     const group = spec.targetGroups.find((each) => each.arn === groupArn);
-    const known =
+    const isRegistered =
       group?.draining.includes(instanceId) ||
       group?.targets.some((target) => targetKey(groupArn, target) === key);
-    if (known) continue;
+    if (isRegistered) continue;
     to.close();
     connections.delete(key);
   }
@@ -65,7 +74,7 @@ const handle = (incoming: IncomingMessage, answer: ServerResponse): void => {
   const affinity = readAffinity(incoming.headers.cookie, nowMs);
   const { headers, socket } = incoming;
   const from = { headers, affinity, ...(socket.localPort && { port: socket.localPort }) };
-  const route = router.route(current.spec, checker.checks(), from);
+  const route = router.route(known, checker.checks(), from);
   if (route === null) {
     answerError(answer, 503);
     return;

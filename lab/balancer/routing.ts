@@ -48,9 +48,11 @@ export const matchingRule = (
   );
 };
 
-/** Healthy targets; none healthy: all of them, because load balancers fail open. Draining ones never. */
+/** Healthy targets; none healthy: all of them, because load balancers fail open. Draining and held-back ones never. */
 const eligibleTargets = (group: TargetGroupSpec, checks: Checks): readonly BalancerTarget[] => {
-  const active = activeTargets(group);
+  const active = activeTargets(group).filter(
+    (target) => checks[targetKey(group.arn, target)]?.isHeldBack !== true,
+  );
   const healthy = active.filter(
     (target) => checks[targetKey(group.arn, target)]?.state === 'healthy',
   );

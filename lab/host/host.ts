@@ -6,6 +6,7 @@ import { run } from '../command.ts';
 import type { HostSpec, ScriptResult } from '../parts.ts';
 import { PATHS } from '../paths.ts';
 import { listFor } from './discovery.ts';
+import type { StartDelays } from './start-delays.ts';
 
 /** Folders of all hosts, on the lab's own /run. */
 const HOSTS = '/run/lab/hosts';
@@ -25,7 +26,7 @@ export interface UnitSettings {
 
 export interface BootOptions {
   readonly unit: UnitSettings;
-  /** Of Hazelcast, whose member the host runs. */
+  readonly delays: StartDelays;
   /** The folder with `member.jar` and `lib/`. */
   readonly application: string;
   /** The JDK that the host has. */
@@ -137,6 +138,9 @@ const spawnInit = async (
         UNIT_DIR: options.unit.unitDirectory,
         RESTART: options.unit.restart,
         STOP_TIMEOUT_S: `${Math.ceil(options.unit.stopTimeoutMs / 1000)}`,
+        UNIT_DELAY_MS: `${options.delays.unitMs}`,
+        FIRST_START_MS: `${options.delays.firstStartMs}`,
+        RESTART_MS: `${options.delays.restartMs}`,
       },
     },
   );

@@ -1,6 +1,5 @@
 /** Turns instances into hosts: what EC2 does below the API. */
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { AppName } from '../apps.ts';
 import { type Line, NEWEST } from '../lines.ts';
 import type { Network } from '../network.ts';
@@ -8,6 +7,7 @@ import { type HostSpec, type Hypervisor, PLAN, type ScriptResult } from '../part
 import { PATHS } from '../paths.ts';
 import { createDiscovery, DISCOVERY } from './discovery.ts';
 import { bootHost, type Host, type UnitSettings } from './host.ts';
+import { NO_DELAYS, type StartDelays } from './start-delays.ts';
 import { readUserData } from './user-data.ts';
 
 export interface HypervisorOptions {
@@ -23,8 +23,8 @@ export interface HypervisorOptions {
   /** Variables for an instance's API server (lab/member, Settings.java): `CLUSTER_NAME`, `BOOT_DELAY_MS`, ... */
   readonly environment?: (spec: HostSpec) => Readonly<Record<string, string>>;
   readonly unit?: (spec: HostSpec) => Partial<UnitSettings>;
-  /** Time from power-on until the operating system is up, on top of what it really takes here. */
-  readonly bootDelayMs?: number;
+  /** Asked at each power-on. The delays come on top of what a start really takes here. */
+  readonly delays?: (instanceId: string) => StartDelays;
 }
 
 /** The hypervisor, and the lab's own way into a host, which needs no agent. */
@@ -65,10 +65,11 @@ export const createHypervisor = (options: HypervisorOptions): LabHypervisor => {
 
   const boot = async (instance: Powered): Promise<void> => {
     const { spec, off } = instance;
-    await sleep(options.bootDelayMs ?? 0, undefined, { signal: off.signal });
+    off.signal.throwIfAborted();
     await options.network.addHost({ name: spec.instanceId, ...spec });
     instance.host = await bootHost(spec, {
       unit: { ...UNIT, ...options.unit?.(spec) },
+      delays: options.delays?.(spec.instanceId) ?? NO_DELAYS,
       application: options.app === 'spring' ? PATHS.spring : PATHS.member(options.line ?? NEWEST),
       javaHome: options.javaHome,
       discovery: DISCOVERY,
@@ -99,8 +100,7 @@ export const createHypervisor = (options: HypervisorOptions): LabHypervisor => {
 
   const hasAgent = (instanceId: string): boolean => {
     const instance = instances.get(instanceId);
-    const up = instance?.host != null && !instance.leaving;
-    return up && !agentless.has(instanceId);
+    return instance?.host != null && !instance.leaving && !agentless.has(instanceId);
   };
 
   return {

@@ -166,7 +166,7 @@ const refreshUnderWay: Scenario = {
     const Preferences = { CheckpointPercentages: [33, 100], CheckpointDelay: REFRESH_RESTS_S };
     const refresh = { AutoScalingGroupName: GROUP, Preferences };
     await autoScaling.send(new StartInstanceRefreshCommand(refresh));
-    const deadlineMs = Date.now() + REFRESH_WITHIN_MS;
+    const deadlineMs = Date.now() + REFRESH_WITHIN_MS + stage.extraBootMs;
     while (!(await isResting(stage))) {
       if (Date.now() > deadlineMs)
         throw new Error('the refresh did not replace its first instance');

@@ -236,7 +236,7 @@ const abortAfterSwitch: Scenario = {
   strike: async (stage) => {
     const orderedAtMs = order(stage, 'move');
     soon(async () => {
-      const deadlineMs = Date.now() + SWITCHED_WITHIN_MS;
+      const deadlineMs = Date.now() + SWITCHED_WITHIN_MS + stage.extraBootMs;
       while (stage.routing.now() !== STANDBY && Date.now() < deadlineMs) await sleep(LOOK_EVERY_MS);
       await sleep(ABORTED_AFTER_MS);
       order(stage, 'abort');
@@ -273,7 +273,7 @@ const courierShutOff: Scenario = {
   strike: async (stage) => {
     const orderedAtMs = order(stage, 'move');
     soon(async () => {
-      const deadlineMs = Date.now() + ABORT_WITHIN_MS;
+      const deadlineMs = Date.now() + ABORT_WITHIN_MS + stage.extraBootMs;
       while (!isCourierAsked(stage) && Date.now() < deadlineMs) await sleep(LOOK_EVERY_MS);
       await sleep(MUTE_FOR_MS);
       order(stage, 'abort');

@@ -10,7 +10,7 @@ import { documentsOf } from './orders.ts';
 import { all, quorumLoss } from './quorum.ts';
 import { at, type Cast, type Node, type Played, type Scenario } from './scenario.ts';
 import { hang } from './single-node.ts';
-import { misread, type Typed, type } from './typed.ts';
+import { misread, type Typed, type, typeAndWait } from './typed.ts';
 
 export const LAST = /: recovered/;
 const TEST = /this is only a test/;
@@ -219,7 +219,7 @@ const rehearsal: Scenario = {
     typed.push(await type(...command));
     await tagForRehearsal(stage);
     soon(async () => {
-      typed.push(await type(...command));
+      typed.push(await typeAndWait(stage.extraBootMs, command));
       isAsked = true;
     });
     return await untilHeld(stage);

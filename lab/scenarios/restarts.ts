@@ -68,7 +68,7 @@ const restartInTurn = async (
 ): Promise<Readonly<Record<string, number>>> => {
   const struck: Record<string, number> = {};
   for (const { instanceId } of victims) {
-    const deadlineMs = Date.now() + BACK_WITHIN_MS;
+    const deadlineMs = Date.now() + BACK_WITHIN_MS + stage.extraBootMs;
     while (!isWhole(stage, THREE)) {
       if (Date.now() > deadlineMs) throw new Error('a member did not come back in time');
       await sleep(LOOK_EVERY_MS);

@@ -56,7 +56,7 @@ const SEATED_AFTER_MS = 15_000;
 /** Resolves when it stands by, and four members have worked together for a while. */
 const standBy = async ({ region, ...stage }: Stage, cast: Cast): Promise<void> => {
   await region.clients.autoScaling.send(new EnterStandbyCommand(takenOut(cast)));
-  const deadlineMs = Date.now() + REPLACED_WITHIN_MS;
+  const deadlineMs = Date.now() + REPLACED_WITHIN_MS + stage.extraBootMs;
   while (stage.truth.cluster().length === THREE || !isWhole({ region, ...stage }, THREE)) {
     if (Date.now() > deadlineMs) throw new Error('no other member took its place in time');
     await sleep(LOOK_EVERY_MS);

@@ -72,7 +72,7 @@ const hangAfter = async (
 ): Promise<Readonly<Record<string, number>>> => {
   if (first === undefined || second === undefined) throw new Error('two victims are needed');
   const firstAtMs = await at(takeOut(stage, first.instanceId));
-  const deadlineMs = firstAtMs + REPLACED_WITHIN_MS;
+  const deadlineMs = firstAtMs + REPLACED_WITHIN_MS + stage.extraBootMs;
   while (stage.truth.goneAtMs(first.address) === null || !isWhole(stage, THREE)) {
     if (Date.now() > deadlineMs) throw new Error('the first member was not replaced in time');
     await sleep(LOOK_EVERY_MS);

@@ -28,14 +28,18 @@ export interface Typed {
 }
 
 /** Shows it as well, so that people who read the story see what they would see. */
-export const type = async (...args: readonly string[]): Promise<Typed> => {
+export const type = async (...args: readonly string[]): Promise<Typed> =>
+  await typeAndWait(0, args);
+
+/** @param extraMs how much longer than usual the command may take */
+export const typeAndWait = async (extraMs: number, args: readonly string[]): Promise<Typed> => {
   const program = join(PATHS.lab, '../bin/quorate.js');
   const fleets = join(PATHS.lab, 'fleets.balanced.yml');
   const beganAtMs = Date.now();
   const { exitCode, stdout, stderr } = await run(
     process.execPath,
     [program, ...args, '--fleets', fleets],
-    { environment: ENVIRONMENT, signal: AbortSignal.timeout(PATIENCE_MS) },
+    { environment: ENVIRONMENT, signal: AbortSignal.timeout(PATIENCE_MS + extraMs) },
   );
   const tookMs = Date.now() - beganAtMs;
   const command = ['quorate', ...args].join(' ');

@@ -15,10 +15,12 @@ import {
 import type { Pace } from '../cloud/pace.ts';
 import { type Region, startRegion } from '../cloud/region.ts';
 import { createWorld, type World, type WorldOptions } from '../cloud/world/world.ts';
+import { type Conditions, extraBootMsOf, QUICK } from '../conditions.ts';
 import { type Controller, ELB_CHECKS, WATCHES } from '../controllers.ts';
 import { createFaults, type Faults } from '../faults.ts';
 import { fractionOf } from '../fraction.ts';
 import { createHypervisor, type LabHypervisor } from '../host/hypervisor.ts';
+import { createStartDelays } from '../host/start-delays.ts';
 import type { Line } from '../lines.ts';
 import { createNetwork } from '../network.ts';
 import { createPacketFilter } from '../packet-filter.ts';
@@ -41,6 +43,8 @@ export interface StageOptions {
   readonly ssmDelayMs: number;
   /** How soon EC2 and Auto Scaling act; AWS's pace where nothing else is said. */
   readonly pace?: Partial<Pace>;
+  /** Absent: hosts start and the load balancer obeys at once. */
+  readonly conditions?: Conditions;
   /** `JAVA_OPTS` of the members; the incident's when absent. */
   readonly javaOptions?: string;
   /** Members as Hazelcast sets them up: with their REST API off. */
@@ -81,6 +85,8 @@ export interface Stage {
   readonly clients: Clients;
   readonly truth: Truth;
   readonly routing: Routing;
+  /** What the run's conditions add to the start of a new instance. A wait for a new or restarted member must add it. */
+  readonly extraBootMs: number;
   /**
    * Deploys a template; its schedule starts soon.
    * @param build folder with the template, and the bundles that it names
@@ -102,6 +108,8 @@ const CLUSTER_DEADLINE_MS = 240_000;
 export const openStage = async (options: StageOptions): Promise<Stage> => {
   const jdk = findJdk();
   if (jdk === null) throw new Error('no suitable JDK: see the missing tools');
+  const { conditions = QUICK } = options;
+  const extraBootMs = extraBootMsOf(conditions);
   const network = await createNetwork();
   const hypervisor = createHypervisor({
     network,
@@ -109,6 +117,7 @@ export const openStage = async (options: StageOptions): Promise<Stage> => {
     ...(options.app && { app: options.app }),
     javaHome: jdk.home,
     logs: options.logs,
+    delays: createStartDelays(conditions, options.size),
     environment: () => ({
       MAX_NO_HEARTBEAT_SECONDS: String(options.heartbeatS),
       ...(options.javaOptions !== undefined && { JAVA_OPTS: options.javaOptions }),
@@ -119,7 +128,7 @@ export const openStage = async (options: StageOptions): Promise<Stage> => {
     }),
     ...(options.isTuned && { unit: () => TUNING.unit }),
   });
-  const balancer = await startBalancer(LAB_BALANCER);
+  const balancer = await startBalancer({ ...LAB_BALANCER, lags: conditions });
   const { ssmDelayMs } = options;
   const region = await startRegion({
     hypervisor,
@@ -132,12 +141,11 @@ export const openStage = async (options: StageOptions): Promise<Stage> => {
     deliversLater: true,
     ...(options.pace && { pace: options.pace }),
   });
-  const { size, standby, drainS, hasVault = false, hasElbChecks = false } = options;
+  const { size, standby, drainS, hasVault = false } = options;
   const world = await createWorld(region.clients, {
     size,
     ...(options.app === 'spring' && { healthCheck: SPRING.health }),
-    ...(hasElbChecks && ELB_CHECKS),
-    ...WATCHES[options.controller].world,
+    ...healthChecksOf(options, extraBootMs),
     ...(standby && { standby }),
     ...(options.isUnprepared && { isUnprepared: true }),
     ...(drainS !== undefined && { deregistrationDelayS: drainS }),
@@ -165,6 +173,7 @@ export const openStage = async (options: StageOptions): Promise<Stage> => {
     clients,
     truth,
     routing,
+    extraBootMs,
     deploy: async (build) => await deploy(region, world, { build, logs: options.logs }),
     close: async () => {
       routing.stop();
@@ -173,6 +182,14 @@ export const openStage = async (options: StageOptions): Promise<Stage> => {
       await balancer.stop();
     },
   };
+};
+
+/** A team fits the health check grace period to its boot time, so the period grows with it. */
+const healthChecksOf = (options: StageOptions, extraBootMs: number): WorldOptions => {
+  const checks = { ...(options.hasElbChecks && ELB_CHECKS), ...WATCHES[options.controller].world };
+  return checks.gracePeriodS === undefined
+    ? checks
+    : { ...checks, gracePeriodS: checks.gracePeriodS + Math.ceil(extraBootMs / 1_000) };
 };
 
 /** What osls writes; the resources are read where they are deployed. */

@@ -290,3 +290,59 @@ describe('the process', () => {
     ).rejects.toThrow('ended');
   });
 });
+
+describe('with the lags of production', () => {
+  const ON = '127.0.40.253';
+  const LAG_MS = 2_000;
+  let lagging: Balancer;
+  const serving = async (): Promise<Set<string | undefined>> => {
+    const answers = await Promise.all(Array.from({ length: 6 }, () => ask('/', { on: ON })));
+    return new Set(answers.map((answer) => answer.servedBy ?? String(answer.status)));
+  };
+  const untilServing = async (...wanted: readonly string[]): Promise<void> => {
+    await eventually(
+      async () => [...(await serving())].map(String).toSorted().join(),
+      (is) => is === wanted.join(),
+    );
+  };
+  const states = (): string =>
+    lagging
+      .health()
+      .map((each) => each.state)
+      .join();
+  const untilStates = (wanted: string): Promise<string> =>
+    eventually(states, (is) => is === wanted);
+
+  beforeAll(async () => {
+    lagging = await startBalancer({
+      namespace: null,
+      listen: [{ address: ON, port: PORT }],
+      lags: { deregistrationLagMs: LAG_MS, registrationLagMs: LAG_MS },
+    });
+  });
+  afterAll(async () => await lagging.stop());
+
+  it('reports a deregistered target as draining at once, and sends it requests until the lag is over', async () => {
+    const [a, b] = [await start(61), await start(62)];
+    lagging.configure(only(group('l1', [a, b])));
+    await untilStates('healthy,healthy');
+    const sinceMs = Date.now();
+    lagging.configure(only(group('l1', [a, b], { draining: [a.instanceId] })));
+    expect(states()).toBe('healthy,draining');
+    await untilServing(b.address);
+    expect(Date.now() - sinceMs).toBeGreaterThanOrEqual(LAG_MS);
+  });
+
+  it('sends a target that is registered again no request before a passed check, even if it is the only one', async () => {
+    const a = await start(63);
+    lagging.configure(only(group('l2', [a])));
+    await untilStates('healthy');
+    lagging.configure(only(group('l2', [a], { draining: [a.instanceId] })));
+    await untilServing('503');
+    const sinceMs = Date.now();
+    lagging.configure(only(group('l2', [a])));
+    await untilServing(a.address);
+    expect(Date.now() - sinceMs).toBeGreaterThanOrEqual(LAG_MS);
+    await untilStates('healthy');
+  });
+});
