@@ -5,16 +5,27 @@ import type { Network, Way } from './network.ts';
 
 /** Filling Metaspace takes one to three seconds; two servers that do it at once on a busy machine took more than 30. */
 const SWITCH_DEADLINE_MS = 120_000;
+/** Sizing the live data takes up to ten collections (LiveData.java), and an early one may be longer than the wanted pause. */
+const SIZING_PAUSES = 15;
 const SWITCH_PORT = 9090;
 /** Not until the end of the answer: a server without class memory may never get there. */
 const UNTIL_NUMBER =
   'while IFS= read -r line || [[ $line ]]; do echo "$line"; [[ $line =~ ^[0-9]+$ ]] && break; done';
+
+export interface Starvation {
+  /** The process runs for this long at the end of each period. */
+  readonly runsMs: number;
+  readonly periodMs: number;
+  readonly periods: number;
+}
 
 /** All take instance ids of hosts that are on. Those of the network are not seen on the host, and end with it. */
 export interface Faults {
   /** The member's process stops: heart-beats too, but its kernel goes on accepting connections. */
   hang(instanceId: string): Promise<void>;
   resume(instanceId: string): Promise<void>;
+  /** The member's process gets the CPU only for a part of each period. Resolves when that is over, or the process has ended. */
+  starve(instanceId: string, starvation: Starvation): Promise<void>;
   /** `kill -9`: the host's kernel tells the peers. */
   killProcess(instanceId: string): Promise<void>;
 
@@ -37,6 +48,10 @@ export interface Faults {
   blockPartitionThreads(instanceId: string, which: 'one' | 'all'): Promise<void>;
   /** Fills the heap to this share (0..100) and keeps it. @returns used bytes */
   heapPressure(instanceId: string, percent: number): Promise<number>;
+  /** Keeps so many objects alive that a full collection takes about this long. Needs a large heap, and pauses the member several times. */
+  holdLiveData(instanceId: string, pauseMs: number): Promise<void>;
+  /** Runs a full collection. @returns its duration in ms, by the JVM's own counters */
+  collectGarbage(instanceId: string): Promise<number>;
   /** The application queries its database on every call and health check. `down` makes them fail; `stalled` makes them wait. */
   database(instanceId: string, state: 'down' | 'stalled' | 'up'): Promise<void>;
   /** The instance submits an entry processor that does not return, for a key that the member at `owner` owns. @returns its partition */
@@ -55,25 +70,30 @@ export const createFaults = (network: Network, hypervisor: LabHypervisor): Fault
   ...switches(hypervisor),
 });
 
-/** Runs a script on the host as the lab: no agent needed. @throws Error with what it said, when it fails. */
+/**
+ * Runs a script on the host as the lab: no agent needed.
+ * @param lastsMs how long the script is expected to run
+ * @throws Error with what it said, when it fails.
+ */
 const onHost = async (
   hypervisor: LabHypervisor,
   instanceId: string,
   script: string,
+  lastsMs = 0,
 ): Promise<string> => {
-  const signal = AbortSignal.timeout(SWITCH_DEADLINE_MS);
+  const signal = AbortSignal.timeout(SWITCH_DEADLINE_MS + lastsMs);
   const { exitCode, stdout, stderr } = await hypervisor.exec(instanceId, script, signal);
   if (exitCode !== 0) throw new Error(`${instanceId}: exit code ${exitCode}: ${stderr}${stdout}`);
   return stdout;
 };
 
-type ProcessFaults = Pick<Faults, 'hang' | 'resume' | 'killProcess'>;
+type ProcessFaults = Pick<Faults, 'hang' | 'resume' | 'starve' | 'killProcess'>;
 
 const processFaults = (hypervisor: LabHypervisor): ProcessFaults => {
   // Not `systemctl kill`, which finds nothing to do when no member runs: then the fault did not happen.
   const pid = 'pid=$(systemctl show -p MainPID --value api-server) && ((pid > 0)) || exit 1';
-  const send = async (instanceId: string, script: string): Promise<void> => {
-    await onHost(hypervisor, instanceId, `${pid}; ${script}`);
+  const send = async (instanceId: string, script: string, lastsMs = 0): Promise<void> => {
+    await onHost(hypervisor, instanceId, `${pid}; ${script}`, lastsMs);
   };
   return {
     // A busy machine takes its time to stop it.
@@ -83,6 +103,16 @@ const processFaults = (hypervisor: LabHypervisor): ProcessFaults => {
         'kill -STOP $pid; until [[ $(</proc/$pid/status) == *State:?T* ]]; do sleep 0.02; done',
       ),
     resume: (instanceId) => send(instanceId, 'kill -CONT $pid'),
+    // The loop runs on the host, because starting a script for each signal would blur a turn of less than a second.
+    starve: (instanceId, { runsMs, periodMs, periods }) =>
+      send(
+        instanceId,
+        `for ((n = 0; n < ${periods}; n++)); do
+           kill -STOP $pid || break; sleep ${(periodMs - runsMs) / 1_000}
+           kill -CONT $pid || break; sleep ${runsMs / 1_000}
+         done`,
+        periods * periodMs,
+      ),
     killProcess: (instanceId) => send(instanceId, 'kill -KILL $pid'),
   };
 };
@@ -151,6 +181,8 @@ type Switches = Pick<
   | 'leak'
   | 'blockPartitionThreads'
   | 'heapPressure'
+  | 'holdLiveData'
+  | 'collectGarbage'
   | 'database'
   | 'poisonCall'
   | 'hotKey'
@@ -160,7 +192,7 @@ type Switches = Pick<
 
 const switches = (hypervisor: LabHypervisor): Switches => {
   /** Asks the API server's fault switches, which listen on the host's loop-back only. */
-  const ask = async (instanceId: string, path: string): Promise<string> =>
+  const ask = async (instanceId: string, path: string, lastsMs = 0): Promise<string> =>
     await onHost(
       hypervisor,
       instanceId,
@@ -168,9 +200,10 @@ const switches = (hypervisor: LabHypervisor): Switches => {
        printf 'POST ${path} HTTP/1.0\\r\\nContent-Length: 0\\r\\n\\r\\n' >&5
        ${UNTIL_NUMBER} <&5
        true`,
+      lastsMs,
     );
-  const flip = async (instanceId: string, path: string): Promise<number> =>
-    numberIn(await ask(instanceId, path), `${instanceId}: ${path}`);
+  const flip = async (instanceId: string, path: string, lastsMs = 0): Promise<number> =>
+    numberIn(await ask(instanceId, path, lastsMs), `${instanceId}: ${path}`);
   return {
     async exhaustMetaspace(instanceId) {
       const answer = await ask(instanceId, '/metaspace');
@@ -184,6 +217,10 @@ const switches = (hypervisor: LabHypervisor): Switches => {
       await flip(instanceId, `/partition-threads/${which}`);
     },
     heapPressure: (instanceId, percent) => flip(instanceId, `/heap?${percent}`),
+    async holdLiveData(instanceId, pauseMs) {
+      await flip(instanceId, `/live-data?${pauseMs}`, SIZING_PAUSES * pauseMs);
+    },
+    collectGarbage: (instanceId) => flip(instanceId, '/collect'),
     async database(instanceId, state) {
       await flip(instanceId, `/database/${state}`);
     },

@@ -59,6 +59,7 @@ export const judge = async (
   });
   return {
     ...measured,
+    ...scenario.measured?.(),
     ...rightsOf(stage),
     ...(options.controller === 'on' && { functions: memoryOf(stage) }),
     ...(unexpected.length === 0 ? {} : { unexpected: [...unexpected] }),
@@ -146,6 +147,7 @@ const settingOf = (
   profile: options.profile,
   heartbeatS: options.heartbeatS,
   ...(options.isTuned && { tuned: true }),
+  ...(options.conditions && { conditions: options.conditions }),
   ssmDelayMs: options.ssmDelayMs,
   toleranceMs: tolerancesOf(options.profile, scenario.evidence).goalMs,
   seed: options.seed,

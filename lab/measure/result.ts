@@ -2,6 +2,7 @@
 import { writeFile } from 'node:fs/promises';
 import * as v from 'valibot';
 import { CONTROLLERS } from '../controllers.ts';
+import type { Rule } from '../user-judge/view.ts';
 
 const count = v.pipe(v.number(), v.integer(), v.minValue(0));
 /** Milliseconds from the scenario's start. */
@@ -16,6 +17,15 @@ const resultSchema = v.strictObject({
   heartbeatS: v.pipe(v.number(), v.minValue(0)),
   /** The run had `--tuned`. */
   tuned: v.exactOptional(v.literal(true)),
+  /** The delays of `--production` and its options (conditions.ts). Absent: the run had none. */
+  conditions: v.exactOptional(
+    v.strictObject({
+      instanceBootMs: ms,
+      appStartMs: ms,
+      deregistrationLagMs: ms,
+      registrationLagMs: ms,
+    }),
+  ),
   /** To dispatch, and again to report. */
   ssmDelayMs: ms,
   /** The profile's tolerance for this scenario's kind of evidence. */
@@ -76,6 +86,19 @@ const resultSchema = v.strictObject({
   railsBroken: v.array(v.string()),
   /** What the scenario expects beyond the cure and did not get, in words. */
   unexpected: v.exactOptional(v.array(v.string())),
+  /** What the users' judge found in a run with Quorate. `atS` counts from the fault, and only a known failure has a `knownCause`. */
+  breaches: v.exactOptional(
+    v.array(
+      v.strictObject({
+        rule: v.custom<Rule>((rule) => typeof rule === 'string'),
+        atS: v.number(),
+        detail: v.string(),
+        knownCause: v.exactOptional(v.string()),
+      }),
+    ),
+  ),
+  /** How long the scenario's full garbage collection took, by the JVM's own counters. */
+  gcPauseMs: v.exactOptional(ms),
   /** Of the roles in the template, as `policy/Sid service:Action`: what they allow, and what of it this run needed. */
   rights: v.exactOptional(
     v.strictObject({ granted: v.array(v.string()), used: v.array(v.string()) }),

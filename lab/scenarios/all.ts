@@ -8,6 +8,7 @@ import { CUT_OFF } from './cut-off.ts';
 import { DISTURBED } from './disturbed.ts';
 import { doctorFindsMistakes } from './doctor.ts';
 import { DOORS } from './doors.ts';
+import { ec2Terminates, ec2TerminatesSuspended } from './ec2-terminates.ts';
 import { HOST } from './host.ts';
 import { INCIDENT } from './incident.ts';
 import { MOVING } from './moving.ts';
@@ -29,12 +30,12 @@ export const THEMES: readonly Theme[] = [
   { title: 'Several members fail', scenarios: TOGETHER },
   { title: 'A member restarts', scenarios: RESTARTS },
   { title: 'An operator removes an instance from the group', scenarios: TAKEN_OUT },
-  { title: 'A host fails or is retired', scenarios: HOST },
+  { title: 'A host fails or is retired', scenarios: [...HOST, ec2TerminatesSuspended] },
   { title: 'Network partitions between members or probers', scenarios: CUT_OFF },
   { title: 'SSM fails', scenarios: SSM },
   { title: 'AWS or the controller fails as well', scenarios: DISTURBED },
   { title: 'The schedule is down: alarms and operator commands', scenarios: DOORS },
-  { title: 'Quorum loss and total loss', scenarios: [...QUORUM, totalLossVault] },
+  { title: 'Quorum loss and total loss', scenarios: [...QUORUM, totalLossVault, ec2Terminates] },
   { title: 'Failover and switchover', scenarios: MOVING },
   { title: 'Failover behind common load balancer set-ups', scenarios: BALANCERS },
   { title: 'No member may be evicted', scenarios: SPARE },

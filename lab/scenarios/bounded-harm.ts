@@ -1,7 +1,7 @@
 /** Faults that look like sick members, but where replacing members would destroy data. A wrong diagnosis may cost one member and no session. */
 import type { Stage } from '../stage/stage.ts';
 import { quorumDeadlocked } from './deadlock.ts';
-import { onlyActs, SETTING_ASIDE } from './evidence.ts';
+import { onlyActs, SETTING_ASIDE, soon } from './evidence.ts';
 import { isResolved, mailed, notPaged, paged, resolved } from './notifications.ts';
 import { nothingReplaced } from './outage.ts';
 import { all } from './quorum.ts';
@@ -85,6 +85,38 @@ const databaseStalls: Scenario = {
   ],
 };
 
+const STARVATION = { runsMs: 600, periodMs: 6_000, periods: 10 };
+
+const allStarved: Scenario = {
+  name: 'all-starved',
+  title: 'All members are starved of CPU, and answer late',
+  story:
+    'For a minute, every JVM runs for only 0.6 s of each 6 s, as when the hosts are throttled. Most requests time out, but every member ' +
+    'still answers late and holds its sessions. Quorate must page, and must not kill or terminate anything.',
+  evidence: 'silence',
+  removesItself: false,
+  strikes: 'none',
+  serves: true,
+  mayStay: true,
+  hasPager: true,
+  isOver: (stage) => isResolved(stage) && isSettled(stage),
+  strike: async ({ faults }, cast) => {
+    soon(async () => await all(everyone(cast), (id) => faults.starve(id, STARVATION)));
+    return await Promise.resolve(Date.now());
+  },
+  passes: {
+    afterMs: STARVATION.periods * STARVATION.periodMs,
+    end: async () => await Promise.resolve(),
+  },
+  expect: (played) => [
+    ...onlyActs(played, SETTING_ASIDE),
+    ...leftovers(played.stage),
+    ...paged(played.stage),
+    ...resolved(played.stage),
+    ...allReadable(played),
+  ],
+};
+
 /** A member counts as slow after 30 s of late replies. The rest is time for the notification. */
 const HOT_KEY_MS = 50_000;
 
@@ -155,6 +187,7 @@ const hostsReboot: Scenario = {
 export const BOUNDED_HARM: readonly Scenario[] = [
   poisonCall,
   databaseStalls,
+  allStarved,
   quorumDeadlocked,
   hotKey,
   hostsReboot,

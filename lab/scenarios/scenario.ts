@@ -3,6 +3,7 @@ import type { Call, Census } from '../clients/call.ts';
 import type { ClientsOptions } from '../clients/clients.ts';
 import type { WorldOptions } from '../cloud/world/world.ts';
 import type { Line } from '../lines.ts';
+import type { ScenarioResult } from '../measure/result.ts';
 import type { Stage } from '../stage/stage.ts';
 
 /** A node of the fleet, by the names that AWS gives it. */
@@ -164,6 +165,8 @@ export interface Scenario {
   readonly watchMs?: number;
   /** What is expected of a controller beyond the cure. @returns what is wrong, in words; empty when all is well */
   readonly expect?: (played: Played) => readonly string[] | Promise<readonly string[]>;
+  /** What the scenario has measured of its own fault, for the result. */
+  readonly measured?: () => Pick<ScenarioResult, 'gcPauseMs'>;
   /** What differs with `--tuned`, where Hazelcast or systemd reacts to the fault before Quorate does. */
   readonly whenTuned?: Partial<Pick<Scenario, 'removesItself' | 'mayStay' | 'passes' | 'expect'>>;
 }

@@ -3,6 +3,7 @@ import { SetDesiredCapacityCommand } from '@aws-sdk/client-auto-scaling';
 import { GROUP } from '../cloud/world/world.ts';
 import { NAMESPACES } from '../parts.ts';
 import { named, said } from './evidence.ts';
+import { realGc } from './real-gc.ts';
 import { at, type Played, type Scenario } from './scenario.ts';
 import { hang, stutter } from './single-node.ts';
 
@@ -136,6 +137,7 @@ const scaleOut: Scenario = {
 
 export const SPARE: readonly Scenario[] = [
   shortPause,
+  realGc,
   shortPauses,
   severedLink,
   probersBlocked,

@@ -30,6 +30,7 @@ final class FaultSwitches {
     MetaspaceLeak leak = new MetaspaceLeak();
     PartitionBlock block = new PartitionBlock(hazelcast);
     HeapPressure heap = new HeapPressure();
+    LiveData live = new LiveData();
     Workloads work = new Workloads(hazelcast);
     Copies copies = new Copies(hazelcast);
     server.createContext(
@@ -42,6 +43,9 @@ final class FaultSwitches {
         "/partition-threads/all", Http.handler(exchange -> say(exchange, block.all())));
     server.createContext(
         "/heap", Http.handler(exchange -> say(exchange, heap.fill(number(exchange)))));
+    server.createContext(
+        "/live-data", Http.handler(exchange -> say(exchange, live.sizeFor(number(exchange)))));
+    server.createContext("/collect", Http.handler(exchange -> say(exchange, live.collect())));
     for (Database.State state : Database.State.values()) {
       server.createContext(
           "/database/" + state.name().toLowerCase(Locale.ROOT),

@@ -1,0 +1,101 @@
+package quorate.lab;
+
+import java.lang.management.GarbageCollectorMXBean;
+import java.lang.management.ManagementFactory;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SplittableRandom;
+
+/** Live objects that make a full collection slow. They are linked in random order, so that the collector waits for memory at each one. */
+final class LiveData {
+  /** 64 MB with compressed references, which is more than a core's caches hold. */
+  private static final int NODES_PER_RING = 1 << 22;
+
+  private static final int FIRST_RINGS = 2;
+  private static final int ATTEMPTS = 4;
+  private static final double TOLERANCE = 0.1;
+
+  private static final class Node {
+    Node next;
+  }
+
+  private final List<Node> rings = new ArrayList<>();
+  private final SplittableRandom random = new SplittableRandom(1);
+
+  /**
+   * Adds or drops live data until a full collection takes about this long on this machine. Each attempt pauses the JVM.
+   *
+   * @return the duration of the last collection in ms
+   */
+  synchronized long sizeFor(int pauseMs) {
+    resize(FIRST_RINGS);
+    long tookMs = settledPauseMs();
+    for (int n = 0; n < ATTEMPTS && Math.abs(tookMs - pauseMs) > TOLERANCE * pauseMs; n++) {
+      resize(Math.max(1, Math.round((float) rings.size() * pauseMs / Math.max(1, tookMs))));
+      tookMs = settledPauseMs();
+    }
+    return tookMs;
+  }
+
+  /** Runs a full collection. Returns its duration in ms, from the JVM's own counters. */
+  long collect() {
+    long beforeMs = collectionTimeMs();
+    System.gc();
+    return collectionTimeMs() - beforeMs;
+  }
+
+  /** The first collection after a change also moves the new objects, so only the second is like later ones. */
+  private long settledPauseMs() {
+    System.gc();
+    return collect();
+  }
+
+  private void resize(int count) {
+    while (rings.size() > count) {
+      rings.remove(rings.size() - 1);
+    }
+    while (rings.size() < count) {
+      rings.add(ring());
+    }
+  }
+
+  private Node ring() {
+    Node[] nodes = new Node[NODES_PER_RING];
+    for (int n = 0; n < nodes.length; n++) {
+      nodes[n] = new Node();
+      nodes[n].next = nodes[n];
+    }
+    promoteAll();
+    // Sattolo's shuffle turns the nodes into one cycle.
+    for (int n = nodes.length - 1; n > 0; n--) {
+      Node other = nodes[random.nextInt(n)];
+      Node next = nodes[n].next;
+      nodes[n].next = other.next;
+      other.next = next;
+    }
+    return nodes[0];
+  }
+
+  /** A young collection copies objects in the order of their links, which would undo the shuffle, so one must run before it. */
+  private void promoteAll() {
+    long before = collectionCount();
+    while (collectionCount() == before) {
+      garbage = new byte[1 << 16];
+    }
+  }
+
+  /** A field, so that the compiler cannot remove the allocation. */
+  private volatile byte[] garbage;
+
+  private static long collectionTimeMs() {
+    return ManagementFactory.getGarbageCollectorMXBeans().stream()
+        .mapToLong(GarbageCollectorMXBean::getCollectionTime)
+        .sum();
+  }
+
+  private static long collectionCount() {
+    return ManagementFactory.getGarbageCollectorMXBeans().stream()
+        .mapToLong(GarbageCollectorMXBean::getCollectionCount)
+        .sum();
+  }
+}

@@ -1,0 +1,56 @@
+/** A real full garbage collection. Unlike after SIGSTOP, the process runs: one thread is busy, and all others wait at a safepoint. */
+import { soon } from './evidence.ts';
+import type { Scenario } from './scenario.ts';
+
+/**
+ * The heap never grows and Metaspace is ample, so that no full collection runs but the one that is asked for. Only pages in use take
+ * memory. Every young collection promotes all that is alive, which LiveData.java relies on. The GC log goes to the host's log.
+ */
+const LARGE_HEAP =
+  '-Xms6g -Xmx6g -Xmn48m -XX:MaxTenuringThreshold=0 -XX:MetaspaceSize=160m -XX:MaxMetaspaceSize=160m -Xlog:gc';
+/** A pause that is further than this share from the wanted one does not test what the scenario says. */
+const PAUSE_TOLERANCE = 0.4;
+
+/** One member runs a full collection of about `pauseMs`, which the result reports as `gcPauseMs`. */
+export const fullCollection = (pauseMs: number): Omit<Scenario, 'name' | 'title' | 'story'> => {
+  let measuredMs: number | null = null;
+  return {
+    evidence: 'silence',
+    removesItself: false,
+    strikes: 'member',
+    javaOptions: LARGE_HEAP,
+    // Sizing the live data pauses the member too, so it is done before there are users or a controller.
+    arrange: async ({ faults, truth, region }) => {
+      const [, address] = truth.cluster();
+      const victim = region.instances.all().find((each) => each.address === address);
+      if (victim === undefined) throw new Error('the cluster fell apart before the fault');
+      await faults.holdLiveData(victim.id, pauseMs);
+    },
+    strike: async ({ faults }, { victim }) => {
+      soon(async () => {
+        measuredMs = await faults.collectGarbage(victim.instanceId);
+      });
+      return await Promise.resolve(Date.now());
+    },
+    passes: { afterMs: pauseMs, end: async () => await Promise.resolve() },
+    measured: () => (measuredMs === null ? {} : { gcPauseMs: measuredMs }),
+    // A member that is killed during the collection reports no duration.
+    expect: () =>
+      measuredMs !== null && Math.abs(measuredMs - pauseMs) > PAUSE_TOLERANCE * pauseMs
+        ? [`the collection took ${measuredMs} ms instead of about ${pauseMs} ms`]
+        : [],
+  };
+};
+
+/** Longer than the tolerance of a wrong answer (5 s), and shorter than that of silence (10 s). */
+const PAUSE_MS = 6_000;
+
+export const realGc: Scenario = {
+  ...fullCollection(PAUSE_MS),
+  name: 'real-gc',
+  title: 'A member runs a full garbage collection of six seconds',
+  story:
+    'One JVM holds so many live objects that a full collection stops it for about six seconds. Requests that need its data wait, and ' +
+    'then it continues with all of its sessions. Quorate must take no action.',
+  mustSpare: true,
+};
