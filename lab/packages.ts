@@ -11,7 +11,7 @@ import type { Controller } from './controllers.ts';
 import { LINES, type Line } from './lines.ts';
 import type { ScenarioResult } from './measure/result.ts';
 import { PLAN } from './parts.ts';
-import { PATHS, TEMPLATE } from './paths.ts';
+import { fleetsFileOf, PATHS, TEMPLATE } from './paths.ts';
 import { prepare, prepareProject, SPRING_PROJECT } from './prepare.ts';
 
 const BUILD_DEADLINE_MS = 180_000;
@@ -81,7 +81,7 @@ export const packageQuorate = async (wanted: Omit<Wanted, 'controller'>): Promis
   const { profile, line } = wanted;
   console.log(`packaging Quorate (${profile} profile, Hazelcast ${line}) ...`);
   const out = join(PATHS.work, `package-${nameOf(wanted)}`);
-  const fleets = `${out}.yml`;
+  const fleets = fleetsFileOf(out);
   await writeFile(fleets, await fleetsFor(wanted));
   const script = join(PATHS.lab, '../tools/package.ts');
   const signal = AbortSignal.timeout(BUILD_DEADLINE_MS);

@@ -21,3 +21,6 @@ export const PATHS = {
 
 /** The template in a package: as osls names it. */
 export const TEMPLATE = 'cloudformation-template-update-stack.json';
+
+/** The fleets file from which the package in this folder was built. */
+export const fleetsFileOf = (build: string): string => `${build}.yml`;

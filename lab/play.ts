@@ -5,6 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { SPRING } from './apps.ts';
 import { DEFAULT_MIX } from './clients/clients.ts';
 import { createOtherRule } from './cloud/world/world-balancing.ts';
+import { extraBootMsOf, extraCapMsOf } from './conditions.ts';
 import { WATCHES } from './controllers.ts';
 import { type Cure, isGoing, watchCure } from './cure.ts';
 import { fractionOf } from './fraction.ts';
@@ -23,6 +24,7 @@ import { letGracePass, openStage, type Stage, untilFormed } from './stage/stage.
 import { brief } from './story/brief.ts';
 import { createStory, type Player, type Story } from './story/story.ts';
 import { letPass, strike } from './strike.ts';
+import { watchUserView } from './user-view/watch.ts';
 
 const SIZE = 3;
 const LOGIN_PATIENCE_MS = 120_000;
@@ -77,13 +79,20 @@ export const play = async (scenario: Scenario, options: PlayOptions): Promise<Sc
     story.cast(playersOf(stage));
     await stage.clients.logIn(LOGIN_PATIENCE_MS);
     const stopListening = await bringController(stage, run);
+    const { controller, build } = options;
+    const judgeUsers =
+      controller === 'on' && build !== null ? watchUserView(stage, run, build) : null;
     stage.clients.begin();
     const users = setInterval(() => story.users(tally.take(Date.now())), 1_000);
     const outcome = await strikeAndWatch(stage, run).finally(() => clearInterval(users));
     const census = await stage.clients.finish(CENSUS_PATIENCE_MS);
+    const breaches = await judgeUsers?.(outcome, census);
     await stopListening();
     await keepNotifications(stage, options.logs);
-    const result = await judge(stage, run, { ...outcome, census });
+    const result = {
+      ...(await judge(stage, run, { ...outcome, census })),
+      ...(breaches && { breaches }),
+    };
     await saveRecording(stage.region.clients.s3, run, result);
     return result;
   } finally {
@@ -155,9 +164,12 @@ const durationOf = ({ scenario, options }: Run): Pick<Cure, 'watchMs' | 'capMs'>
     const exactMs = (scenario.latentMs ?? 0) + options.watchMs;
     return { watchMs: exactMs, capMs: exactMs };
   }
+  const cureCapMs = (scenario.cureCapMs ?? CURE_CAP_MS) + extraCapMsOf(options.conditions);
   return {
-    watchMs: scenario.watchMs ?? 0,
-    capMs: options.controller === 'on' ? (scenario.cureCapMs ?? CURE_CAP_MS) : options.offCapMs,
+    // What a scenario still watches for comes after a new instance has started.
+    watchMs:
+      scenario.watchMs === undefined ? 0 : scenario.watchMs + extraBootMsOf(options.conditions),
+    capMs: options.controller === 'on' ? cureCapMs : options.offCapMs,
   };
 };
 

@@ -51,7 +51,7 @@ const download = async (client: S3Client): Promise<readonly Uint8Array[]> => {
 };
 
 /** Requests by the second in which they started. */
-const perSecond = (
+export const perSecond = (
   calls: readonly Call[],
 ): readonly { atMs: number; total: number; failed: number }[] =>
   [...Map.groupBy(calls, ({ startMs }) => Math.floor(startMs / 1_000) * 1_000)]

@@ -1,6 +1,7 @@
 /** Whether a run went as a controller promises. */
 import type { ScenarioResult } from './measure/result.ts';
 import { findScenario } from './scenarios/all.ts';
+import { describeBreach } from './user-judge/view.ts';
 
 /** What is wrong with a result, in words; empty when all is well. A run without Quorate promises nothing. */
 export const shortcomings = (result: ScenarioResult): readonly string[] => {
@@ -13,6 +14,9 @@ export const shortcomings = (result: ScenarioResult): readonly string[] => {
     ...(scenario?.mustNotFail === true ? failing(result) : []),
     ...harm(result, scenario?.bringsBack === true),
     ...(result.unexpected ?? []),
+    ...(result.breaches ?? [])
+      .filter(({ knownCause }) => knownCause === undefined)
+      .map(describeBreach),
   ];
 };
 

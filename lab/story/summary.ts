@@ -1,6 +1,7 @@
 /** A result as a table, alone or beside another. */
 import { WATCHES } from '../controllers.ts';
 import type { ScenarioResult } from '../measure/result.ts';
+import { notesOf } from './notes.ts';
 import type { Format, Terminal } from './terminal.ts';
 import { grouped, seconds, wrap } from './text.ts';
 
@@ -140,12 +141,16 @@ const tableLines = (
   ];
 };
 
+const noteLines = (result: ScenarioResult, { width }: Terminal): readonly string[] =>
+  notesOf(result).flatMap((note) => wrap(note, width - 2).map((line) => `  ${line}`));
+
 export const summaryLines = (result: ScenarioResult, terminal: Terminal): readonly string[] => [
   '',
   `  ${terminal.paint('bold', `${result.scenario}, ${controllerWords(result)}`)}`,
   `  ${terminal.paint('dim', setting(result))}`,
   '',
   ...tableLines([{ head: 'result', result }], terminal),
+  ...noteLines(result, terminal),
 ];
 
 /** The point of it all, in a line. */
@@ -196,6 +201,7 @@ export const comparisonLines = (
     ],
     terminal,
   ),
+  ...noteLines(on, terminal),
   '',
   ...verdictLines('Without Quorate:', off, terminal),
   ...verdictLines('With Quorate:', on, terminal),

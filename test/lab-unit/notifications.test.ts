@@ -32,7 +32,7 @@ describe('the checks of notifications', () => {
 
   it('count neither a mail, a chat message nor a resolution as a page', () => {
     const sent = inboxes({
-      mails: [{ subject: 'api: slow', text: 'quorate replace i-1' }],
+      mails: [{ subject: 'api: slow', text: 'quorate replace i-1', atMs: 0, moment: 'begun' }],
       posted: [
         post('https://hooks.slack.com/services/x', 'trigger', 'slow'),
         pager('resolve', 'slow'),

@@ -15,6 +15,14 @@ describe('what a run promises', () => {
     ]);
   });
 
+  it("is no breach of the users' judge, except a known one", () => {
+    const breach = { rule: 'no-page', atS: 60, detail: 'no page followed' } as const;
+    const breaches = [breach, { ...breach, atS: 90, knownCause: 'an impact is forgotten' }];
+    expect(shortcomings(cured(13_000, { breaches }))).toEqual([
+      'no-page at 60 s: no page followed',
+    ]);
+  });
+
   it('is nothing without Quorate', () => {
     for (const controller of ['off', 'aws-only', 'aws-only-deep', 'detach'] as const) {
       expect(shortcomings(untouched({ controller, wronglyKilled: 2 }))).toEqual([]);

@@ -11,6 +11,10 @@ import type { EventTarget } from './event-targets.ts';
 export interface Mail {
   readonly subject: string;
   readonly text: string;
+  /** When the mail was published, in ms since the epoch. */
+  readonly atMs: number;
+  /** The field of that name in the event, by which the stack also decides what is a page. Empty if the event has none. */
+  readonly moment: string;
 }
 
 export interface StateMachines {
@@ -78,7 +82,13 @@ export const createStateMachines = (
       const [Subject, Message] = [partOf('Subject'), partOf('Message')];
       if (!SUBJECT.test(Subject)) throw new Error(`SNS takes no subject ${Subject}`);
       await raw.query('sns', 'Publish', { TopicArn, Subject, Message });
-      mails.push({ subject: Subject, text: Message });
+      const { moment } = record(asRecord(JSON.parse(event)), 'detail');
+      mails.push({
+        subject: Subject,
+        text: Message,
+        atMs: Date.now(),
+        moment: typeof moment === 'string' ? moment : '',
+      });
       noteExecution(targetArn, 'SUCCEEDED');
     },
   };

@@ -1,0 +1,31 @@
+/** What a result has beyond its table: the conditions of the run, a measured pause, and the known breaches of the users' judge. */
+import type { ScenarioResult } from '../measure/result.ts';
+import { describeBreach } from '../user-judge/view.ts';
+
+const inSeconds = (ms: number): string => `${ms / 1_000} s`;
+
+const conditionNotes = ({ conditions }: ScenarioResult): readonly string[] =>
+  conditions === undefined
+    ? []
+    : [
+        `Conditions: instance boot ${inSeconds(conditions.instanceBootMs)}, application start ${inSeconds(conditions.appStartMs)}, ` +
+          `deregistration lag ${inSeconds(conditions.deregistrationLagMs)}, registration lag ${inSeconds(conditions.registrationLagMs)}.`,
+      ];
+
+/** A breach that is not known fails the run, so it is printed with the run's other problems (verdict.ts). */
+const breachNotes = ({ breaches }: ScenarioResult): readonly string[] => {
+  if (breaches?.length === 0) return ["Messages and status: no breach of the judge's rules."];
+  return (breaches ?? []).flatMap((breach) =>
+    breach.knownCause === undefined
+      ? []
+      : [`Known failure: ${describeBreach(breach)}. Cause: ${breach.knownCause}`],
+  );
+};
+
+export const notesOf = (result: ScenarioResult): readonly string[] => [
+  ...conditionNotes(result),
+  ...(result.gcPauseMs === undefined
+    ? []
+    : [`The full collection took ${inSeconds(result.gcPauseMs)}, by the JVM's counters.`]),
+  ...breachNotes(result),
+];

@@ -1,0 +1,94 @@
+/** Collects what users and on-call people see of a run with Quorate, and has it judged (../user-judge). */
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Census } from '../clients/call.ts';
+import { reasonOf, run as runProgram } from '../command.ts';
+import type { ScenarioResult } from '../measure/result.ts';
+import { fleetsFileOf, PATHS } from '../paths.ts';
+import { perSecond } from '../recording.ts';
+import type { Outcome, Run } from '../run.ts';
+import { ENVIRONMENT } from '../scenarios/typed.ts';
+import type { Stage } from '../stage/stage.ts';
+import { judgeUserView } from '../user-judge/judge.ts';
+import { knownFailureOf } from '../user-judge/known-failures.ts';
+import { kindOfMoment, type SeenMessage, type UserView } from '../user-judge/view.ts';
+import { lossMoments } from './losses.ts';
+import { sampleStatuses } from './statuses.ts';
+
+type Breaches = NonNullable<ScenarioResult['breaches']>;
+
+/** A run can end before its incident is closed, and a loss may be paged or denied until then. */
+const CLOSED_WITHIN_MS = 45_000;
+const LOOK_EVERY_MS = 250;
+
+/**
+ * @param build the folder of the deployed package
+ * @returns a function to call after the census, which saves the view among the logs and resolves with its breaches
+ */
+export const watchUserView = (
+  stage: Stage,
+  run: Run,
+  build: string,
+): ((outcome: Outcome, census: Census) => Promise<Breaches>) => {
+  const stopSampling = sampleStatuses({
+    calls: run.calls,
+    messages: stage.region.mails,
+    readStatus: async () => await readStatus(build),
+  });
+  return async (outcome, census) => {
+    const statuses = await stopSampling();
+    const lossesAtMs = lossMoments(census.sessions, departuresOf(stage, run, outcome));
+    if (lossesAtMs.length > 0) await untilClosed(stage);
+    const view: UserView = {
+      originMs: outcome.faultAtMs,
+      requests: perSecond(run.calls),
+      lossesAtMs,
+      messages: messagesOf(stage),
+      statuses,
+    };
+    await writeFile(join(run.options.logs, 'user-view.json'), JSON.stringify(view, null, 2));
+    return judgeUserView(view).map((breach) => {
+      const known = knownFailureOf(`lab ${run.scenario.name}`, breach);
+      return { ...breach, ...(known && { knownCause: known.cause }) };
+    });
+  };
+};
+
+/** Never rejects: an error is what an operator would see, too. */
+const readStatus = async (build: string): Promise<string> => {
+  const args = [PATHS.cli, 'status', '--fleets', fleetsFileOf(build)];
+  return await runProgram(process.execPath, args, { environment: ENVIRONMENT }).then(
+    ({ stdout, stderr }) => `${stdout}${stderr}`,
+    reasonOf,
+  );
+};
+
+/** Every message is mailed, also one that is a page. A test message says nothing about the fleet. */
+const messagesOf = ({ region }: Stage): readonly SeenMessage[] =>
+  region.mails
+    .filter(({ moment }) => moment !== 'test')
+    .map(({ atMs, moment, subject, text }) => ({
+      atMs,
+      kind: kindOfMoment(moment),
+      subject,
+      text,
+    }));
+
+const untilClosed = async (stage: Stage): Promise<void> => {
+  const deadlineMs = Date.now() + CLOSED_WITHIN_MS;
+  const isClosed = (): boolean =>
+    messagesOf(stage).findLast(({ kind }) => kind !== 'reminder')?.kind === 'closing';
+  while (!isClosed() && Date.now() < deadlineMs) await sleep(LOOK_EVERY_MS);
+};
+
+/** A member that the fault itself removes leaves at the fault, even if no peer is left to drop it. */
+const departuresOf = (
+  { region, truth }: Stage,
+  { scenario }: Run,
+  { faults }: Outcome,
+): readonly number[] =>
+  region.instances.all().flatMap(({ id, address }) => {
+    const struckAtMs = scenario.removesItself ? faults[id] : undefined;
+    return struckAtMs ?? truth.goneAtMs(address) ?? [];
+  });
