@@ -10,16 +10,17 @@ const CONTRACT = {
   hookTimeout: 300_000,
 };
 
-/** The scripts that run on hosts, against real processes, JVMs and namespaces. */
+/** What needs Linux: the scripts that run on hosts, JVMs, namespaces, and loopback addresses other than 127.0.0.1. */
 const HOST = [
   'test/adapters/{*-script,host-*,kill-*}.test.ts',
-  'test/{audit/read-member,doctor/hosts}.test.ts',
+  'test/{audit/read-member,doctor/hosts,lab-unit/balancer}.test.ts',
 ];
 /** Real sockets, threads and child processes, with deadlines in real time. */
 const PROCESS = [
   'test/adapters/{act*,bad-nodes,by-client,call-rate,client-lines,client-peers,courier-calls,findings-wire}.test.ts',
-  'test/adapters/{inventory*,log*,moved-port,preview,probe-*,reporter,rest-canary,resumer}.test.ts',
-  'test/lab-unit/{balancer,child,clients}.test.ts',
+  'test/adapters/{inventory*,log*,moved-port,preview,reporter,rest-canary,resumer}.test.ts',
+  'test/adapters/probe-{attempt,lambda-observer,lines,memory,round,sight}.test.ts',
+  'test/lab-unit/{child,clients}.test.ts',
   'test/{cli/process,handlers/probe,loop/metrics-schedule,postmortem/page,tools/run-script}.test.ts',
 ];
 const UNIT = {

@@ -34,8 +34,9 @@ export const retried = async (
     files.length <= RETRIED_FILES_MAX &&
     files.every((file) => existsSync(file));
   if (!isRetried) return first;
-  const { passed, failed } = await again(files);
-  if (failed > 0 || passed === 0) return first;
+  const { passed, failed, skipped } = await again(files);
+  // A test that skips itself the second time has not passed.
+  if (failed > 0 || passed < first.failed || skipped > first.skipped) return first;
   // A file can also fail as a whole, in a hook.
   const whole = files
     .map((file) => relative('.', file))

@@ -28,7 +28,10 @@ interface Run extends UserView {
   readonly slackMs: number;
 }
 
-type Finding = { readonly atMs: number; readonly detail: string } | undefined;
+interface Finding {
+  readonly atMs: number;
+  readonly detail: string;
+}
 
 const flat = (text: string): string => text.replaceAll(/\s+/g, ' ');
 const wordsOf = ({ subject, text }: SeenMessage): string => flat(`${subject}. ${text}`);
@@ -36,14 +39,14 @@ const wordsOf = ({ subject, text }: SeenMessage): string => flat(`${subject}. ${
 const lastClosingMs = ({ messages }: Run, atMs: number): number =>
   messages.findLast((each) => each.kind === 'closing' && each.atMs <= atMs)?.atMs ?? -Infinity;
 
-/** The first second at which a message of one of these kinds was due, and the open incident had none. */
-const firstUntold = (
+/** The seconds at which a message of one of these kinds was due, and the open incident had none. */
+const untold = (
   run: Run,
   kinds: readonly SeenMessage['kind'][],
   isDue: (atMs: number, closedAtMs: number) => boolean,
-): number | undefined => {
+): readonly number[] => {
   const endMs = run.traffic.seconds.at(-1) ?? 0;
-  return run.traffic.seconds.find((atMs) => {
+  return run.traffic.seconds.filter((atMs) => {
     const closedAtMs = lastClosingMs(run, atMs);
     const deadlineMs = atMs + run.slackMs;
     if (deadlineMs > endMs || !isDue(atMs, closedAtMs)) return false;
@@ -53,26 +56,31 @@ const firstUntold = (
   });
 };
 
-const noMessage = (run: Run): Finding => {
-  // Failures before a closing message belong to the incident that it closed.
-  const atMs = firstUntold(
+/** Failures before a closing message belong to the incident that it closed. */
+const noMessage = (run: Run): readonly Finding[] =>
+  untold(
     run,
     ['notice', 'page'],
     (toMs, closedAtMs) => run.traffic.share(toMs - NOTIFY.ofMs, toMs, closedAtMs) > NOTIFY.share,
-  );
-  return atMs === undefined
-    ? undefined
-    : { atMs, detail: `over 5 % of the requests of 3 min failed; ${nextOf(run, atMs, 'message')}` };
-};
+  ).map((atMs) => ({
+    atMs,
+    detail: `over 5 % of the requests of 3 min failed; ${nextOf(run, atMs, 'message')}`,
+  }));
 
-const noPage = (run: Run): Finding => {
-  const atMs = firstUntold(run, ['page'], (toMs) =>
-    run.traffic.failedThroughout(PAGE.share, PAGE.forMs, toMs),
-  );
-  return atMs === undefined
-    ? undefined
-    : { atMs, detail: `over half of the requests failed for 60 s; ${nextOf(run, atMs, 'page')}` };
-};
+/** Requests fail at both ends of the 60 s, so that short breaks excuse nothing and a shorter outage needs no page. */
+const noPage = (run: Run): readonly Finding[] =>
+  untold(run, ['page'], (toMs) => {
+    const { traffic } = run;
+    const fromMs = toMs - PAGE.forMs;
+    return (
+      traffic.share(fromMs, toMs) > PAGE.share &&
+      traffic.share(fromMs, fromMs + SECOND_MS) > 0 &&
+      traffic.share(toMs - SECOND_MS, toMs) > 0
+    );
+  }).map((atMs) => ({
+    atMs,
+    detail: `over half of the requests failed for 60 s; ${nextOf(run, atMs, 'page')}`,
+  }));
 
 const nextOf = ({ messages }: Run, dueMs: number, what: 'message' | 'page'): string => {
   const next = messages.find(
@@ -83,47 +91,38 @@ const nextOf = ({ messages }: Run, dueMs: number, what: 'message' | 'page'): str
     : `the ${what} came ${Math.ceil((next.atMs - dueMs) / SECOND_MS)} s late`;
 };
 
-const lossNotPaged = (run: Run): Finding => {
+const lossNotPaged = (run: Run): readonly Finding[] => {
   const pages = run.messages.filter(
     (each) =>
       each.kind === 'page' && [SAYS_LOSS, ANNOUNCES_LOSS].some((says) => says.test(wordsOf(each))),
   );
-  const atMs = run.lossesAtMs.find(
-    (lostAtMs) => !pages.some((page) => page.atMs > lastClosingMs(run, lostAtMs)),
-  );
-  if (atMs === undefined) return undefined;
-  const since = run.messages.filter((each) => each.atMs > lastClosingMs(run, atMs));
-  const isTold = since.some((each) => SAYS_LOSS.test(wordsOf(each)));
-  return {
-    atMs,
-    detail: isTold
-      ? 'sessions were lost, and only a message that pages nobody says so'
-      : 'sessions were lost, and no message says so',
-  };
+  return run.lossesAtMs
+    .filter((atMs) => !pages.some((page) => page.atMs > lastClosingMs(run, atMs)))
+    .map((atMs) => {
+      const since = run.messages.filter((each) => each.atMs > lastClosingMs(run, atMs));
+      const isTold = since.some((each) => SAYS_LOSS.test(wordsOf(each)));
+      const told = isTold ? 'only a message that pages nobody says so' : 'no message says so';
+      return { atMs, detail: `sessions were lost, and ${told}` };
+    });
 };
 
 /** A message speaks for the time since the last closing message before it. */
-const lossDenied = (run: Run): Finding => {
-  const denial = run.messages.find(
-    (message) =>
-      DENIES_LOSS.test(wordsOf(message)) &&
-      run.lossesAtMs.some(
-        (atMs) => atMs <= message.atMs && atMs > lastClosingMs(run, message.atMs - 1),
-      ),
-  );
-  return denial && { atMs: denial.atMs, detail: `"${denial.subject}" denies the loss` };
-};
+const lossDenied = (run: Run): readonly Finding[] =>
+  run.messages
+    .filter(
+      (message) =>
+        DENIES_LOSS.test(wordsOf(message)) &&
+        run.lossesAtMs.some(
+          (atMs) => atMs <= message.atMs && atMs > lastClosingMs(run, message.atMs - 1),
+        ),
+    )
+    .map(({ atMs, subject }) => ({ atMs, detail: `"${subject}" denies the loss` }));
 
-const hasBeenFailing = ({ traffic, slackMs }: Run, atMs: number): boolean => {
-  const forMs = STATE_AFTER_MS + slackMs;
-  return (
-    traffic.share(atMs - NOW_MS, atMs) > 0 &&
-    traffic.share(atMs - forMs, atMs) > NOTIFY.share &&
-    traffic.failedThroughout(0, forMs, atMs)
-  );
-};
+const hasBeenFailing = ({ traffic, slackMs }: Run, atMs: number): boolean =>
+  traffic.share(atMs - NOW_MS, atMs) > 0 &&
+  traffic.failedThroughout(STATE_AFTER_MS + slackMs, atMs);
 
-const outageNotStated = (run: Run): Finding => {
+const outageNotStated = (run: Run): readonly Finding[] => {
   const statuses = run.statuses.map(({ atMs, text }) => ({ atMs, words: flat(text) }));
   const isActing = (atMs: number): boolean =>
     SAYS_ACTING.test(statuses.findLast((each) => each.atMs <= atMs)?.words ?? '');
@@ -134,19 +133,20 @@ const outageNotStated = (run: Run): Finding => {
     })),
     ...run.messages.map((each) => ({ ...each, words: wordsOf(each), name: `"${each.subject}"` })),
   ];
-  const wrong = said
+  return said
     .toSorted((a, b) => a.atMs - b.atMs)
-    .find(
+    .filter(
       ({ atMs, words }) =>
         hasBeenFailing(run, atMs) &&
         (SAYS_NOTHING_TO_DO.test(words) || !SAYS_REQUESTS_FAIL.test(words)) &&
         !isActing(atMs),
-    );
-  if (wrong === undefined) return undefined;
-  const fault = SAYS_NOTHING_TO_DO.test(wrong.words)
-    ? 'says "nothing to do"'
-    : 'does not say that requests fail';
-  return { atMs: wrong.atMs, detail: `${wrong.name} ${fault}` };
+    )
+    .map(({ atMs, words, name }) => ({
+      atMs,
+      detail: SAYS_NOTHING_TO_DO.test(words)
+        ? `${name} says "nothing to do"`
+        : `${name} does not say that requests fail`,
+    }));
 };
 
 /** When the last outage that began by `atMs` did so; `undefined`: no request has failed since the last closing message. */
@@ -158,7 +158,7 @@ const outageAt = (run: Run, atMs: number): number | undefined => {
   return failing.findLast((endMs, at) => endMs - (failing[at - 1] ?? -Infinity) > OUTAGE_GAP_MS);
 };
 
-const repeatedPage = (run: Run): Finding => {
+const repeatedPage = (run: Run): readonly Finding[] => {
   const pages = run.messages
     .filter(({ kind }) => kind === 'page')
     .map((page) => ({
@@ -167,21 +167,20 @@ const repeatedPage = (run: Run): Finding => {
       isMostFailing: run.traffic.share(page.atMs - STATE_AFTER_MS, page.atMs) > PAGE.share,
       wasMostFailing: run.traffic.share(page.atMs - NOW_MS, page.atMs) > PAGE.share,
     }));
-  for (const [at, page] of pages.entries()) {
+  return pages.flatMap((page, at) => {
     const earlier = pages.slice(0, at).filter(({ outage }) => outage === page.outage);
-    if (page.outage === undefined || earlier.length === 0) continue;
+    if (page.outage === undefined || earlier.length === 0) return [];
     const isWorse =
       (page.isMostFailing && !earlier.some((each) => each.isMostFailing || each.wasMostFailing)) ||
       WORSE_NEWS.some(
         (news) => news.test(page.subject) && !earlier.some(({ subject }) => news.test(subject)),
       );
-    if (!isWorse)
-      return { atMs: page.atMs, detail: `"${page.subject}" follows "${earlier.at(-1)?.subject}"` };
-  }
-  return undefined;
+    const detail = `"${page.subject}" follows "${earlier.at(-1)?.subject}"`;
+    return isWorse ? [] : [{ atMs: page.atMs, detail }];
+  });
 };
 
-const RULES: readonly (readonly [Rule, (run: Run) => Finding])[] = [
+const RULES: readonly (readonly [Rule, (run: Run) => readonly Finding[]])[] = [
   ['no-message', noMessage],
   ['no-page', noPage],
   ['loss-not-paged', lossNotPaged],
@@ -190,13 +189,17 @@ const RULES: readonly (readonly [Rule, (run: Run) => Finding])[] = [
   ['repeated-page', repeatedPage],
 ];
 
-/** @returns the first breach of each rule */
+/** @returns the first breach of each rule, and the first again after each closing message */
 export const judgeUserView = (view: UserView): readonly Breach[] => {
   const run = { ...view, traffic: new Traffic(view.requests), slackMs: 2 * (view.rareTickMs ?? 0) };
   return RULES.flatMap(([rule, check]) => {
-    const found = check(run);
-    if (found === undefined) return [];
-    const atS = Math.round((found.atMs - view.originMs) / SECOND_MS);
-    return [{ rule, atS, detail: found.detail }];
+    const byIncident = Map.groupBy(check(run), ({ atMs }) => lastClosingMs(run, atMs));
+    return [...byIncident.values()]
+      .flatMap((all) => all.slice(0, 1))
+      .map(({ atMs, detail }) => ({
+        rule,
+        atS: Math.round((atMs - view.originMs) / SECOND_MS),
+        detail,
+      }));
   });
 };

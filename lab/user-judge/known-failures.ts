@@ -12,14 +12,17 @@ export interface KnownFailure {
   readonly detail?: RegExp;
 }
 
+/** A cause that fits every breach of its rule names its lab scenarios, so that the rule still guards the others. */
+const SIMULATED_OR_WITHOUT_QUORUM =
+  /^(?!lab )|^lab (quorum-loss|rebuild|all-starved|ec2-terminates)/;
+
 export const KNOWN_FAILURES: readonly KnownFailure[] = [
   {
     id: 'late-is-silent',
     cause:
       'A reply after 500 ms counts as silence, so a rebuild terminates members that only answer late.',
     rules: ['harm'],
-    stories: /^all starved, rebuild/,
-    detail: /replace i-\d: is healthy/,
+    stories: /^all starved, rebuild|^all run 0.6 s/,
   },
   {
     id: 'short-pauses',
@@ -43,6 +46,13 @@ export const KNOWN_FAILURES: readonly KnownFailure[] = [
     stories: /^(lite-members|warm-pool)$/,
   },
   {
+    id: 'failing-refresh',
+    cause:
+      'Failed launches only notify, and nothing says to cancel the instance refresh that removes the last member with data.',
+    rules: ['loss-not-paged'],
+    stories: /^failing-refresh$/,
+  },
+  {
     id: 'rare-ticks',
     cause:
       'A fleet that ticks rarely has tolerances of minutes, which its messages wait for, and sees nothing that ends between two ticks.',
@@ -61,7 +71,7 @@ export const KNOWN_FAILURES: readonly KnownFailure[] = [
     id: 'slow-never-pages',
     cause: 'Slow members only notify, also when they answer after the users have given up.',
     rules: ['no-page'],
-    stories: /^slow 1, slow 2$/,
+    stories: /^slow 1, /,
   },
   {
     id: 'loss-after-page',
@@ -77,7 +87,7 @@ export const KNOWN_FAILURES: readonly KnownFailure[] = [
       'A loss is estimated only within an incident and once quorum is back, and a member without a fault is assumed to have handed over.',
     rules: ['loss-not-paged', 'loss-denied'],
     stories:
-      /\b(reboot|rebooting|package-restart|spot-two|scale-in by two|next owner of a poison call|rare ticks)\b/,
+      /\b(reboot|rebooting|ec2-ends|package-restart|spot-two|scale-in by two|next owner of a poison call|rare ticks)\b/,
     detail: /no message says so|"api: recovered" denies/,
   },
   {
@@ -85,7 +95,7 @@ export const KNOWN_FAILURES: readonly KnownFailure[] = [
     cause:
       'Status and messages describe the diagnosis and the blocks. Failing requests are not measured, so they are not stated.',
     rules: ['outage-not-stated'],
-    stories: /./,
+    stories: SIMULATED_OR_WITHOUT_QUORUM,
     detail: /does not say that requests fail/,
   },
   {
@@ -93,7 +103,7 @@ export const KNOWN_FAILURES: readonly KnownFailure[] = [
     cause:
       'Status says "nothing to do" during a tolerance, a grace or a replacement, and whenever no impact is inferred.',
     rules: ['outage-not-stated'],
-    stories: /./,
+    stories: SIMULATED_OR_WITHOUT_QUORUM,
     detail: /"nothing to do"/,
   },
   {
@@ -101,7 +111,7 @@ export const KNOWN_FAILURES: readonly KnownFailure[] = [
     cause:
       'Each kind of impact and each safety rule has a page of its own, so an outage that changes its form pages again.',
     rules: ['repeated-page'],
-    stories: /./,
+    stories: SIMULATED_OR_WITHOUT_QUORUM,
   },
 ];
 

@@ -1,7 +1,7 @@
 /** What a reader understands from a message or a status. A new wording may be added here; a weaker statement may not. */
 
 export const SAYS_REQUESTS_FAIL =
-  /\brequests\b[^.;:]{0,60}\b(fail|failing|failed|hang)\b|\baffect(s|ing) requests\b/i;
+  /(?<!\b(?:no|if|unless) )\brequests\b[^.;:]{0,60}\b(fail|failing|failed|hang)\b|\baffect(s|ing) requests\b/i;
 export const SAYS_NOTHING_TO_DO = /\bnothing to do\b/i;
 /** The `now` line of a status. Waiting for a replacement, a tolerance or a safety rule is not acting. */
 export const SAYS_ACTING =
@@ -9,9 +9,8 @@ export const SAYS_ACTING =
 
 export const SAYS_LOSS =
   /\bsessions were (probably )?lost\b|\bsession loss is unknown\b|\bhow many lost their session\b/i;
-/** A page that announces the loss before it happens has paged it. */
-export const ANNOUNCES_LOSS =
-  /\bsessions\b[^.;]*\bare lost unless\b|\bexpected loss: (about|up to|every|the sessions)\b/i;
+/** A page that announces the loss of an action under way has paged it. A warning of what may happen has not. */
+export const ANNOUNCES_LOSS = /\bexpected loss: (about|up to|every|the sessions)\b/i;
 export const DENIES_LOSS = /\bno session loss\b|\bexpected (session )?loss: (none|no session)\b/i;
 
 /** Subjects that justify a further page, each once in an outage. */

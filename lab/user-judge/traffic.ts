@@ -2,7 +2,7 @@
 import type { Requests } from './view.ts';
 
 export const SECOND_MS = 1_000;
-/** "For N seconds" is checked in slices of this length: long enough to even out chance at 60 requests a second. */
+/** "For N seconds" is checked in slices of this length, so that pauses in waves count as one outage. */
 const SLICE_MS = 10_000;
 
 export class Traffic {
@@ -46,10 +46,10 @@ export class Traffic {
     return total === 0 ? 0 : this.#sum(this.#failed, Math.max(fromMs, countFromMs), toMs) / total;
   }
 
-  /** Whether more than `share` of the requests failed throughout the `forMs` that end at `toMs`. */
-  failedThroughout(share: number, forMs: number, toMs: number): boolean {
+  /** Whether requests failed throughout the `forMs` that end at `toMs`. */
+  failedThroughout(forMs: number, toMs: number): boolean {
     for (let endMs = toMs; endMs > toMs - forMs; endMs -= SLICE_MS) {
-      if (this.share(endMs - SLICE_MS, endMs) <= share) return false;
+      if (this.share(endMs - SLICE_MS, endMs) === 0) return false;
     }
     // A slice can pass with failures in only its second half.
     return this.share(toMs - forMs - SLICE_MS, toMs - forMs + SECOND_MS) > 0;

@@ -37,7 +37,7 @@ const COMMANDS: readonly Story[] = [
     hang(1, 10),
     hang(3, 10),
   ]),
-  story('move', 6, PRODUCTION, [move(0)]),
+  story('move', 9, PRODUCTION, [move(0)]),
   story('move, abort before the switch', 4, { bootMs: 30_000 }, [move(0), abort(20)]),
   story('move, abort after the switch', 5, {}, [move(0), abort(32)]),
   story('move, and an old member hangs', 4, { bootMs: 30_000 }, [move(0), hang(2, 10)]),

@@ -52,6 +52,11 @@ describe('a message', () => {
     expect(judged({ requests, messages })).toEqual(['no-message 251']);
   });
 
+  it('that came late hides no later breach', () => {
+    const messages = [message(235, 'notice'), message(240, 'closing')];
+    expect(judged({ requests, messages })).toEqual(['no-message 231', 'no-message 271']);
+  });
+
   it('is no reminder', () => {
     expect(judged({ requests, messages: [message(205, 'reminder')] })).toEqual(['no-message 231']);
   });
@@ -62,6 +67,10 @@ it('a page is due when over half have failed for 60 s', () => {
   expect(judged({ requests: failing(100, 200, 300), messages })).toEqual(['no-page 260']);
   expect(judged({ requests: failing(100, 200, 250), messages })).toEqual([]);
   expect(judged({ requests: failing(50, 200, 300), messages })).toEqual([]);
+  const withBreak = failing(100, 200, 300).map((each, s) =>
+    s >= 238 && s < 250 ? { ...each, failed: 0 } : each,
+  );
+  expect(judged({ requests: withBreak, messages })).toEqual(['no-page 260']);
 });
 
 describe('lost sessions', () => {
@@ -94,6 +103,8 @@ describe('after 30 s of failures', () => {
   it.each([
     [status(225, 'monitoring', 'nothing to do'), []],
     [status(240, 'monitoring'), ['outage-not-stated 240']],
+    [status(240, 'blocked; fail over if requests fail'), ['outage-not-stated 240']],
+    [status(240, 'no requests fail'), ['outage-not-stated 240']],
     [status(240, 'requests are failing', 'nothing to do'), ['outage-not-stated 240']],
     [status(240, 'replacing i-1', 'nothing to do'), ['outage-not-stated 240']],
     [status(240, 'requests are\n           failing; monitoring'), []],

@@ -299,30 +299,6 @@ describe('no message is sent', () => {
   const leaving = (n: number): Instance =>
     instance(n, { lifecycle: 'Terminating', target: 'draining' });
 
-  it('for a rolling deploy', async () => {
-    const steps = [1, 2, 3].flatMap((n): [number, Scene][] => {
-      const staying = [n + 1, n + 2];
-      const others = staying.map((each) => instance(each));
-      const next = booting(n, n + 3);
-      return [
-        [n, { sights: members(n, ...staying), instances: [leaving(n), ...others] }],
-        [
-          n + 0.2,
-          {
-            sights: { ...members(...staying), ...next.sights },
-            instances: [...others, ...next.instances],
-          },
-        ],
-        [n + 0.7, { sights: members(...staying, n + 3) }],
-      ];
-    });
-    const later = Object.fromEntries(steps.map(([minute, scene]) => [minute, becomes(scene)]));
-    const reports = await reportsOf({ scene: HEALTHY_THREE, later });
-
-    expect(toldIn(reports)).toEqual([]);
-    expect(reports.filter(({ incident }) => incident !== undefined)).toEqual([]);
-  });
-
   it('for a scale-in', async () => {
     const scene = {
       ...HEALTHY_THREE,

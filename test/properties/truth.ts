@@ -187,7 +187,9 @@ export class Truth {
     // Only the prober in its own part of a divided network reaches the member.
     const isHidden =
       this.lasted('cut', fromMs) && (this.lasted('blind', fromMs) || this.lasted('lossy', fromMs));
-    return isAnswering(node) && node.silentAtMs < fromMs && !isHidden;
+    // A member that stands still for most of the time, but never for long, answers whoever waits some seconds.
+    const isStarved = node.waves !== null && node.waves.pauseMs > node.waves.everyMs / 2;
+    return ((isAnswering(node) && node.silentAtMs < fromMs) || isStarved) && !isHidden;
   }
 
   /** Some other member that works waits for it. */

@@ -29,3 +29,8 @@ it('names a file that failed in a hook', async () => {
 it('keeps a failure that happens twice', async () => {
   expect(await retried('lab', failure, async () => await Promise.resolve(failure))).toBe(failure);
 });
+
+it('keeps a failure whose test is skipped the second time', async () => {
+  const skipping = async () => await Promise.resolve({ passed: 4, failed: 0, skipped: 1 });
+  expect(await retried('lab', failure, skipping)).toBe(failure);
+});
