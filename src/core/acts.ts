@@ -1,4 +1,5 @@
 /** The types for actions, plans and their outcomes. All values are plain data and survive a JSON round trip. */
+import type { Facts, MemberFacts } from './facts/facts.ts';
 import type { Address, GroupColor, InstanceId, Observation, Target } from './observation.ts';
 import type { Policy } from './policy.ts';
 import type { ClusterDiagnosis, Diagnosis, State } from './state.ts';
@@ -218,14 +219,25 @@ export interface MaintenanceActions {
   readonly holds?: readonly SafetyBlock[];
 }
 
-/** All inputs of a decision. */
-export interface Situation {
+/** A tick's observation and its diagnosis. */
+export interface Diagnosed {
   readonly policy: Policy;
   readonly observation: Observation;
   /** The state after this tick's diagnosis. During planning, it also includes what has been planned so far. */
   readonly state: State;
   readonly nodes: readonly Diagnosis[];
   readonly cluster: ClusterDiagnosis;
+}
+
+/** A diagnosed member with its facts. */
+export interface Member extends Diagnosis {
+  readonly facts: MemberFacts;
+}
+
+/** All inputs of a decision. */
+export interface Situation extends Diagnosed {
+  readonly nodes: readonly Member[];
+  readonly facts: Facts;
 }
 
 /** A plan, and the state that records it. */

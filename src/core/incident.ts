@@ -1,5 +1,5 @@
 /** Updates the record of the current incident in each tick. The record is for reporting; no action depends on it. */
-import type { Situation } from './acts.ts';
+import type { Diagnosed, Situation } from './acts.ts';
 import { dataLossAfter, unseenLoss } from './data-loss.ts';
 import type { Affected, Impact, Incident } from './history.ts';
 import { confirmedImpacts, isScaledToZero } from './impact.ts';
@@ -101,7 +101,7 @@ export const UNCERTAIN_CONDITIONS: readonly ClusterDiagnosis['condition'][] = [
 
 /** Every member slot is filled by a healthy cluster member, and no remediation is in progress. Draining is ignored. */
 export const isFullyRecovered = (
-  { cluster, nodes }: Pick<Situation, 'cluster' | 'nodes'>,
+  { cluster, nodes }: Pick<Diagnosed, 'cluster' | 'nodes'>,
   state: State,
 ): boolean => {
   const { seats } = activeGroupState(state);

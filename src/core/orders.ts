@@ -23,7 +23,7 @@ import {
 } from './observation.ts';
 import { blocksDestruction } from './safety/gate.ts';
 import { describeBlock, ruleName } from './safety/names.ts';
-import { blocksEviction, blocksNextEvictionStep } from './safety/rules.ts';
+import { refusalsOf } from './safety/permit.ts';
 import {
   activeGroupState,
   type Diagnosis,
@@ -183,15 +183,14 @@ const blocksMemberCommand = (
 ): readonly SafetyBlock[] => {
   const { state } = tick;
   const { instanceId } = order;
+  const kill = { kind: 'kill', instanceId, isCommanded: true } as const;
   const leaving = state.evictions.find((each) => each.instanceId === instanceId);
   const busy = inFlightOf(state) ?? state.retirement ?? leaving ?? null;
   if (state.failover !== null) return [BUSY_FAILOVER];
   if (instanceId === RETAINED_GROUP) return blocksRetiringGroup(tick);
   if (order.kind === 'evict' && node !== undefined && awaitsOperator(tick, node)) {
     const isBegun = evictionsOf(state).find(isSame(node))?.confirmedAtMs != null;
-    return isBegun
-      ? blocksNextEvictionStep(tick, node)
-      : blocksEviction(tick, instanceId, { isOrdered: true });
+    return refusalsOf(tick, { ...kill, purpose: isBegun ? 'nextStep' : 'eviction' });
   }
   if (busy !== null) {
     const reason = `${busy.instanceId} is being removed: try again when that is done`;
@@ -200,7 +199,7 @@ const blocksMemberCommand = (
   if (order.kind === 'replace' && node !== undefined && isServing(node)) {
     return blocksGracefulReplacement(tick, instanceId, true);
   }
-  return blocksEviction(tick, instanceId, { isOrdered: true });
+  return refusalsOf(tick, { ...kill, purpose: 'eviction' });
 };
 
 /** Only an operator can take this member's removal further. */

@@ -4,13 +4,10 @@
  *
  * 1. The member's condition is evictable and its tolerance has ended (`isEvictable` in state.ts).
  * 2. No other eviction is in flight (I1), and no failover or rebuild is still preparing or switching.
- * 3. No safety rule blocks it: see `blocksEviction` in safety/rules.ts for quorum, backups, pauses and rate limits.
- * 4. The gate allows it: see safety/gate.ts for the last copy of data, kills that did not help, and restarts.
+ * 3. The permit allows it: see the row `kill` in safety/permit.ts.
  *
- * `planMember` also blocks a terminated member that cannot be fenced, a restarting member that cannot be replaced now,
- * and a hung member whose data may still be needed (safety/stale-member.ts). Of several candidates, the one that has
- * failed longest goes first. If all are blocked, the plan has kind `hold` and lists every block. A final check
- * (`lastLook`) just before the kill cancels the eviction if the member has recovered.
+ * Of several candidates, the one that has failed longest goes first. If all are blocked, the plan has kind `hold` and
+ * lists every block. A final check (`lastLook`) just before the kill cancels the eviction if the member has recovered.
  *
  * The order of priority is: operators' commands, failover, the eviction in flight, a new eviction, graceful
  * replacement. Fences, Auto Scaling suspensions and snapshots are maintained alongside.
@@ -29,16 +26,11 @@ import {
   withBlocks,
 } from './acts.ts';
 import { planHealthCheckSuspension, withSuspensionTakenOver } from './auto-scaling.ts';
-import { beginEviction, blocksGhostEviction, planEviction } from './evict/eviction.ts';
+import { beginEviction, planEviction } from './evict/eviction.ts';
 import { maintainFences } from './evict/fence.ts';
 import { advanceFinishingEvictions, isFinishing, releaseInFlightSlot } from './evict/finishing.ts';
 import { planReplacement } from './evict/replacement.ts';
-import {
-  blocksUselessKill,
-  isInStartupGrace,
-  trackRestarts,
-  updateRegistrations,
-} from './evict/restarts.ts';
+import { isInStartupGrace, trackRestarts, updateRegistrations } from './evict/restarts.ts';
 import { inFlightOf } from './evictions.ts';
 import { planQuorumLoss, withServing } from './failover/begin.ts';
 import { planMove } from './failover/move.ts';
@@ -53,31 +45,28 @@ import {
   withBackOff,
   withoutOldAttempts,
 } from './safety/back-off.ts';
-import { blocksDestruction, blocksPlan } from './safety/gate.ts';
+import { refusalsOf, withPermit } from './safety/permit.ts';
 import { withJoins } from './safety/rate-limit.ts';
-import { blocksAnyAction, blocksEviction } from './safety/rules.ts';
-import { blocksDroppedMember } from './safety/stale-member.ts';
+import { blocksAnyAction } from './safety/rules.ts';
 import { hasRecentFailures } from './side.ts';
 import {
   activeGroupState,
   type Diagnosis,
   evictionsOf,
   type Failover,
-  type FailoverPhase,
   isEvictable,
   isUnderWay,
+  PHASES_ALLOWING_EVICTION,
 } from './state.ts';
 
-/** Every plan must pass the gate. A plan that does not is dropped entirely, together with its state changes. */
+/** Every plan must pass the permit. */
 export const planNext = (situation: Situation): Planned => {
   const { nowMs } = situation.observation;
   const tick = tickOf({
     ...situation,
     state: withJoins(withoutOldAttempts(situation.state, nowMs)),
   });
-  const planned = withBackOff(tick, planAll(tick));
-  const blocks = blocksPlan(situation, planned);
-  const { plan, state } = blocks.length === 0 ? planned : blockedPlan(tick, tick.state, blocks);
+  const { plan, state } = withPermit(tick, withBackOff(tick, planAll(tick)));
   return { plan: withBlocks(plan, blocksOfBackOff(state, nowMs)), state };
 };
 
@@ -167,9 +156,6 @@ const withFirstFailoverStep = (tick: Tick, begun: Planned): Planned => {
   return isNew ? planFailover({ ...tick, state: begun.state }, failover) : begun;
 };
 
-/** In these phases a working group serves the traffic. Evictions there take priority over the failover's steps. */
-const PHASES_ALLOWING_EVICTION: readonly FailoverPhase[] = ['drain', 'retire', 'settle', 'undo'];
-
 const planFailover = (tick: Tick, failover: Failover): Planned => {
   const planned = failover.path === 'move' ? planMove(tick, failover) : planRebuild(tick, failover);
   const next = planned.state.failover;
@@ -223,13 +209,7 @@ const planMember = (tick: Tick): Planned => {
     .sort((a, b) => sinceMs(a) - sinceMs(b) || (a.instanceId < b.instanceId ? -1 : 1));
   const judged = evictable.map((node) => ({
     node,
-    holds: [
-      ...blocksEviction(tick, node.instanceId),
-      ...blocksGhostEviction(tick, node),
-      ...blocksUselessKill(tick, node),
-      ...blocksDroppedMember(tick, node),
-      ...blocksDestruction(tick, node.instanceId),
-    ],
+    holds: refusalsOf(tick, { kind: 'kill', purpose: 'eviction', instanceId: node.instanceId }),
   }));
   // An eviction that backs off is not begun, and the next member has its turn.
   let waiting = state;

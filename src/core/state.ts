@@ -110,6 +110,9 @@ export interface GroupDiagnosis {
   readonly memory: GroupState;
 }
 
+/** With one or two members, every loss is a loss of quorum. */
+export const MIN_MEMBERS_FOR_QUORUM = 3;
+
 /** The quorum for a number of expected members: 3 -> 2, 4 -> 3, 5 -> 3. */
 export const quorumOf = (seats: number): number => Math.floor(seats / 2) + 1;
 
@@ -303,6 +306,14 @@ const FORWARD_PHASES = [
 export type ForwardPhase = (typeof FORWARD_PHASES)[number];
 export const FAILOVER_PHASES = [...FORWARD_PHASES, 'undo'] as const;
 export type FailoverPhase = (typeof FAILOVER_PHASES)[number];
+
+/** In these phases a working group serves the traffic. Evictions there take priority over the failover's steps. */
+export const PHASES_ALLOWING_EVICTION: readonly FailoverPhase[] = [
+  'drain',
+  'retire',
+  'settle',
+  'undo',
+];
 
 /** One change that a failover made, with the earlier value. It is removed once the revert has been observed. */
 const FailoverChange = v.variant('what', [

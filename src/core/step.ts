@@ -2,8 +2,10 @@
  * The decision of one tick. Start here to learn why a member was or was not killed.
  *
  * 1. `diagnose` (judge/) gives each member a condition. A failing member becomes evictable when its tolerance ends.
- * 2. `planNext` (plan.ts) chooses the next actions, or reports the safety rules that block them. Read that file next.
- * 3. The caller (loop/tick.ts) commits the new state, runs the actions, and records their outcome with settle.ts.
+ * 2. `withFacts` (facts/facts.ts) computes what is true of each member and of the cluster.
+ * 3. `planNext` (plan.ts) chooses the next actions. Each destructive one needs the permit (safety/permit.ts), whose
+ *    table lists the safety rules, which read those facts.
+ * 4. The caller (loop/tick.ts) commits the new state, runs the actions, and records their outcome with settle.ts.
  *
  * `step` is pure: the same policy, state and observation give the same plan (I7), so every decision can be replayed.
  */
@@ -16,6 +18,7 @@ import {
   type Situation,
 } from './acts.ts';
 import { planHostQueries } from './evict/host-queries.ts';
+import { withFacts } from './facts/compute.ts';
 import { withFollowedGroup } from './following.ts';
 import type { Summary } from './history.ts';
 import { impactSummaryOf } from './impact.ts';
@@ -71,11 +74,12 @@ export const step = (policy: Policy, stored: State, observed: Observation): Step
     withDeadlineExtendedByGap(policy, before, observation),
     observation,
   );
-  const situation = withRemedy(withHostReports(diagnosed));
+  const situation = withFacts(withRemedy(withHostReports(diagnosed)));
   const planned = planNext(situation);
   const { plan } = planned;
   const { state, questions } = planHostQueries(situation, planned);
-  const { state: learnt, nodes, cluster } = situation;
+  const { state: learnt, cluster } = situation;
+  const { nodes } = diagnosed;
   const summary = {
     ...summaryOf({ ...situation, state }, plan),
     ...impactSummaryOf(situation, before),

@@ -3,6 +3,7 @@
  * the tolerance of each streak, the members' lists, AWS's data, and every rail.
  */
 import * as v from 'valibot';
+import { withFacts } from '../core/facts/compute.ts';
 import { describeImpairment } from '../core/judge/node.ts';
 import { answeredOf, judgementFor } from '../core/judge/process.ts';
 import { suspicionOf } from '../core/judge/timers.ts';
@@ -118,7 +119,7 @@ const nodeReport = (look: FleetEvaluation, node: Diagnosis): NodeReport => {
       .map(([id]) => id),
     aws: instance === undefined ? ['not in the group'] : awsWord(instance, nowMs),
     holds,
-    expectedLoss: evictionLoss({ ...stepped, policy, observation }, node),
+    expectedLoss: evictionLoss(withFacts({ ...stepped, policy, observation }), instanceId),
     next: whatIsNext(look, node, holds),
   };
 };

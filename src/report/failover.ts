@@ -1,6 +1,7 @@
 /** `failover --dry-run`: what an order would do now, step by step, and what would be lost. One look, of which nothing is stored. */
 
 import * as v from 'valibot';
+import { withFacts } from '../core/facts/compute.ts';
 import { type BalancerCheck, judgeRequests } from '../core/failover/balancer-check.ts';
 import { chooseRecoveryPath } from '../core/failover/begin.ts';
 import { readableMembersOf } from '../core/failover/sessions.ts';
@@ -61,7 +62,7 @@ export const failoverReport = (
 ): FailoverReport => {
   const { fleet, policy, before, observation, stepped } = look;
   const { cluster } = stepped;
-  const diagnosed = diagnose(policy, before, observation);
+  const diagnosed = withFacts(diagnose(policy, before, observation));
   const way = chooseRecoveryPath(diagnosed, 'order');
   const byItself =
     activeGroupState(diagnosed.state).loss === null ? null : chooseRecoveryPath(diagnosed, 'loss');

@@ -1,13 +1,13 @@
 /** Which rails would hold back an eviction of one node and its replacement, even if none is planned. */
 
+import { isDeepStrictEqual } from 'node:util';
 import * as v from 'valibot';
 import { blocksOf, type SafetyBlock } from '../core/acts.ts';
 import { inFlightOf } from '../core/evictions.ts';
+import { withFacts } from '../core/facts/compute.ts';
 import type { InstanceId } from '../core/observation.ts';
-import { blocksDestruction } from '../core/safety/gate.ts';
 import { blocksReplacement } from '../core/safety/operator-intent.ts';
-import { blocksEviction } from '../core/safety/rules.ts';
-import { blocksDroppedMember } from '../core/safety/stale-member.ts';
+import { blocksRemoval, refusalsOf } from '../core/safety/permit.ts';
 import type { FleetEvaluation } from '../loop/evaluate-once.ts';
 
 export const Held = v.object({
@@ -27,17 +27,14 @@ export const railsAgainst = (
   const busy = inFlightOf(before) ?? before.retirement;
   const isLeaving = [...before.evictions, busy].some((each) => each?.instanceId === instanceId);
   if (isLeaving) return blocksOf(plan);
-  const context = { policy, state, observation, nodes, cluster };
-  const node = nodes.find((each) => each.instanceId === instanceId);
-  const gated =
-    node?.suspicion == null
-      ? []
-      : [...blocksDroppedMember(context, node), ...blocksDestruction(context, instanceId)];
+  const situation = withFacts({ policy, state, observation, nodes, cluster });
+  const isSuspect = situation.facts.members.get(instanceId)?.suspicion != null;
   const holds = [
-    ...blocksEviction(context, instanceId),
-    ...blocksReplacement(context, instanceId),
-    ...gated,
-  ];
+    ...(isSuspect
+      ? refusalsOf(situation, { kind: 'kill', purpose: 'eviction', instanceId })
+      : blocksRemoval(situation, instanceId)),
+    ...blocksReplacement(situation, instanceId),
+  ].filter((block, at, all) => all.findIndex((each) => isDeepStrictEqual(each, block)) === at);
   if (busy === null) return holds;
   const reason = `${busy.instanceId} is being removed`;
   return [{ rail: 'I1', instanceId, reason, untilMs: null }, ...holds];

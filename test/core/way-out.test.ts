@@ -1,5 +1,6 @@
 /** What is said to be lost before anything is done. */
 import { describe, expect, it } from 'vitest';
+import { withFacts } from '../../src/core/facts/compute.ts';
 import { chooseRecoveryPath } from '../../src/core/failover/begin.ts';
 import { diagnose } from '../../src/core/judge/diagnose.ts';
 import type { Routing } from '../../src/core/observation.ts';
@@ -9,7 +10,8 @@ import * as w from './world.ts';
 const { T0 } = w;
 const told = (scene: w.Scene, more: Parameters<typeof w.observationAt>[1]['more'] = {}) => {
   const observation = judged(w.quorate(), { ...w.observationAt(T0 + 1_000, scene), ...more });
-  return chooseRecoveryPath(diagnose(w.POLICY, w.quorate(), observation), 'loss').expected;
+  return chooseRecoveryPath(withFacts(diagnose(w.POLICY, w.quorate(), observation)), 'loss')
+    .expected;
 };
 
 describe('what a way out is expected to cost', () => {
@@ -40,7 +42,7 @@ it('does not lead to the standby while something else would go on leading users 
     });
     const observation = judged(w.quorate(), seen);
     const policy = { ...w.POLICY, standby: true };
-    return chooseRecoveryPath(diagnose(policy, w.quorate(), observation), 'order');
+    return chooseRecoveryPath(withFacts(diagnose(policy, w.quorate(), observation)), 'order');
   };
   expect(waysWith({})).toMatchObject({ path: 'move', against: [] });
   expect(waysWith({ stranded: ['rule-5'] })).toMatchObject({

@@ -5,8 +5,8 @@ import {
   blockedBy,
   blockedPlan,
   idlePlan,
+  type Member,
   type Planned,
-  type SafetyBlock,
   type Tick,
 } from '../acts.ts';
 import { withEviction, withoutEviction } from '../evictions.ts';
@@ -22,16 +22,14 @@ import {
   isReused,
   isSame,
   type Observation,
-  type Target,
   targetOf,
 } from '../observation.ts';
 import { withAttemptsOf, withBackOff, withoutAttempts } from '../safety/back-off.ts';
+import { destructionOf } from '../safety/destruction.ts';
 import { blocksDestruction } from '../safety/gate.ts';
-import { blocksReplacement } from '../safety/operator-intent.ts';
+import { blocksEvictionUnderWay, refusalsOf } from '../safety/permit.ts';
 import { symptomOf } from '../safety/remedy.ts';
-import { blocksEviction, blocksNextEvictionStep } from '../safety/rules.ts';
 import { blocksDroppedMember } from '../safety/stale-member.ts';
-import { isOneOfTwo } from '../safety/two-members.ts';
 import {
   activeGroupState,
   asUnconfirmed,
@@ -47,7 +45,7 @@ import {
   withCommandResult,
   withNode,
 } from '../state.ts';
-import { isPartialMasterFence, type Peers, peerIds, refusalForFence } from './fence.ts';
+import { isPartialMasterFence, peerIds, peersOf } from './fence.ts';
 import { isUnlisted, restartRecordOf } from './restarts.ts';
 import {
   type EvictionContext,
@@ -161,10 +159,13 @@ export const planEviction = (tick: Tick, eviction: Eviction): Planned => {
   }
   const node = nodes.find(isSame(eviction));
   const step = nextEvictionStep(confirmed(eviction, tick), context);
-  const isDestructive =
-    tick.holds.length === 0 && step.acts.some(({ kind }) => kind !== 'deregister');
-  const gated = isDestructive ? blocksDestruction(tick, eviction.instanceId) : [];
-  const holds = node === undefined ? tick.holds : [...blocksNextEvictionStep(tick, node), ...gated];
+  const [destruction] = step.acts.flatMap(
+    (act) => destructionOf(tick, withEviction(state, step.eviction), act) ?? [],
+  );
+  const holds =
+    destruction === undefined || tick.holds.length > 0
+      ? blocksEvictionUnderWay(tick, eviction.instanceId)
+      : refusalsOf(tick, destruction);
   if (holds.length > 0) {
     // The member has recovered and the next step is blocked, as when quorum depends on it. The eviction becomes
     // unconfirmed, so that the member is registered again instead of staying deregistered after a failed kill.
@@ -174,10 +175,7 @@ export const planEviction = (tick: Tick, eviction: Eviction): Planned => {
       : blockedPlan(tick, state, holds);
   }
   const isReplacing = step.acts.some(({ kind }) => kind === 'replace' || kind === 'terminate');
-  const detached = planIfDetached(tick, step.eviction, context, isReplacing);
-  if (detached !== null) return detached;
-  const others = isReplacing ? blocksReplacement(tick, eviction.instanceId) : [];
-  return others.length > 0 ? blockedPlan(tick, state, others) : planOfStep(tick, step);
+  return planIfDetached(tick, step.eviction, context, isReplacing) ?? planOfStep(tick, step);
 };
 
 export const DETACHED_REASON =
@@ -288,13 +286,12 @@ const resume = (tick: Tick, eviction: Eviction): Planned => {
       endEviction(state, observation, eviction, 'it is already leaving the group'),
     );
   if (isEvictable(node, observation.nowMs) && instance.kept === undefined) {
-    const isOrdered = eviction.begunBy === 'order';
-    const gated = isOrdered
-      ? []
-      : [...blocksDestruction(tick, instanceId), ...blocksDroppedMember(tick, node)];
-    if (gated.length > 0 && (node.condition === 'Dead' || node.condition === 'Island'))
+    if (
+      (node.condition === 'Dead' || node.condition === 'Island') &&
+      isProtected(tick, eviction, node)
+    )
       return awaitRejoin(tick, eviction, node);
-    const holds = [...blocksEviction(tick, instanceId, { isOrdered }), ...gated];
+    const holds = refusalsOf(tick, { kind: 'kill', purpose: 'eviction', instanceId });
     if (holds.length > 0) return blockedPlan(tick, state, holds);
     const again = { ...eviction, ...diagnosisOf(node, eviction.failingSinceMs) };
     return evict(tick, again, 'evict, resumed');
@@ -310,24 +307,18 @@ const resume = (tick: Tick, eviction: Eviction): Planned => {
   return actionPlan(tick, state, acts, 'the eviction is no longer needed: rolling it back');
 };
 
+/** The victim's data or its restart is protected, which may last for minutes. */
+const isProtected = (tick: Tick, { begunBy }: Eviction, { instanceId, facts }: Member): boolean =>
+  begunBy !== 'order' &&
+  [...blocksDestruction(tick, instanceId), ...blocksDroppedMember(tick, facts)].length > 0;
+
 /** The member is outside the cluster and may come back. Its record notes that it may have been deregistered. */
-const awaitRejoin = (tick: Tick, eviction: Eviction, node: Diagnosis): Planned => {
+const awaitRejoin = (tick: Tick, eviction: Eviction, node: Member): Planned => {
   const others = tick.state.aside.filter((each) => !isSame(node)(each));
   return idlePlan(tick, {
     ...withoutEviction(tick.state, eviction),
     aside: [...others, { ...restartRecordOf(tick, node), deregistrations: 1 }],
   });
-};
-
-/** Blocks the eviction of a `Ghost` (a terminated member that is still listed) if its peers cannot fence it. */
-export const blocksGhostEviction = (
-  tick: Tick,
-  { condition, instanceId, address }: Diagnosis,
-): readonly SafetyBlock[] => {
-  if (condition !== 'Ghost') return [];
-  const peers = peersOf(tick, { instanceId, address });
-  const why = refusalForFence(peers, activeGroupState(tick.state).seats.length);
-  return why === null ? [] : [blockedBy('I3', `it cannot be fenced: ${why}`, instanceId)];
 };
 
 const contextOf = (tick: Tick, eviction: Eviction): EvictionContext => {
@@ -373,7 +364,7 @@ const isListed = (tick: Tick, { instanceId, address }: Eviction): boolean | null
   // In a cluster of two, the remaining member has no quorum, but is the only one to ask.
   const isLastOfTwo =
     (activeGroupState(state).seats.length === 2 && cluster.core.length === 1) ||
-    isOneOfTwo(tick, instanceId);
+    tick.facts.members.get(instanceId)?.isOneOfTwo === true;
   const isSplit = cluster.condition === 'Split';
   // Stalled members still keep their member lists up to date.
   const stalled = tick.nodes
@@ -390,31 +381,3 @@ const isListed = (tick: Tick, { instanceId, address }: Eviction): boolean | null
 
 const peersIn = (tick: Tick, instanceId: InstanceId) =>
   peerIds(tick, instanceId).flatMap((id) => activeGroupState(tick.state).nodes[id] ?? []);
-
-/** The victim's peers, and which member they regard as the master. */
-const peersOf = (tick: Tick, { instanceId, address }: Target): Peers => {
-  const { inventory } = tick.observation;
-  const known = activeGroupState(tick.state).nodes;
-  const hosts = peerIds(tick, instanceId);
-  const views = hosts.flatMap((id) => [known[id]?.view ?? []]);
-  const heads = new Set(views.flatMap(([head]) => head ?? []));
-  const [head] = heads;
-  const own = new Map(hosts.map((id) => [known[id]?.address ?? '', id] as const));
-  const leader = heads.size === 1 && head !== undefined ? head : null;
-  const isTagged = (id: InstanceId): boolean =>
-    inventory.ok && inventory.value.instances.some((each) => each.instanceId === id && each.tagged);
-  return {
-    hosts,
-    isMaster: leader === address,
-    master: own.get(leader ?? '') ?? null,
-    unreachable: hosts.filter(
-      (id) => !isTagged(id) || tick.nodes.some((node) => node.instanceId === id && node.hostSilent),
-    ),
-    areAgentsOnline: hosts.every(
-      (id) =>
-        inventory.ok &&
-        inventory.value.instances.some((each) => each.instanceId === id && each.agentOnline),
-    ),
-    unknownMembers: [...new Set(views.flat())].filter((each) => each !== address && !own.has(each)),
-  };
-};

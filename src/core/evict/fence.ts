@@ -16,15 +16,16 @@
  * back only while no peer has applied it, and is completed once one has (docs/adr/0006).
  */
 import type { Act, ActionOutcome, Situation, Tick } from '../acts.ts';
+import { mayBeSplit } from '../facts/membership.ts';
 import {
   type Address,
   type CommandResult,
   type Instance,
   type InstanceId,
   type Inventory,
+  type Target,
   targetOf,
 } from '../observation.ts';
-import { mayBeSplit } from '../safety/certainty.ts';
 import {
   activeGroupState,
   type Eviction,
@@ -389,3 +390,31 @@ const liftAct = (fence: Fence, host: InstanceId, nowMs: number, seats: number): 
   notAfterMs: nowMs + COMMAND_EXPIRY_MS,
   seats,
 });
+
+/** The victim's peers, and which member they regard as the master. */
+export const peersOf = (tick: Situation, { instanceId, address }: Target): Peers => {
+  const { inventory } = tick.observation;
+  const known = activeGroupState(tick.state).nodes;
+  const hosts = peerIds(tick, instanceId);
+  const views = hosts.flatMap((id) => [known[id]?.view ?? []]);
+  const heads = new Set(views.flatMap(([head]) => head ?? []));
+  const [head] = heads;
+  const own = new Map(hosts.map((id) => [known[id]?.address ?? '', id] as const));
+  const leader = heads.size === 1 && head !== undefined ? head : null;
+  const isTagged = (id: InstanceId): boolean =>
+    inventory.ok && inventory.value.instances.some((each) => each.instanceId === id && each.tagged);
+  return {
+    hosts,
+    isMaster: leader === address,
+    master: own.get(leader ?? '') ?? null,
+    unreachable: hosts.filter(
+      (id) => !isTagged(id) || tick.nodes.some((node) => node.instanceId === id && node.hostSilent),
+    ),
+    areAgentsOnline: hosts.every(
+      (id) =>
+        inventory.ok &&
+        inventory.value.instances.some((each) => each.instanceId === id && each.agentOnline),
+    ),
+    unknownMembers: [...new Set(views.flat())].filter((each) => each !== address && !own.has(each)),
+  };
+};

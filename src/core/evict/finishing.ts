@@ -22,7 +22,6 @@ import {
   withEviction,
   withoutEviction,
 } from '../evictions.ts';
-import { isIndependentlyConfirmed } from '../judge/confirmation.ts';
 import { isRefusal } from '../judge/process.ts';
 import { findingsOf } from '../judge/round.ts';
 import { isSame } from '../observation.ts';
@@ -100,7 +99,7 @@ const isOtherMemberDue = (tick: Tick, { instanceId, startedAtMs }: Eviction): bo
       !isInStartupGrace(tick, node) &&
       isEvictable(node, tick.observation.nowMs) &&
       (node.suspicion?.sinceMs ?? startedAtMs) < startedAtMs &&
-      isIndependentlyConfirmed(tick, node),
+      node.facts.isConfirmed,
   );
 
 export const isFinishing = (

@@ -7,7 +7,7 @@
  *
  * judge/host-reports.ts records the answers.
  */
-import type { HostQuery, Planned, Situation } from '../acts.ts';
+import type { HostQuery, Member, Planned, Situation } from '../acts.ts';
 import type { HostRecord } from '../host-record.ts';
 import { HOST_ANSWER_MS, reportCountsFromMs } from '../judge/host-reports.ts';
 import { EMPTY_MEMORY_HISTORY, isMetered } from '../judge/memory.ts';
@@ -79,7 +79,7 @@ const withKill = (host: HostRecord, { plan }: Planned): HostRecord => {
     : { ...host, killDeadlineMs: kill.notAfterMs, outage: { ...host.outage, wasKilled: true } };
 };
 
-const isDue = (tick: Situation, node: Diagnosis): boolean => {
+const isDue = (tick: Situation, node: Member): boolean => {
   if (!needsHostReport(tick, node)) return false;
   const { nowMs } = tick.observation;
   const host = hostOf(tick.state, node.instanceId);
@@ -102,10 +102,10 @@ const isDue = (tick: Situation, node: Diagnosis): boolean => {
 };
 
 /** Whether the member is failing and the host's answer could change the decision. */
-const needsHostReport = (tick: Situation, node: Diagnosis): boolean => {
+const needsHostReport = (tick: Situation, node: Member): boolean => {
   const { state, observation } = tick;
   if (!isFailing(state, node) || !mayQueryHost(observation, node.instanceId)) return false;
-  if (blocksDuringRestart(tick, node).length > 0) return true;
+  if (blocksDuringRestart(tick, node.facts).length > 0) return true;
   const instance = instanceIn(observation, node.instanceId);
   const isGone =
     hostOf(state, node.instanceId)?.outage?.port === 'closed' &&

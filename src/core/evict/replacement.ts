@@ -32,10 +32,9 @@ import {
   isSame,
   targetOf,
 } from '../observation.ts';
-import { blocksDestruction } from '../safety/gate.ts';
 import { blocksReplacement, blocksSharedInstance } from '../safety/operator-intent.ts';
+import { blocksRemoval, refusalsOf } from '../safety/permit.ts';
 import { blocksQuorumLoss } from '../safety/quorum.ts';
-import { blocksEviction } from '../safety/rules.ts';
 import {
   activeGroupState,
   type Diagnosis,
@@ -109,7 +108,7 @@ export const blocksGracefulReplacement = (
   instanceId: InstanceId,
   isOrdered = false,
 ): readonly SafetyBlock[] => [
-  ...blocksEviction(tick, instanceId, { isOrdered, hasSpare: true }),
+  ...blocksRemoval(tick, instanceId, { isOrdered, hasSpare: true }),
   ...blocksReplacement(tick, instanceId),
   ...blocksSharedInstance(tick.state, instanceId),
 ];
@@ -197,7 +196,10 @@ const hasSpareJoined = (
       instanceId !== null &&
       !veterans.includes(instanceId) &&
       tick.cluster.core.includes(instanceId),
-  ) && blocksQuorumLoss(tick, leaving).length === 0;
+  ) &&
+  tick.nodes.some(
+    ({ instanceId, facts }) => instanceId === leaving && blocksQuorumLoss(tick, facts).length === 0,
+  );
 
 /** Enters the `safe` phase. The spare's backups must be in sync before the member is stopped. */
 const beginBackupSync = (tick: Tick, retirement: GracefulReplacement): Planned => {
@@ -223,8 +225,10 @@ const drain = (tick: Tick, retirement: GracefulReplacement, instance: Instance):
   const { policy, state, observation } = tick;
   const isLate = observation.nowMs >= retirement.phaseSinceMs + policy.drainMs;
   if (!isLate && !isDrained(instance)) return idlePlan(tick, state);
-  // systemd turns a stop into a kill when its own timeout passes, so the gate is asked before the stop is sent.
-  const holds = retirement.orderId === null ? blocksDestruction(tick, retirement.instanceId) : [];
+  // The deadline of the phase `stop` must not run while the stop is refused.
+  const { instanceId, orderId } = retirement;
+  const isCommanded = orderId !== null;
+  const holds = refusalsOf(tick, { kind: 'stop', purpose: 'replacement', instanceId, isCommanded });
   return holds.length > 0 ? blockedPlan(tick, state, holds) : enterPhase(tick, retirement, 'stop');
 };
 
@@ -245,7 +249,8 @@ const stop = (tick: Tick, retirement: GracefulReplacement): Planned => {
     const { orderId } = retirement;
     const how = { begunBy: 'retirement', orderId } as const;
     if (isOut) return beginEvictionAfterStop(tick, node, how);
-    const holds = blocksDestruction(tick, node.instanceId);
+    const { instanceId } = node;
+    const holds = refusalsOf(tick, { kind: 'kill', purpose: 'replacement', instanceId });
     return holds.length > 0 ? blockedPlan(tick, state, holds) : beginEviction(tick, node, how);
   }
   if (retirement.isAsked) return idlePlan(tick, state);
@@ -325,8 +330,8 @@ const restoreSize = (
         Number(cluster.core.includes(a.instanceId)) - Number(cluster.core.includes(b.instanceId)),
     );
   if (spare !== undefined && others.length > desired) {
-    const isMember = tick.nodes.find(isSame(spare))?.isResponsive === true;
-    const holds = isMember ? blocksDestruction(tick, spare.instanceId) : [];
+    const { instanceId } = spare;
+    const holds = refusalsOf(tick, { kind: 'replace', purpose: 'replacement', instanceId });
     if (holds.length > 0) return blockedPlan(tick, state, holds);
     return planAction(tick, state, retirement, {
       kind: 'replace',

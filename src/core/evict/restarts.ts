@@ -7,17 +7,14 @@ import {
   type Act,
   type ActionOutcome,
   type MaintenanceActions,
+  type Member,
   NOT_REGISTERED,
-  type SafetyBlock,
   type Tick,
 } from '../acts.ts';
 import { isNewProcess } from '../judge/host-reports.ts';
-import { canServeWithoutMember } from '../judge/quorum-loss.ts';
 import { instanceIn, isLeaving, isSame, targetOf } from '../observation.ts';
 import { blocksDestruction } from '../safety/gate.ts';
-import { blocksReplacement } from '../safety/operator-intent.ts';
 import { blocksQuorumLoss } from '../safety/quorum.ts';
-import { graceEndOf } from '../safety/restart-grace.ts';
 import { blocksDeregistration } from '../safety/rules.ts';
 import {
   activeGroupState,
@@ -48,7 +45,7 @@ export const trackRestarts = (tick: Tick): Tick => {
   return { ...tick, state: { ...state, aside: [...known, ...added] } };
 };
 
-export const restartRecordOf = (tick: Tick, node: Diagnosis): DeregisteredMember => ({
+export const restartRecordOf = (tick: Tick, node: Member): DeregisteredMember => ({
   ...targetOf(node),
   failingSinceMs: node.suspicion?.sinceMs ?? tick.observation.nowMs,
   isOut: false,
@@ -57,14 +54,14 @@ export const restartRecordOf = (tick: Tick, node: Diagnosis): DeregisteredMember
 
 const fromHostRecord = (
   tick: Tick,
-  node: Diagnosis,
+  node: Member,
 ): Pick<
   DeregisteredMember,
   'untilMs' | 'askedAtMs' | 'commandId' | 'service' | 'isStartedAgain'
 > => {
   const { outage, report } = hostOf(tick.state, node.instanceId) ?? {};
   return {
-    untilMs: graceEndOf(tick, node),
+    untilMs: node.facts.graceEndMs,
     askedAtMs: report?.askedAtMs ?? 0,
     commandId: null,
     service: report?.service ?? null,
@@ -76,13 +73,13 @@ const fromHostRecord = (
  * Whether the member is past its tolerance and is either `Dead`, or an `Island` that the gate protects. A new member
  * that never started is replaced instead, once the gate allows it.
  */
-const isOutsideCluster = (tick: Tick, node: Diagnosis): boolean => {
+const isOutsideCluster = (tick: Tick, node: Member): boolean => {
   const { instanceId, condition } = node;
   const instance = instanceIn(tick.observation, instanceId);
   if (!isEvictable(node, tick.observation.nowMs) || instance?.ec2State !== 'running') return false;
   if (isLeaving(instance) || (condition !== 'Dead' && condition !== 'Island')) return false;
   // Without quorum, the island may be the real cluster.
-  if (condition === 'Island' && blocksQuorumLoss(tick, instanceId).length > 0) return false;
+  if (condition === 'Island' && blocksQuorumLoss(tick, node.facts).length > 0) return false;
   const hasWorked = activeGroupState(tick.state).nodes[instanceId]?.hasWorked === true;
   return (condition === 'Dead' && hasWorked) || blocksDestruction(tick, instanceId).length > 0;
 };
@@ -91,19 +88,12 @@ const isOutsideCluster = (tick: Tick, node: Diagnosis): boolean => {
  * Whether the member is within its startup grace period, which is not reported as a block. The exception is a stopped
  * member once quorum is lost.
  */
-export const isInStartupGrace = (tick: Tick, node: Diagnosis): boolean => {
+export const isInStartupGrace = (tick: Tick, node: Member): boolean => {
   const [block] = node.isResponsive === true ? [] : blocksDestruction(tick, node.instanceId);
   if (block === undefined || tick.holds.length > 0) return false;
-  const isInGrace = tick.observation.nowMs < graceEndOf(tick, node);
-  return isInGrace && (block.rail === 'I15' || canServeWithoutMember(tick));
+  const isInGrace = tick.observation.nowMs < node.facts.graceEndMs;
+  return isInGrace && (block.rail === 'I15' || tick.facts.cluster.canServe);
 };
-
-/** Killing a member whose process is gone helps only if another instance can replace it. */
-export const blocksUselessKill = (tick: Tick, node: Diagnosis): readonly SafetyBlock[] =>
-  tick.state.aside.some(isSame(node)) &&
-  hostOf(tick.state, node.instanceId)?.outage?.mayRestart === true
-    ? blocksReplacement(tick, node.instanceId)
-    : [];
 
 /** Deregisters the tracked members, and registers them again when they have recovered. */
 export const updateRegistrations = (
@@ -177,7 +167,7 @@ const updateRegistration = (tick: Tick, aside: DeregisteredMember): Registration
   if (isBack && !isOurs) return { aside: null, acts: [] };
   if (isBack) return { aside, acts: [{ kind: 'register', target }] };
   // Without quorum the load balancer's health check is needed as evidence, and deregistering would lose it.
-  if (isOut || !isOutsideCluster(tick, node) || !canServeWithoutMember(tick))
+  if (isOut || !isOutsideCluster(tick, node) || !tick.facts.cluster.canServe)
     return { aside, acts: [] };
   const deregistrations = (aside.deregistrations ?? 0) + 1;
   return { aside: { ...aside, deregistrations }, acts: [{ kind: 'deregister', target }] };

@@ -4,6 +4,7 @@ import {
   blockedBy,
   blockedPlan,
   idlePlan,
+  type Member,
   type Planned,
   type SafetyBlock,
   type Situation,
@@ -12,12 +13,7 @@ import {
 import { processesToSuspend } from '../auto-scaling.ts';
 import { inFlightOf, interrupted } from '../evictions.ts';
 import { HOST_ANSWER_MS, isNewProcess, reportCountsFromMs } from '../judge/host-reports.ts';
-import {
-  isRepairable,
-  lostSinceMs,
-  MIN_MEMBERS_FOR_QUORUM,
-  onlyZoneSeen,
-} from '../judge/quorum-loss.ts';
+import { lostSinceMs, onlyZoneSeen } from '../judge/quorum-loss.ts';
 import { isOtherProcess } from '../judge/timers.ts';
 import {
   type Instance,
@@ -31,7 +27,7 @@ import {
 import { lastCopyRisk } from '../safety/last-copy.ts';
 import { untagged } from '../safety/ownership.ts';
 import { failedRemedy } from '../safety/remedy.ts';
-import { blocksDuringRestart, graceEndOf } from '../safety/restart-grace.ts';
+import { blocksDuringRestart } from '../safety/restart-grace.ts';
 import {
   activeGroupState,
   BLOCKING_CONDITIONS,
@@ -40,6 +36,7 @@ import {
   type Failover,
   hostOf,
   isSlotFilledFrom,
+  MIN_MEMBERS_FOR_QUORUM,
   quorumOf,
   type State,
   withCommandResult,
@@ -87,7 +84,9 @@ export const withServing = (tick: Tick): Tick => {
   const { state, cluster, observation } = tick;
   const { loss, seats } = activeGroupState(state);
   const isServing =
-    seats.length < MIN_MEMBERS_FOR_QUORUM ? cluster.core.length > 0 : isRepairable(tick);
+    seats.length < MIN_MEMBERS_FOR_QUORUM
+      ? cluster.core.length > 0
+      : tick.facts.cluster.isRepairable;
   if (loss === null || !isServing) return tick;
   const served = { loss: { ...loss, servedAtMs: observation.nowMs } };
   return { ...tick, state: withGroupState(state, state.active, served) };
@@ -228,15 +227,15 @@ const blocksWhileRestarting = (tick: Tick): readonly SafetyBlock[] => {
 };
 
 /** Until when a member is expected back; `untilMs: null` if an operator has stopped it. @returns `null` when it is not expected back */
-const expectedBack = (tick: Tick, node: Diagnosis): Pick<SafetyBlock, 'untilMs'> | null => {
-  const [block] = blocksDuringRestart(tick, node);
+const expectedBack = (tick: Tick, node: Member): Pick<SafetyBlock, 'untilMs'> | null => {
+  const [block] = blocksDuringRestart(tick, node.facts);
   const { outage, report } = hostOf(tick.state, node.instanceId) ?? {};
   const memory = activeGroupState(tick.state).nodes[node.instanceId];
   if (block === undefined || outage === undefined || memory === undefined) return null;
   if (block.untilMs === null) return block;
   // A host that loses power closes no port first.
   const isRebooting = outage.wasUnreachable && isOtherProcess(memory);
-  if (isRebooting || isNewProcess(outage, report)) return { untilMs: graceEndOf(tick, node) };
+  if (isRebooting || isNewProcess(outage, report)) return { untilMs: node.facts.graceEndMs };
   const countsFromMs = reportCountsFromMs(tick, outage);
   const untilMs = countsFromMs + HOST_ANSWER_MS;
   const isAwaited = (report?.askedAtMs ?? 0) < countsFromMs && tick.observation.nowMs < untilMs;
@@ -266,7 +265,7 @@ export const chooseRecoveryPath = (situation: Situation, kind: 'loss' | 'order')
   const isLost = activeGroupState(situation.state).loss !== null;
   const expected =
     kind === 'loss' || isLost ? expectedLoss(situation, kind) : lossWithQuorum(situation);
-  if (kind === 'loss' && isRepairable(situation)) {
+  if (kind === 'loss' && situation.facts.cluster.isRepairable) {
     return { path: 'repair', because: REPAIRABLE, expected: NO_LOSS, against: [] };
   }
   const against = blocksUsingStandby(situation, kind);
@@ -286,7 +285,7 @@ const lossWithQuorum = (situation: Situation): string => {
   if (!policy.sessions) return NO_MAPS;
   const atRisk = nodes.filter(
     (node) =>
-      BLOCKING_CONDITIONS.includes(node.condition) && lastCopyRisk(situation, node) !== null,
+      BLOCKING_CONDITIONS.includes(node.condition) && lastCopyRisk(situation, node.facts) !== null,
   );
   return atRisk.length === 0
     ? NO_LOSS

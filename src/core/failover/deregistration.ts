@@ -5,16 +5,16 @@
  * Each member gets a record in `State.aside`, so it is registered again if it recovers (evict/restarts.ts). At the
  * traffic switch the records move into the failover, where a failback finds them.
  */
-import type { Act, ActionOutcome, Tick } from '../acts.ts';
+import type { Act, ActionOutcome, Member, Tick } from '../acts.ts';
 import { isRegisterSettled, restartRecordOf } from '../evict/restarts.ts';
 import { inventoryOf, isLeaving, isSame, targetOf } from '../observation.ts';
 import { ownershipProblems } from '../safety/ownership.ts';
-import type { DeregisteredMember, Diagnosis, Failover, State } from '../state.ts';
+import type { DeregisteredMember, Failover, State } from '../state.ts';
 
 /** @returns the actions, and the tick whose state records them */
 export const deregisterVictims = (
   tick: Tick,
-  victims: readonly Diagnosis[],
+  victims: readonly Member[],
 ): { readonly tick: Tick; readonly acts: readonly Act[] } => {
   const { state } = tick;
   const records = victims.map((node): DeregisteredMember => {

@@ -3,7 +3,6 @@
 import {
   type Act,
   actionPlan,
-  blockedBy,
   idlePlan,
   type Planned,
   type SafetyBlock,
@@ -11,7 +10,7 @@ import {
 } from '../acts.ts';
 import { interrupted } from '../evictions.ts';
 import { oppositeGroup, targetOf } from '../observation.ts';
-import { blocksDestruction, isForcedFailover } from '../safety/gate.ts';
+import { refusalsOf } from '../safety/permit.ts';
 import {
   type Diagnosis,
   type Failover,
@@ -75,17 +74,9 @@ export const planFailoverActions = (
   return actionPlan(tick, state, acts, `failover: ${reason}`);
 };
 
-/** The gate's blocks for a member that a failover would remove. Without quorum, killing one stalled member cannot restore the cluster. */
-export const blocksInFailover = (
-  tick: Tick,
-  { instanceId, isResponsive }: Diagnosis,
-): readonly SafetyBlock[] => {
-  const blocks = blocksDestruction(tick, instanceId);
-  const isSpared = isResponsive === true && !isForcedFailover(tick.state);
-  return blocks.length === 0 && isSpared
-    ? [blockedBy('I13', 'an automatic failover kills no responsive member', instanceId)]
-    : blocks;
-};
+/** Why a failover may not remove this member. */
+export const blocksInFailover = (tick: Tick, { instanceId }: Diagnosis): readonly SafetyBlock[] =>
+  refusalsOf(tick, { kind: 'kill', purpose: 'failover', instanceId });
 
 /** The action that asks an unhealthy member's host to kill the process. */
 export const killActionFor = (

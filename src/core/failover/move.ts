@@ -9,7 +9,14 @@
  * Until the switch, traffic stays on the old group, and a missed deadline can roll everything back. All traffic is
  * switched at once, because a session lives on one cluster only. Quorate never fails back automatically (I10).
  */
-import { type Act, blockedPlan, type GroupAction, type Planned, type Tick } from '../acts.ts';
+import {
+  type Act,
+  blockedPlan,
+  type GroupAction,
+  type Member,
+  type Planned,
+  type Tick,
+} from '../acts.ts';
 import { diagnoseOtherSide } from '../judge/diagnose.ts';
 import {
   type Instance,
@@ -21,11 +28,9 @@ import {
   type ReplicationReport,
   targetOf,
 } from '../observation.ts';
-import { harmProblems } from '../safety/ownership.ts';
 import { seconds } from '../seconds.ts';
 import {
   BLOCKING_CONDITIONS,
-  type Diagnosis,
   type Failover,
   type FailoverPhase,
   type ForwardPhase,
@@ -371,13 +376,8 @@ const killUnhealthy = (
   tick: Tick,
   failover: Failover,
 ): { readonly tick: Tick; readonly failover: Failover; readonly acts: readonly Act[] } => {
-  const { inventory, nowMs } = tick.observation;
-  const isDue = inventory.ok && nowMs - failover.isolatedAtMs >= KILL_RETRY_MS;
-  const victims = isDue
-    ? membersToKill(tick).filter(
-        ({ instanceId }) => harmProblems(inventory.value, instanceId).length === 0,
-      )
-    : [];
+  const { nowMs } = tick.observation;
+  const victims = nowMs - failover.isolatedAtMs >= KILL_RETRY_MS ? membersToKill(tick) : [];
   if (victims.length === 0) return { tick, failover, acts: [] };
   const deregistered = deregisterVictims(tick, victims);
   // The kills go first, because the healthy members wait for them and their deadline is running.
@@ -391,8 +391,8 @@ const killUnhealthy = (
 /** SSM dispatches and reports in 3 s, and two probe rounds then show whether members still list the killed one. */
 const KILL_RETRY_MS = 8_000;
 
-/** The unhealthy members that healthy members wait for, and that the gate allows to be killed. */
-const membersToKill = (tick: Tick): readonly Diagnosis[] =>
+/** The unhealthy members that healthy members wait for, and that the permit allows to be killed. */
+const membersToKill = (tick: Tick): readonly Member[] =>
   tick.nodes.filter(
     (node) =>
       (node.condition === 'Zombie' || node.condition === 'Stuck') &&

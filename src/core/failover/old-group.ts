@@ -9,19 +9,22 @@ import {
   type GroupAction,
   type Planned,
   type SafetyBlock,
+  type Situation,
   type Tick,
 } from '../acts.ts';
+import { unprobedMembers } from '../judge/gone.ts';
 import {
   type GroupColor,
   type Instance,
+  type InstanceId,
   type Inventory,
   inventoryOf,
   isLeaving,
+  isSame,
   type Observation,
   type TargetState,
   targetOf,
 } from '../observation.ts';
-import { mayRetireGroup } from '../safety/gate.ts';
 import { blocksKept } from '../safety/operator-intent.ts';
 import { harmProblems } from '../safety/ownership.ts';
 import {
@@ -35,6 +38,7 @@ import { isLate, nextPhase, planFailoverActions, planUndo } from './failover.ts'
 import {
   ensureReplication,
   hasReplicationCaughtUp,
+  isCopyVerified,
   isReplicationRequested,
   reportOf,
 } from './sessions.ts';
@@ -116,6 +120,40 @@ export const drain = (tick: Tick, failover: Failover, seen: GroupDiagnosis | nul
   }
   const act = { kind: 'endCarry', side: failover.to, job: failover.fence } as const;
   return planFailoverActions(tick, failover, [act], 'finishing session replication');
+};
+
+/**
+ * Whether the old group may be retired after a failover: its sessions were copied and verified, or none of the members
+ * that held them responds. Where the fleets file names no maps, only a stalled group is kept.
+ *
+ * @param old the old group; `null` while it cannot be read
+ */
+export const mayRetireGroup = (
+  situation: Situation,
+  failover: Failover,
+  old: GroupDiagnosis | null,
+): boolean => {
+  if (isCopyVerified(situation, failover)) return true;
+  if (old === null) return false;
+  if (!situation.policy.sessions)
+    return old.nodes.every(({ suspicion }) => suspicion?.evidence !== 'stuck');
+  const group = inventoryOf(situation, failover.from);
+  if (group.ok && unprobedMembers(old.memory.nodes, group.value).length > 0) return false;
+  // A new uuid is no proof of a new process: a member that merges gets one too, and keeps its data.
+  const isEmpty = (instanceId: InstanceId): boolean => {
+    const { refusedAtMs = 0, uuidSinceMs = 0 } = old.memory.nodes[instanceId] ?? {};
+    const instance = group.ok ? group.value.instances.find(isSame({ instanceId })) : undefined;
+    // Nor is a new launch time alone, which an instance also gets when it resumes from hibernation.
+    const startedAfterMs = Math.min(
+      uuidSinceMs,
+      Math.max(refusedAtMs, instance?.launchedAtMs ?? 0),
+    );
+    // Only in a move back has a group that started during the failover served users.
+    return failover.wasCopied === undefined && startedAfterMs > failover.startedAtMs;
+  };
+  return old.nodes.every(
+    ({ instanceId, isResponsive }) => isResponsive !== true || isEmpty(instanceId),
+  );
 };
 
 /** The failover ends, and the old group keeps running. */

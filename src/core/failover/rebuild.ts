@@ -9,7 +9,6 @@ import { type Act, blockedBy, blockedPlan, type Planned, type Tick } from '../ac
 import { hasTrafficLeft } from '../following.ts';
 import { graceOf } from '../judge/grace.ts';
 import { instanceIn, isLeaving, targetOf } from '../observation.ts';
-import { harmProblems } from '../safety/ownership.ts';
 import { activeGroupState, clusterHasQuorum, type Diagnosis, type Failover } from '../state.ts';
 import {
   beginUndo,
@@ -76,18 +75,11 @@ export const planRebuild = (tick: Tick, failover: Failover): Planned => {
 /** After this long the rebuild goes on although Auto Scaling's processes could not be suspended: waiting would launch no instance. */
 const SUSPEND_DEADLINE_MS = 15_000;
 
-/** The failed members whose instances are not leaving the group and may be terminated. */
+/** The failed members whose instances are not leaving the group. */
 const replaceableFailedMembers = ({ nodes, observation }: Tick): readonly Diagnosis[] =>
   nodes.filter(({ condition, instanceId }) => {
-    const { inventory } = observation;
     const instance = instanceIn(observation, instanceId);
-    return (
-      FAILED_CONDITIONS.includes(condition) &&
-      inventory.ok &&
-      instance !== undefined &&
-      !isLeaving(instance) &&
-      harmProblems(inventory.value, instanceId).length === 0
-    );
+    return FAILED_CONDITIONS.includes(condition) && instance !== undefined && !isLeaving(instance);
   });
 
 const FAILED_CONDITIONS: readonly Diagnosis['condition'][] = ['Zombie', 'Stuck', 'Dead'];

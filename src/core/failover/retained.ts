@@ -19,8 +19,7 @@ import {
   isInForeignStandby,
   isSame,
 } from '../observation.ts';
-import { blocksKept } from '../safety/operator-intent.ts';
-import { untagged } from '../safety/ownership.ts';
+import { refusalsOf } from '../safety/permit.ts';
 import { type Retained, type State, withCommandResult } from '../state.ts';
 import { isEnded, SCALE_IN_WAIT_MS, terminateLeftoverInstances } from './old-group.ts';
 
@@ -33,14 +32,7 @@ export const blocksRetiringGroup = (tick: Tick): readonly SafetyBlock[] => {
     return [blockedBy('I1', 'no group was kept running after a failover')];
   if (retained.retiring !== undefined)
     return [blockedBy('I1', 'the group is being retired already')];
-  return [...tick.holds, ...blocksChange(tick, retained)];
-};
-
-const blocksChange = (tick: Tick, { side }: Retained): readonly SafetyBlock[] => {
-  const group = inventoryOf(tick, side);
-  if (!group.ok) return [blockedBy('I2', `the ${side} group cannot be read: ${group.error}`)];
-  if (!group.value.groupTagged) return [blockedBy('I11', untagged(`the ${side} group`))];
-  return group.value.instances.flatMap(({ instanceId }) => blocksKept(group, instanceId));
+  return refusalsOf(tick, { kind: 'scale', side: retained.side, desired: 0 });
 };
 
 export const beginRetiringGroup = (tick: Tick, orderId: string): Planned => {
@@ -85,10 +77,9 @@ export const maintainRetainedGroup = (tick: Tick, state: State): RetainedUpkeep 
     };
   }
   if (!mayChange || retained.retiring === undefined) return idle;
-  const holds = blocksChange(tick, retained);
   const isLingering = nowMs - retained.retiring.sinceMs >= SCALE_IN_WAIT_MS;
-  const acts = holds.length > 0 ? [] : scaleInActions(group.value, retained, isLingering);
-  return { state, acts, holds, reason: 'retires the retained group' };
+  const acts = scaleInActions(group.value, retained, isLingering);
+  return { state, acts, reason: 'retires the retained group' };
 };
 
 const isEmpty = ({ desired, instances }: Inventory, { standingBy }: Retained): boolean =>

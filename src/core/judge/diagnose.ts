@@ -3,7 +3,7 @@
  * decides whether any action is allowed.
  */
 
-import type { Situation } from '../acts.ts';
+import type { Diagnosed } from '../acts.ts';
 import {
   type Address,
   type Instance,
@@ -58,7 +58,7 @@ import { runTimers, STOPPED_TIMERS, type Timers } from './timers.ts';
 type Operations = Pick<State, 'retirement' | 'evictions' | 'failover' | 'asked'>;
 
 /** Diagnoses the active group. */
-export const diagnose = (policy: Policy, state: State, observation: Observation): Situation => {
+export const diagnose = (policy: Policy, state: State, observation: Observation): Diagnosed => {
   const { nodes, cluster, memory } = diagnoseGroup(
     policy,
     activeGroupState(state),

@@ -2,7 +2,7 @@
  * One dated record per host: what it last reported about the member's service, and what happened to the member since. A report that
  * is older than the last start, reboot or pause says nothing about now. evict/host-queries.ts asks; safety/restart-grace.ts decides by it.
  */
-import type { Situation } from '../acts.ts';
+import type { Diagnosed } from '../acts.ts';
 import type { HostRecord, HostReport, Outage } from '../host-record.ts';
 import { type CommandResult, isSame, targetOf } from '../observation.ts';
 import { isPaused } from '../safety/operator-intent.ts';
@@ -27,7 +27,7 @@ export const NEWER_PROCESS = 14;
 const DETECTION_DELAY_MS = 5_000;
 
 /** Brings the records up to date, before anything is planned. */
-export const withHostReports = (situation: Situation): Situation => {
+export const withHostReports = (situation: Diagnosed): Diagnosed => {
   const { state, nodes, observation } = situation;
   const { asked: known = [] } = state;
   const added = nodes
@@ -46,14 +46,14 @@ export const withHostReports = (situation: Situation): Situation => {
 
 /** A new instance that is still booting has no outage. */
 const isInOutage = (
-  { state }: Situation,
+  { state }: Diagnosed,
   { instanceId, suspicion, condition }: Diagnosis,
 ): boolean =>
   suspicion !== null &&
   (condition === 'Dead' || activeGroupState(state).nodes[instanceId]?.hasWorked === true);
 
 /** An earlier Quorate version may have recorded in `aside` that an operator stopped the service. */
-const newHostRecord = ({ state }: Situation, node: Diagnosis): HostRecord => ({
+const newHostRecord = ({ state }: Diagnosed, node: Diagnosis): HostRecord => ({
   ...targetOf(node),
   askedAtMs: 0,
   commandId: null,
@@ -112,7 +112,7 @@ export const isNewProcess = ({ sinceMs }: Outage, report: HostReport | undefined
  * A host's refusal to kill a newer process also counts as a report: a process is running. Its grace period starts now,
  * unless the host had already reported the new process.
  */
-const withKillRefusal = ({ state, observation }: Situation, known: HostRecord): HostRecord => {
+const withKillRefusal = ({ state, observation }: Diagnosed, known: HostRecord): HostRecord => {
   const { commands, nowMs } = observation;
   const eviction = evictionsOf(state).find(isSame(known));
   const result = eviction && commands.find((each) => each.commandId === commandInFlight(eviction));
@@ -128,7 +128,7 @@ const withKillRefusal = ({ state, observation }: Situation, known: HostRecord): 
   };
 };
 
-const withOutageTracked = (situation: Situation, host: HostRecord, node: Diagnosis): HostRecord => {
+const withOutageTracked = (situation: Diagnosed, host: HostRecord, node: Diagnosis): HostRecord => {
   const { worksSinceMs = null } = activeGroupState(situation.state).nodes[node.instanceId] ?? {};
   // A process that answers before it has joined has not recovered yet.
   if (worksSinceMs !== null && node.condition !== 'Starting') {
@@ -143,7 +143,7 @@ const withOutageTracked = (situation: Situation, host: HostRecord, node: Diagnos
   return outage === undefined ? host : { ...host, outage: outageAfter(situation, outage, node) };
 };
 
-const newOutage = (situation: Situation, node: Diagnosis): Outage => {
+const newOutage = (situation: Diagnosed, node: Diagnosis): Outage => {
   const { state, observation } = situation;
   const { nowMs } = observation;
   const memory = activeGroupState(state).nodes[node.instanceId];
@@ -166,7 +166,7 @@ const newOutage = (situation: Situation, node: Diagnosis): Outage => {
   };
 };
 
-const outageAfter = (situation: Situation, outage: Outage, node: Diagnosis): Outage => {
+const outageAfter = (situation: Diagnosed, outage: Outage, node: Diagnosis): Outage => {
   const { state, observation } = situation;
   const { nowMs, rounds } = observation;
   const port = portStateOf(situation, node) ?? outage.port;
@@ -194,7 +194,7 @@ const outageAfter = (situation: Situation, outage: Outage, node: Diagnosis): Out
 };
 
 /** @returns `null` when no prober saw the node */
-const portStateOf = ({ observation }: Situation, { instanceId }: Diagnosis): string | null => {
+const portStateOf = ({ observation }: Diagnosed, { instanceId }: Diagnosis): string | null => {
   const findings = findingsOf(instanceId, observation.rounds);
   if (findings.length === 0) return null;
   if (findings.some(isRefusal)) return 'closed';
@@ -202,7 +202,7 @@ const portStateOf = ({ observation }: Situation, { instanceId }: Diagnosis): str
 };
 
 /** The port is closed, another process is there, or no peer lists a member that does not merely hang. A rebooting host is unreachable. */
-const looksGone = ({ state, cluster }: Situation, node: Diagnosis, port: string): boolean => {
+const looksGone = ({ state, cluster }: Diagnosed, node: Diagnosis, port: string): boolean => {
   const memory = activeGroupState(state).nodes[node.instanceId];
   if (port === 'closed' || memory === undefined || isOtherProcess(memory)) return true;
   if (memory.listedSinceMs !== null) return false;
@@ -212,7 +212,10 @@ const looksGone = ({ state, cluster }: Situation, node: Diagnosis, port: string)
 };
 
 /** Boot times of new instances say little about a service that an operator or a deployment restarts, so they never shorten its grace. */
-export const restartGraceOf = ({ policy, state }: Situation, { instanceId }: Diagnosis): number => {
+export const restartGraceOf = (
+  { policy, state }: Diagnosed,
+  { instanceId }: Pick<Diagnosis, 'instanceId'>,
+): number => {
   const { boots, nodes } = activeGroupState(state);
   const learntMs = graceOf(policy, boots);
   return nodes[instanceId]?.hasWorked === false
@@ -224,5 +227,5 @@ export const restartGraceOf = ({ policy, state }: Situation, { instanceId }: Dia
  * The earliest time at which a query to the host counts. Within the tolerance, a script may be between stopping the
  * service and starting it.
  */
-export const reportCountsFromMs = ({ policy }: Situation, outage: Outage): number =>
+export const reportCountsFromMs = ({ policy }: Diagnosed, outage: Outage): number =>
   Math.max(outage.changedAtMs, outage.sinceMs + policy.faultToleranceMs);

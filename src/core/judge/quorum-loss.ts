@@ -1,5 +1,5 @@
 /** Whether a loss of quorum is certain, and whether evictions alone can repair it. */
-import type { Situation } from '../acts.ts';
+import type { Diagnosed } from '../acts.ts';
 import {
   failingApplications,
   type Instance,
@@ -8,15 +8,18 @@ import {
   type Observation,
   passedSelfTest,
 } from '../observation.ts';
-import { activeGroupState, BLOCKING_CONDITIONS, clusterHasQuorum, type State } from '../state.ts';
+import {
+  activeGroupState,
+  BLOCKING_CONDITIONS,
+  clusterHasQuorum,
+  MIN_MEMBERS_FOR_QUORUM,
+  type State,
+} from '../state.ts';
 import { graceOf } from './grace.ts';
 import { findingsOf } from './round.ts';
 
-/** With one or two members, every loss is a loss of quorum. */
-export const MIN_MEMBERS_FOR_QUORUM = 3;
-
 /** The remaining members have quorum, or the fleet is too small (under 3) to have one. */
-export const canServeWithoutMember = ({ state, cluster, observation }: Situation): boolean => {
+export const canServeWithoutMember = ({ state, cluster, observation }: Diagnosed): boolean => {
   const serving = cluster.core.filter((id) => {
     const instance = instanceIn(observation, id);
     return instance !== undefined && !isLeaving(instance);
@@ -28,7 +31,7 @@ export const canServeWithoutMember = ({ state, cluster, observation }: Situation
 };
 
 /** The time since which quorum has certainly been lost; `null`: it may not be lost, or the fleet is too small to tell. */
-export const lostSinceMs = ({ state, cluster }: Situation): number | null =>
+export const lostSinceMs = ({ state, cluster }: Diagnosed): number | null =>
   cluster.condition === 'Down' || activeGroupState(state).seats.length >= MIN_MEMBERS_FOR_QUORUM
     ? (activeGroupState(state).loss?.sureSinceMs ?? null)
     : null;
@@ -69,7 +72,7 @@ export const isRepairable = ({
   cluster: { core, condition },
   nodes,
   observation,
-}: Situation): boolean => {
+}: Diagnosed): boolean => {
   const { rounds, nowMs } = observation;
   const { nodes: known, loss, boots } = activeGroupState(state);
   const failing = failingApplications(rounds);

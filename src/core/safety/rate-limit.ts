@@ -11,8 +11,8 @@
  * - Only kills of members that had joined count. Failed launches have an exponential back-off, which ends when any member joins.
  */
 import { blockedBy, overrideFor, type SafetyBlock, type Situation } from '../acts.ts';
-import { isIndependentlyConfirmed } from '../judge/confirmation.ts';
-import type { InstanceId } from '../observation.ts';
+import type { MemberFacts } from '../facts/facts.ts';
+import { hasJoined } from '../facts/membership.ts';
 import type { Policy } from '../policy.ts';
 import { seconds } from '../seconds.ts';
 import {
@@ -26,20 +26,20 @@ import type { Removal } from './quorum.ts';
 
 export const blocksOverRateLimit = (
   situation: Situation,
-  instanceId: InstanceId,
+  member: MemberFacts,
   { isOrdered = false }: Removal,
 ): readonly SafetyBlock[] => {
-  const { policy, state, observation, nodes } = situation;
+  const { policy, state, observation } = situation;
+  const { instanceId, slot: seat } = member;
+  // Fencing a ghost kills no process.
+  if (member.condition === 'Ghost') return [];
   const { nowMs } = observation;
   const counted = state.kills.filter(({ isFailedLaunch }) => isFailedLaunch !== true);
   const incidents = incidentsOf(counted);
-  const node = nodes.find((each) => each.instanceId === instanceId);
-  const sinceMs = node?.suspicion?.sinceMs;
+  const sinceMs = member.suspicion?.sinceMs;
   const isSame = isSameIncident(incidents.at(-1), sinceMs);
-  const skipsCooldown = isSame || (node !== undefined && isIndependentlyConfirmed(situation, node));
+  const skipsCooldown = isSame || member.isConfirmed;
   const others = isSame ? incidents.slice(0, -1) : incidents;
-  const seat =
-    activeGroupState(state).seats.find((each) => each.instanceId === instanceId)?.seat ?? null;
   const bySeat = counted.filter(
     (kill) => seat !== null && kill.seat === seat && kill.instanceId !== instanceId,
   );
@@ -76,7 +76,7 @@ export const blocksOverRateLimit = (
       policy.cooldownMs,
       'the cooldown is running',
     ),
-    ...(isOrdered ? [] : blocksFailedLaunch(situation, instanceId)),
+    ...(isOrdered ? [] : blocksFailedLaunch(situation, member)),
   ];
 };
 
@@ -87,9 +87,10 @@ const LAUNCH_DELAY_MAX_MS = 1_800_000;
 
 const blocksFailedLaunch = (
   { state, observation: { nowMs } }: Situation,
-  instanceId: InstanceId,
+  member: MemberFacts,
 ): readonly SafetyBlock[] => {
-  if (state.failedLaunches === undefined || hasJoined(state, instanceId)) return [];
+  const { instanceId } = member;
+  if (state.failedLaunches === undefined || member.hasJoined) return [];
   // The eviction that was counted last may be resumed.
   if (state.kills.at(-1)?.instanceId === instanceId) return [];
   const { count, lastAtMs } = state.failedLaunches;
@@ -98,14 +99,6 @@ const blocksFailedLaunch = (
   const failed = count === 1 ? '1 failed launch was' : `${count} failed launches were`;
   const reason = `${failed} replaced and no member has joined since, so the next replacement waits ${seconds(delayMs)}`;
   return [blockedBy('I9', `${reason}: ${overrideFor(instanceId)}`, instanceId, lastAtMs + delayMs)];
-};
-
-/** In doubt the member has joined: one that works without giving its uuid leaves no trace of having been in the core. */
-const hasJoined = (state: State, instanceId: InstanceId): boolean => {
-  const node = activeGroupState(state).nodes[instanceId];
-  if (node === undefined) return true;
-  const { coreUuid, listedSinceMs, hasWorked, uuid } = node;
-  return coreUuid !== null || listedSinceMs !== null || (hasWorked && uuid === null);
 };
 
 /** Counts the kill of an eviction once. */
@@ -126,7 +119,8 @@ export const withKill = (
     activeGroupState(state).seats.find((each) => each.instanceId === instanceId)?.seat ?? null;
   const kill = { atMs: nowMs, seat, instanceId, failingSinceMs };
   const recent = state.kills.filter(({ atMs }) => nowMs - atMs < keptMs);
-  if (hasJoined(state, instanceId)) return { ...state, kills: [...recent, kill] };
+  const memory = activeGroupState(state).nodes[instanceId];
+  if (memory === undefined || hasJoined(memory)) return { ...state, kills: [...recent, kill] };
   // An eviction that is begun again is not another launch.
   const isKnown = recent.some((each) => each.instanceId === instanceId);
   const count = Math.max(1, (state.failedLaunches?.count ?? 0) + (isKnown ? 0 : 1));

@@ -3,7 +3,8 @@
  * and another one will not either. Hazelcast retries a call that never returns on the partition's next owner, for
  * example.
  */
-import type { Situation } from '../acts.ts';
+import type { Diagnosed, Situation } from '../acts.ts';
+import type { MemberFacts } from '../facts/facts.ts';
 import { isSame } from '../observation.ts';
 import { type Diagnosis, evictionsOf, isEvictable, type State } from '../state.ts';
 
@@ -11,14 +12,21 @@ import { type Diagnosis, evictionsOf, isEvictable, type State } from '../state.t
 const GONE_AFTER_MS = 300_000;
 
 /** What is wrong with a responsive member; `null`: nothing, or the member is not responsive. */
-export const symptomOf = ({ isResponsive, suspicion, condition }: Diagnosis): string | null => {
+export const symptomOf = ({
+  isResponsive,
+  suspicion,
+  condition,
+}: Diagnosis | MemberFacts): string | null => {
   if (isResponsive !== true || suspicion === null) return null;
   if (suspicion.evidence === 'stuck') return 'stall';
   return condition === 'Island' || condition === 'Zombie' ? 'isolation' : null;
 };
 
 /** Why killing this member would not help; `null`: there is no evidence of that. */
-export const failedRemedy = ({ state }: Situation, node: Diagnosis): string | null => {
+export const failedRemedy = (
+  { state }: Situation,
+  node: Diagnosis | MemberFacts,
+): string | null => {
   const remedy = remediesOf(state).find(({ symptom }) => symptom === symptomOf(node));
   if (remedy === undefined || isSame(node)(remedy)) return null;
   const follows = remedy.symptom === 'stall' ? 'follows the data' : 'moves from member to member';
@@ -26,7 +34,7 @@ export const failedRemedy = ({ state }: Situation, node: Diagnosis): string | nu
 };
 
 /** Records the last kill of a responsive member for each symptom, and forgets it when that symptom has gone. */
-export const withRemedy = (situation: Situation): Situation => {
+export const withRemedy = (situation: Diagnosed): Diagnosed => {
   const { nodes, observation } = situation;
   const { remedy: last, earlierRemedy: _, ...state } = situation.state;
   // After a crash between kill and record, only the victim shows that the kill happened.
@@ -54,7 +62,7 @@ const remediesOf = ({ remedy, earlierRemedy }: State): readonly Remedy[] =>
   [remedy, earlierRemedy].filter((each) => each !== undefined);
 
 const unlessGone = (
-  { nodes, cluster, state, observation: { nowMs } }: Situation,
+  { nodes, cluster, state, observation: { nowMs } }: Diagnosed,
   remedy: Remedy,
 ): readonly Remedy[] => {
   const affected = nodes.filter((node) => symptomOf(node) === remedy.symptom);

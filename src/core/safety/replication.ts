@@ -4,22 +4,19 @@
  * members last-copy.ts applies as well, and has no deadline.
  */
 import { blockedBy, type SafetyBlock, type Situation } from '../acts.ts';
-import { isCutOff } from '../judge/confirmation.ts';
-import type { InstanceId } from '../observation.ts';
+import type { MemberFacts } from '../facts/facts.ts';
 import { activeGroupState, type Diagnosis } from '../state.ts';
 
 export const blocksDuringReplication = (
-  situation: Situation,
-  instanceId: InstanceId,
+  { policy, state, observation }: Situation,
+  { instanceId, condition, suspicion, isCutOff }: MemberFacts,
 ): readonly SafetyBlock[] => {
-  const { policy, state, observation, nodes: diagnoses } = situation;
-  const { resync, nodes } = activeGroupState(state);
-  const evidence = diagnoses.find((each) => each.instanceId === instanceId)?.suspicion?.evidence;
-  const cannotHandOver =
-    evidence === 'silence' || evidence === 'stuck' || isCutOff(situation, instanceId);
+  // Planners also set this record, when they add or remove a member themselves.
+  const { resync } = activeGroupState(state);
+  const evidence = suspicion?.evidence;
+  const cannotHandOver = evidence === 'silence' || evidence === 'stuck' || isCutOff;
   if (cannotHandOver && policy.prefer === 'mitigation') return [];
-  if (resync === null || OUTSIDE_CLUSTER.includes(nodes[instanceId]?.condition ?? 'Unknown'))
-    return [];
+  if (resync === null || OUTSIDE_CLUSTER.includes(condition)) return [];
   const untilMs = policy.prefer === 'data' ? null : resync.sinceMs + policy.safetyDeadlineMs;
   if (untilMs !== null && observation.nowMs >= untilMs) return [];
   const reason = 'backups are still re-replicating';

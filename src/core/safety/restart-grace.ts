@@ -4,70 +4,25 @@
  * startup grace.
  */
 import { blockedBy, overrideFor, type SafetyBlock, type Situation } from '../acts.ts';
-import type { Outage } from '../host-record.ts';
-import { isNewProcess, reportCountsFromMs, restartGraceOf } from '../judge/host-reports.ts';
-import { instanceIn, isLeaving, isSame } from '../observation.ts';
-import { activeGroupState, type Diagnosis, evictionStepOf, evictionsOf, hostOf } from '../state.ts';
+import type { MemberFacts } from '../facts/facts.ts';
+import { isSame } from '../observation.ts';
+import { evictionStepOf, evictionsOf, hostOf } from '../state.ts';
+import { blocksReplacement } from './operator-intent.ts';
 
 export const blocksDuringRestart = (
   situation: Situation,
-  node: Diagnosis,
+  member: MemberFacts,
 ): readonly SafetyBlock[] => {
-  const { instanceId } = node;
-  const { outage, report, isExhausted } = hostOf(situation.state, instanceId) ?? {};
-  if (outage?.mayRestart !== true || isExhausted === true || !canComeBack(situation, node))
-    return [];
-  // The cluster waits for a member that it still lists, unless the host has already started another process.
-  const isRestarted = outage.port === 'closed' && isNewProcess(outage, report);
-  if (isStillListed(situation, node, outage) && !isRestarted) return [];
-  if (isRemovedByQuorate(situation, node, outage)) return [];
+  const { instanceId, absence, graceEndMs } = member;
+  if (absence === null || isRemovedByQuorate(situation, member)) return [];
   const override = overrideFor(instanceId);
-  const isStoppedByOperator = report?.service === 'inactive' && !outage.wasKilled;
-  if (isStoppedByOperator) return [blockedBy('I5', `${STOPPED}: ${override}`, instanceId)];
-  const isCurrent =
-    report !== undefined && report.askedAtMs >= reportCountsFromMs(situation, outage);
-  if (isCurrent && (report.service === 'failed' || report.service === 'inactive')) return [];
-  const untilMs = graceEndOf(situation, node);
-  return situation.observation.nowMs < untilMs
-    ? [
-        blockedBy(
-          'I15',
-          `${instanceId} may be restarting, and has its startup grace: ${override}`,
-          instanceId,
-          untilMs,
-        ),
-      ]
-    : [];
-};
-
-/** A peer that returns from a pause or a network partition briefly lists members that the cluster has dropped. */
-const isStillListed = (
-  { policy, state, observation }: Situation,
-  { instanceId }: Diagnosis,
-  outage: Outage,
-): boolean => {
-  const sinceMs = activeGroupState(state).nodes[instanceId]?.listedSinceMs ?? null;
-  if (sinceMs === null) return false;
-  return sinceMs <= outage.sinceMs || observation.nowMs - sinceMs >= policy.faultToleranceMs;
+  const restarting = `${instanceId} may be restarting, and has its startup grace`;
+  return absence === 'stopped'
+    ? [blockedBy('I5', `${STOPPED}: ${override}`, instanceId)]
+    : [blockedBy('I15', `${restarting}: ${override}`, instanceId, graceEndMs)];
 };
 
 const STOPPED = 'its service was stopped on its host: start it, or replace the instance';
-
-export const graceEndOf = (situation: Situation, node: Diagnosis): number => {
-  const { state, observation } = situation;
-  const fromMs = hostOf(state, node.instanceId)?.outage?.graceFromMs;
-  return (fromMs ?? node.suspicion?.sinceMs ?? observation.nowMs) + restartGraceOf(situation, node);
-};
-
-/** The instance is running, is not being removed, and has no failed system status check. */
-const canComeBack = ({ observation }: Situation, { instanceId }: Diagnosis): boolean => {
-  const instance = instanceIn(observation, instanceId);
-  return (
-    instance?.ec2State === 'running' &&
-    !isLeaving(instance) &&
-    instance.impairments.every(({ kind }) => kind !== 'systemStatus')
-  );
-};
 
 /**
  * Quorate is replacing the member gracefully, has fenced it, or has killed it since the last change and the host did
@@ -75,9 +30,9 @@ const canComeBack = ({ observation }: Situation, { instanceId }: Diagnosis): boo
  */
 const isRemovedByQuorate = (
   { state, observation: { nowMs, commands } }: Situation,
-  node: Diagnosis,
-  { changedAtMs }: Outage,
+  node: MemberFacts,
 ): boolean => {
+  const { changedAtMs = 0 } = hostOf(state, node.instanceId)?.outage ?? {};
   const { retirement, fences } = state;
   if (retirement?.instanceId === node.instanceId && retirement.phase !== 'undo') return true;
   if (fences.some(isSame(node))) return true;
@@ -88,3 +43,13 @@ const isRemovedByQuorate = (
   if (kill.outcome === 'done' || status === 'succeeded') return true;
   return kill.outcome !== 'failed' && status !== 'failed' && nowMs >= kill.deadlineMs;
 };
+
+/** Killing a member whose process is gone helps only if another instance can replace it. */
+export const blocksUselessKill = (
+  situation: Situation,
+  { instanceId }: MemberFacts,
+): readonly SafetyBlock[] =>
+  situation.state.aside.some(isSame({ instanceId })) &&
+  hostOf(situation.state, instanceId)?.outage?.mayRestart === true
+    ? blocksReplacement(situation, instanceId)
+    : [];

@@ -1,10 +1,12 @@
 /** The gate's remaining clauses, each on a played situation in which one fact is changed. */
 import { describe, expect, it } from 'vitest';
 import type { Situation } from '../../../src/core/acts.ts';
+import { withFacts } from '../../../src/core/facts/compute.ts';
+import { quorumThatDropped } from '../../../src/core/facts/dropped-member.ts';
+import type { MemberFacts } from '../../../src/core/facts/facts.ts';
 import { isAllGone } from '../../../src/core/failover/verify.ts';
 import type { HostRecord, Outage } from '../../../src/core/host-record.ts';
 import type { CommandStatus } from '../../../src/core/observation.ts';
-import { quorumThatDropped } from '../../../src/core/safety/dropped-member.ts';
 import { blocksDestruction } from '../../../src/core/safety/gate.ts';
 import { lastCopyRisk } from '../../../src/core/safety/last-copy.ts';
 import { symptomOf, withRemedy } from '../../../src/core/safety/remedy.ts';
@@ -29,6 +31,16 @@ const situationOf = (nodes: Story['nodes'], more: Partial<Story> = {}): Situatio
   play({ nodes, untilS: 12, policy: { fleetKillsMax: 0 }, ...more }).situation;
 const NOW_MS = T0 + 12_000;
 const third = ({ nodes }: Situation): Diagnosis => nodes[2]!;
+
+/** Applies a rule to the facts of the changed situation. */
+const ask = <T>(
+  rule: (situation: Situation, member: MemberFacts) => T,
+  changed: Situation,
+  { instanceId }: Diagnosis,
+): T => {
+  const situation = withFacts(changed);
+  return rule(situation, situation.facts.members.get(instanceId)!);
+};
 
 const all =
   (...changes: readonly Change[]): Change =>
@@ -112,21 +124,21 @@ describe('a stalled member may hold the last copy', () => {
     ['a peer is still listed, but its instance is forgotten', true, all(forgotten, core(1))],
   ])('when %s: %s', (_, isAtRisk, change) => {
     const situation = change(stalled);
-    expect(lastCopyRisk(situation, third(situation)) !== null).toBe(isAtRisk);
+    expect(ask(lastCopyRisk, situation, third(situation)) !== null).toBe(isAtRisk);
   });
 
   it('but not in a fleet of two, while its peer lists it', () => {
     const two = situationOf({ 2: { 1: STALLED } }, { size: 2 });
     const apart = memory(2, { listedSinceMs: null })(two);
-    expect(lastCopyRisk(two, two.nodes[1]!)).toBeNull();
-    expect(lastCopyRisk(apart, apart.nodes[1]!)).toContain('ran apart');
+    expect(ask(lastCopyRisk, two, two.nodes[1]!)).toBeNull();
+    expect(ask(lastCopyRisk, apart, apart.nodes[1]!)).toContain('ran apart');
   });
 
   it('when a healthy member no longer lists a member outside the group', () => {
     const listed = situationOf({ 3: { 1: STALLED } }, { outsiders: () => [8] });
     const dropped = memory(1, { lastView: [1, 2, 3].map(addressOf) })(listed);
-    expect(lastCopyRisk(listed, third(listed))).toBeNull();
-    expect(lastCopyRisk(dropped, third(dropped))).toContain('10.0.0.8');
+    expect(ask(lastCopyRisk, listed, third(listed))).toBeNull();
+    expect(ask(lastCopyRisk, dropped, third(dropped))).toContain('10.0.0.8');
   });
 
   it('when no healthy member is left to list the members outside the group', () => {
@@ -136,7 +148,7 @@ describe('a stalled member may hold the last copy', () => {
       outsiders: () => [8, 9],
       untilS: 12,
     });
-    expect(lastCopyRisk(situation, situation.nodes[0]!)).toContain('10.0.0.8');
+    expect(ask(lastCopyRisk, situation, situation.nodes[0]!)).toContain('10.0.0.8');
   });
 });
 
@@ -157,7 +169,7 @@ describe('a process that started under observation holds none of the data', () =
     ],
   ])('when %s: %s', (_, isEmpty, change) => {
     const situation = change(island);
-    expect(lastCopyRisk(situation, third(situation)) === null).toBe(isEmpty);
+    expect(ask(lastCopyRisk, situation, third(situation)) === null).toBe(isEmpty);
   });
 });
 
@@ -225,7 +237,7 @@ describe('a member without a process has its grace', () => {
     ['it joined just before it failed', false, all(listedAgain(2_000), failedAt(NOW_MS - 1_000))],
   ])('when %s: %s', (_, hasGrace, change) => {
     const situation = change(down);
-    expect(blocksDuringRestart(situation, third(situation)).length > 0).toBe(hasGrace);
+    expect(ask(blocksDuringRestart, situation, third(situation)).length > 0).toBe(hasGrace);
   });
 
   const NEW = { report: { askedAtMs: NOW_MS, service: 'starting', startedAtMs: null } };
@@ -307,7 +319,7 @@ describe('a member without a process has its grace', () => {
     ],
   ])('when %s: %s', (_, hasGrace, change) => {
     const situation = change(down);
-    expect(blocksDuringRestart(situation, third(situation)).length > 0).toBe(hasGrace);
+    expect(ask(blocksDuringRestart, situation, third(situation)).length > 0).toBe(hasGrace);
   });
 });
 
@@ -325,12 +337,12 @@ describe('a dropped member whose service is stopping is spared', () => {
     ['its instance is stopped', false, thirdInstance({ ec2State: 'stopped' })],
   ])('when %s: %s', (_, isSpared, change) => {
     const situation = change(stopping);
-    expect(blocksDroppedMember(situation, third(situation)).length > 0).toBe(isSpared);
+    expect(ask(blocksDroppedMember, situation, third(situation)).length > 0).toBe(isSpared);
   });
 
   it('but not one that was dropped alone from a cluster that cannot report on backups', () => {
     const alone = situationOf({ 3: { 1: 'hung', 10: 'dropped' } }, { backups: () => null });
-    expect(blocksDroppedMember(alone, third(alone))).toEqual([]);
+    expect(ask(blocksDroppedMember, alone, third(alone))).toEqual([]);
   });
 });
 

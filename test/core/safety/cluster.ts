@@ -1,6 +1,8 @@
 /** A small cluster that obeys, second by second, for tests of the gate: each member is in one state, and lists follow from them. */
+
 import type { Canary, Sight } from '../../../src/adapters/hazelcast/judge/sight.ts';
 import { type ActionOutcome, blocksOf, type Situation } from '../../../src/core/acts.ts';
+import { withFacts } from '../../../src/core/facts/compute.ts';
 import type {
   CommandResult,
   CommandStatus,
@@ -226,12 +228,12 @@ export const play = (story: Story): Told => {
     blocks: blocks.map(({ rail, instanceId }) => `${rail} ${instanceId ?? 'fleet'}`),
     reasons: blocks.map(({ reason }) => reason).join('\n'),
     last,
-    situation: {
+    situation: withFacts({
       ...last,
       policy,
       state: last.learnt,
       observation: judged(last.learnt, observe(story.untilS)),
-    },
+    }),
     steps,
   };
 };

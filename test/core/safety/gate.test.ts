@@ -1,12 +1,16 @@
 /** The gate itself: which actions it checks, whoever planned them, and when an old group may go. */
 import { describe, expect, it } from 'vitest';
-import { type Act, actionPlan, type Situation } from '../../../src/core/acts.ts';
+import { type Act, actionPlan, blocksOf, type Situation } from '../../../src/core/acts.ts';
+import { mayRetireGroup } from '../../../src/core/failover/old-group.ts';
 import type { ReplicationReport } from '../../../src/core/observation.ts';
-import { blocksPlan, mayRetireGroup } from '../../../src/core/safety/gate.ts';
+import { tickOf } from '../../../src/core/plan.ts';
+import { withPermit } from '../../../src/core/safety/permit.ts';
 import {
   activeGroupState,
+  type Eviction,
   type Failover,
   type Fence,
+  type GracefulReplacement,
   type State,
   toForwardPhase,
   withNode,
@@ -16,7 +20,11 @@ import { play, STALLED, type Story } from './cluster.ts';
 import { failoverTo } from './failover.ts';
 
 const situationOf = (story: Story): Situation =>
-  play({ ...story, policy: { mode: 'shadow' } }).situation;
+  acting(play({ ...story, policy: { mode: 'shadow' } }).situation);
+const acting = (situation: Situation): Situation => ({
+  ...situation,
+  policy: { ...situation.policy, mode: 'act' },
+});
 const target = (n: number) => ({ instanceId: idOf(n), address: addressOf(n) });
 const times = { fence: 7, notAfterMs: 0 };
 const kill = (n: number): Act => ({
@@ -36,11 +44,31 @@ const railsAgainst = (
   situation: Situation,
   acts: readonly Act[],
   planned: Partial<State> = {},
-): readonly string[] =>
-  blocksPlan(
-    situation,
-    actionPlan({ nextCheckAtMs: 0 }, { ...situation.state, ...planned }, acts, ''),
-  ).map(({ rail }) => rail);
+): readonly string[] => {
+  const tick = tickOf({ ...situation, state: { ...situation.state, ...recordsOf(acts) } });
+  const { plan } = withPermit(tick, actionPlan(tick, { ...tick.state, ...planned }, acts, ''));
+  return blocksOf(plan).map(({ rail }) => rail);
+};
+
+/** The operations under way that explain the actions. */
+const recordsOf = (acts: readonly Act[]): Partial<State> =>
+  acts.some((act) => act.kind === 'stop' || (act.kind === 'replace' && act.shrink))
+    ? { retirement: { orderId: null } as GracefulReplacement }
+    : {
+        evictions: acts.flatMap((act) =>
+          'target' in act
+            ? [
+                {
+                  ...act.target,
+                  fence: 7,
+                  confirmedAtMs: 1,
+                  begunBy: 'tolerance',
+                  rungs: [],
+                } as unknown as Eviction,
+              ]
+            : [],
+        ),
+      };
 
 describe('a plan against a member that may hold the last copy', () => {
   const spared = situationOf({ nodes: { 3: { 1: STALLED } }, backups: () => false, untilS: 10 });
@@ -51,16 +79,20 @@ describe('a plan against a member that may hold the last copy', () => {
     replace(3, false),
     replace(3, true),
     { kind: 'terminate', target: target(3) },
+    { kind: 'stop', target: target(3), ...times, stopMs: 1 },
   ])('is blocked: $kind', (act) => {
     expect(railsAgainst(spared, [{ kind: 'deregister', target: target(3) }, act])).toEqual(['I13']);
   });
 
   it.each<Act>([
     { kind: 'deregister', target: target(3) },
-    { kind: 'stop', target: target(3), ...times, stopMs: 1 },
-    { kind: 'scale', side: 'green', min: 0, desired: 0 },
+    { kind: 'scale', side: 'blue', min: 3, desired: 4 },
   ])('passes when it loses nothing: $kind', (act) => {
     expect(railsAgainst(spared, [act])).toEqual([]);
+  });
+
+  it('is refused when no stored operation explains it', () => {
+    expect(railsAgainst(spared, [kill(3)], { evictions: [] })).toEqual(['I6']);
   });
 
   it('may renew its own fence, but not begin another one', () => {
@@ -106,7 +138,7 @@ it('a plan destroys at most one responsive member, and any number of silent ones
   const healthy = situationOf({ nodes: {}, untilS: 0 });
   const hung = situationOf({ nodes: { 2: { 1: 'hung' }, 3: { 1: 'hung' } }, untilS: 12 });
   expect(railsAgainst(healthy, [kill(3), replace(3, false)])).toEqual([]);
-  expect(railsAgainst(healthy, [kill(2), kill(3)])).toEqual(['I13']);
+  expect(railsAgainst(healthy, [kill(2), kill(3)])).toContain('I13');
   expect(railsAgainst(hung, [kill(2), kill(3)])).toEqual([]);
 });
 

@@ -1,6 +1,5 @@
 /** Each clause of `isIndependentlyConfirmed`: whether a source other than the probers reports a member as unhealthy. */
 import { expect, it } from 'vitest';
-import { isIndependentlyConfirmed } from '../../../src/core/judge/confirmation.ts';
 import type { Instance } from '../../../src/core/observation.ts';
 import { play, STALLED, type Story } from './cluster.ts';
 
@@ -25,5 +24,5 @@ it.each<[string, boolean, Partial<Story>]>([
     untilS: 12,
     ...more,
   });
-  expect(isIndependentlyConfirmed(situation, situation.nodes[2]!)).toBe(isConfirmed);
+  expect(situation.nodes[2]!.facts.isConfirmed).toBe(isConfirmed);
 });

@@ -3,21 +3,21 @@
  * so for I2 and I3 it is enough that a quorum of them responds. They need not be healthy: a peer that reconnects to the
  * hung member stops sending on some of its other connections until that member answers or is killed (docs/adr/0019).
  */
-import type { Situation } from '../acts.ts';
+import type { Diagnosed } from '../acts.ts';
 import { isMemberListConfirmed } from '../judge/membership.ts';
-import { MIN_MEMBERS_FOR_QUORUM } from '../judge/quorum-loss.ts';
 import { type InstanceId, instanceIn, isSame, passedSelfTest } from '../observation.ts';
 import {
   activeGroupState,
   type Diagnosis,
   hostOf,
+  MIN_MEMBERS_FOR_QUORUM,
   quorumOf,
   toleratedSuspicion,
 } from '../state.ts';
 
 /** The process that was a member still runs, answers nothing, and is no longer listed. */
 export const hangsOutsideCluster = (
-  { state, observation }: Situation,
+  { state, observation }: Diagnosed,
   { instanceId, condition, isResponsive }: Diagnosis,
 ): boolean => {
   const { outage, isExhausted } = hostOf(state, instanceId) ?? {};
@@ -32,17 +32,17 @@ export const hangsOutsideCluster = (
 
 /** The members that respond, and list each other without the hung one. Empty unless they are a quorum. */
 export const quorumThatDropped = (
-  situation: Situation,
+  diagnosed: Diagnosed,
   instanceId: InstanceId,
 ): readonly InstanceId[] => {
-  const { seats, nodes } = activeGroupState(situation.state);
-  const victim = situation.nodes.find(isSame({ instanceId }));
-  if (victim === undefined || !hangsOutsideCluster(situation, victim)) return [];
+  const { seats, nodes } = activeGroupState(diagnosed.state);
+  const victim = diagnosed.nodes.find(isSame({ instanceId }));
+  if (victim === undefined || !hangsOutsideCluster(diagnosed, victim)) return [];
   const lists = (one: InstanceId, other: InstanceId): boolean =>
     nodes[one]?.lastView?.includes(nodes[other]?.address ?? '') === true;
   const working = seats
     .flatMap((seat) => seat.instanceId ?? [])
-    .filter((id) => worksForOneProber(situation, id) || isHeldUpBy(situation, id, victim));
+    .filter((id) => worksForOneProber(diagnosed, id) || isHeldUpBy(diagnosed, id, victim));
   const isTogether = working.every(
     (one) => !lists(one, instanceId) && working.every((other) => lists(one, other)),
   );
@@ -52,7 +52,7 @@ export const quorumThatDropped = (
 };
 
 /** A member that answers only now and then has recent failures for every prober. A stall is not counted as one. */
-const worksForOneProber = ({ state, observation }: Situation, id: InstanceId): boolean => {
+const worksForOneProber = ({ state, observation }: Diagnosed, id: InstanceId): boolean => {
   const { streaks = {}, owed = {} } = activeGroupState(state).nodes[id] ?? {};
   return observation.rounds.filter(passedSelfTest).some(({ observer, findings }) => {
     const failedMs = (streaks[observer]?.failedMs ?? 0) + (owed[observer]?.failedMs ?? 0);
@@ -64,8 +64,8 @@ const worksForOneProber = ({ state, observation }: Situation, id: InstanceId): b
  * The member reported its confirmed list in this round, has given no wrong answer, and is within its tolerance. Its
  * current failure began only after the victim had hung for a while: failures that begin together suggest a shared cause.
  */
-const isHeldUpBy = (situation: Situation, id: InstanceId, victim: Diagnosis): boolean => {
-  const { policy, state, nodes, observation } = situation;
+const isHeldUpBy = (diagnosed: Diagnosed, id: InstanceId, victim: Diagnosis): boolean => {
+  const { policy, state, nodes, observation } = diagnosed;
   const memory = activeGroupState(state).nodes[id];
   const node = nodes.find(isSame({ instanceId: id }));
   if (memory === undefined || node === undefined || victim.suspicion === null) return false;

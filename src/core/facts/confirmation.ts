@@ -1,16 +1,16 @@
 /** What sources other than Quorate's own probers say about a member. */
-import type { Situation } from '../acts.ts';
+import type { Diagnosed } from '../acts.ts';
+import { isExhausted } from '../judge/memory.ts';
+import { peerVerdict } from '../judge/peers.ts';
 import { type InstanceId, instanceIn } from '../observation.ts';
 import { activeGroupState, type Diagnosis } from '../state.ts';
-import { isExhausted } from './memory.ts';
-import { peerVerdict } from './peers.ts';
 
 /**
  * The member's peers get no answer from it, its JVM is out of memory, or its instance is down. Such a member can
  * neither serve requests nor hand over data.
  */
 export const isCutOff = (
-  { state, cluster, observation }: Situation,
+  { state, cluster, observation }: Diagnosed,
   instanceId: InstanceId,
 ): boolean => {
   const { rounds, commands } = observation;
@@ -28,16 +28,16 @@ export const isCutOff = (
  * load balancer's check on all members, so that check counts only while it passes on the healthy ones.
  */
 export const isIndependentlyConfirmed = (
-  situation: Situation,
+  diagnosed: Diagnosed,
   { instanceId, condition }: Pick<Diagnosis, 'instanceId' | 'condition'>,
 ): boolean => {
-  const { cluster, observation } = situation;
+  const { cluster, observation } = diagnosed;
   const isUnhealthy = (id: InstanceId): boolean =>
     instanceIn(observation, id)?.target === 'unhealthy';
   return (
     // `Dead` means that no other member lists this one.
     condition === 'Dead' ||
-    isCutOff(situation, instanceId) ||
+    isCutOff(diagnosed, instanceId) ||
     (isUnhealthy(instanceId) && !cluster.core.some(isUnhealthy))
   );
 };

@@ -1,0 +1,51 @@
+/** Whether a member whose process is gone is expected back, by what its host and its port show. */
+import type { Diagnosed } from '../acts.ts';
+import type { Outage } from '../host-record.ts';
+import { isNewProcess, reportCountsFromMs, restartGraceOf } from '../judge/host-reports.ts';
+import { instanceIn, isLeaving } from '../observation.ts';
+import { activeGroupState, type Diagnosis, hostOf } from '../state.ts';
+import type { MemberFacts } from './facts.ts';
+
+export const absenceOf = (diagnosed: Diagnosed, node: Diagnosis): MemberFacts['absence'] => {
+  const { outage, report, isExhausted } = hostOf(diagnosed.state, node.instanceId) ?? {};
+  if (outage?.mayRestart !== true || isExhausted === true || !canComeBack(diagnosed, node))
+    return null;
+  // The cluster waits for a member that it still lists, unless the host has already started another process.
+  const isRestarted = outage.port === 'closed' && isNewProcess(outage, report);
+  if (isStillListed(diagnosed, node, outage) && !isRestarted) return null;
+  if (report?.service === 'inactive' && !outage.wasKilled) return 'stopped';
+  const isCurrent =
+    report !== undefined && report.askedAtMs >= reportCountsFromMs(diagnosed, outage);
+  if (isCurrent && (report.service === 'failed' || report.service === 'inactive')) return null;
+  return diagnosed.observation.nowMs < graceEndOf(diagnosed, node) ? 'restarting' : null;
+};
+
+/** A peer that returns from a pause or a network partition briefly lists members that the cluster has dropped. */
+const isStillListed = (
+  { policy, state, observation }: Diagnosed,
+  { instanceId }: Diagnosis,
+  outage: Outage,
+): boolean => {
+  const sinceMs = activeGroupState(state).nodes[instanceId]?.listedSinceMs ?? null;
+  if (sinceMs === null) return false;
+  return sinceMs <= outage.sinceMs || observation.nowMs - sinceMs >= policy.faultToleranceMs;
+};
+
+export const graceEndOf = (
+  diagnosed: Diagnosed,
+  node: Pick<Diagnosis, 'instanceId' | 'suspicion'>,
+): number => {
+  const { state, observation } = diagnosed;
+  const fromMs = hostOf(state, node.instanceId)?.outage?.graceFromMs;
+  return (fromMs ?? node.suspicion?.sinceMs ?? observation.nowMs) + restartGraceOf(diagnosed, node);
+};
+
+/** The instance is running, is not being removed, and has no failed system status check. */
+const canComeBack = ({ observation }: Diagnosed, { instanceId }: Diagnosis): boolean => {
+  const instance = instanceIn(observation, instanceId);
+  return (
+    instance?.ec2State === 'running' &&
+    !isLeaving(instance) &&
+    instance.impairments.every(({ kind }) => kind !== 'systemStatus')
+  );
+};

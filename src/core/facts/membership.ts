@@ -1,0 +1,86 @@
+/** A member's place in the cluster. */
+import type { Diagnosed } from '../acts.ts';
+import { onlyZoneSeen } from '../judge/quorum-loss.ts';
+import { type InstanceId, isSame } from '../observation.ts';
+import type { MemberState } from '../side.ts';
+import { activeGroupState, type ClusterDiagnosis, quorumOf } from '../state.ts';
+
+/** In doubt the member has joined: one that works without giving its uuid leaves no trace of having been in the majority partition. */
+export const hasJoined = ({ coreUuid, listedSinceMs, hasWorked, uuid }: MemberState): boolean =>
+  coreUuid !== null || listedSinceMs !== null || (hasWorked && uuid === null);
+
+/** Applies to an instance without a member slot. */
+export const isFailedLaunch = (
+  { state, cluster, observation }: Diagnosed,
+  _instanceId: InstanceId,
+  { condition }: MemberState,
+): boolean =>
+  condition === 'Dead' &&
+  cluster.core.length > 0 &&
+  // If the probers see only one zone, the member may have joined a partition in another zone.
+  onlyZoneSeen(state, observation) === null;
+
+/** Without quorum we cannot tell which partition is the real cluster, so a member that another one lists is not gone. */
+export const isGone = (
+  { state, cluster }: Diagnosed,
+  instanceId: InstanceId,
+  { condition, address }: MemberState,
+): boolean =>
+  (condition === 'Dead' || condition === 'Ghost') &&
+  !Object.entries(activeGroupState(state).nodes).some(
+    ([id, { lastView }]) =>
+      id !== instanceId && !cluster.core.includes(id) && lastView?.includes(address) === true,
+  );
+
+/**
+ * Whether the cluster consists of this member and one healthy other: in a fleet of two, or in a fleet of three whose
+ * third member has left and whose backups were in sync without it.
+ */
+export const isOneOfTwo = ({ state, cluster }: Diagnosed, instanceId: InstanceId): boolean => {
+  const { seats, nodes, backups } = activeGroupState(state);
+  const [survivor, ...more] = cluster.core;
+  if (survivor === undefined || survivor === instanceId || more.length > 0) return false;
+  if (cluster.condition === 'Split' || !seats.some(isSame({ instanceId }))) return false;
+  const pair = [nodes[survivor]?.address, nodes[instanceId]?.address];
+  const members = backups?.members ?? [];
+  return (
+    seats.length === 2 ||
+    (seats.length === 3 &&
+      members.length === 2 &&
+      members.every(({ address }) => pair.includes(address)) &&
+      members.some(
+        ({ address, sinceMs }) => address === pair[0] && sinceMs === nodes[survivor]?.uuidSinceMs,
+      ))
+  );
+};
+
+export const mayBeSplit = ({ condition }: ClusterDiagnosis): boolean =>
+  condition === 'Split' || condition === 'Unknown';
+
+/**
+ * The partitions of a split can all wait for one unhealthy member, and do not merge before it is gone. That member is
+ * identified beyond doubt when all others are healthy, list it, and have quorum between them. A partition still lists
+ * the other one until it has given up the master, which needs an answer from the unhealthy member; until then the
+ * cluster is `Unknown`, not `Split`.
+ */
+export const holdsUpSplit = (
+  { policy, state, cluster, observation: { nowMs } }: Diagnosed,
+  instanceId: InstanceId,
+): boolean => {
+  const { seats, nodes } = activeGroupState(state);
+  const victim = nodes[instanceId];
+  if (!mayBeSplit(cluster) || victim === undefined) return false;
+  const others = seats.flatMap(({ instanceId: id }) =>
+    id === null || id === instanceId ? [] : (nodes[id] ?? []),
+  );
+  return (
+    others.length >= quorumOf(seats.length) &&
+    others.every(
+      ({ worksSinceMs, streaks, view }) =>
+        worksSinceMs !== null &&
+        nowMs - worksSinceMs >= policy.faultToleranceMs &&
+        Object.keys(streaks).length === 0 &&
+        view?.includes(victim.address) === true,
+    )
+  );
+};

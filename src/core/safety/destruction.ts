@@ -1,0 +1,100 @@
+/** Says which actions destroy something, and which stored operation each one belongs to. permit.ts has their rules. */
+import type { Act, Situation } from '../acts.ts';
+import { type GroupColor, type InstanceId, inventoryOf, isSame } from '../observation.ts';
+import { PHASES_ALLOWING_EVICTION, type State } from '../state.ts';
+import { isOverridden } from './gate.ts';
+
+export type MemberKind = 'kill' | 'fence' | 'stop' | 'replace' | 'terminate';
+
+/**
+ * `eviction`: its first step. `nextStep`: a later one. `failover`: a failover or a rebuild removes a failed member. `replacement`: a
+ * graceful replacement stops its member, kills it when the stop fails, or takes its spare back.
+ */
+export type Purpose = 'eviction' | 'nextStep' | 'failover' | 'replacement';
+
+interface MemberDestruction {
+  readonly kind: MemberKind;
+  /** `null`: no stored operation explains the action. */
+  readonly purpose: Purpose | null;
+  readonly instanceId: InstanceId;
+  /** An operator has commanded the action. Absent: as the state records. */
+  readonly isCommanded?: boolean;
+}
+
+export type GroupDestruction =
+  | { readonly kind: 'scale'; readonly side: GroupColor; readonly desired: number }
+  | { readonly kind: 'dismiss'; readonly side: GroupColor; readonly instanceId: InstanceId };
+
+export type Destruction = MemberDestruction | GroupDestruction;
+
+/**
+ * @param planned the state that records the action. An operator's command may have been accepted by this very plan.
+ * @returns `null` if the action destroys nothing
+ */
+export const destructionOf = (
+  situation: Situation,
+  planned: State,
+  act: Act,
+): Destruction | null => {
+  const { state } = situation;
+  switch (act.kind) {
+    case 'fence':
+      // A fence that has begun is completed and renewed: half of one would split the cluster (docs/adr/0006).
+      return state.fences.some(({ fence }) => fence === act.fence)
+        ? null
+        : onMember(state, planned, act.kind, act.target.instanceId);
+    case 'kill':
+    case 'stop':
+    case 'replace':
+    case 'terminate':
+      return onMember(state, planned, act.kind, act.target.instanceId);
+    case 'dismiss':
+      return { kind: act.kind, side: act.side, instanceId: act.node.instanceId };
+    case 'scale': {
+      const group = inventoryOf(situation, act.side);
+      return group.ok && act.desired >= group.value.desired ? null : act;
+    }
+    // Every kind is listed, so that a new one does not compile until it is classified.
+    case 'ask':
+    case 'carry':
+    case 'deregister':
+    case 'endCarry':
+    case 'endPreview':
+    case 'enterStandby':
+    case 'exitStandby':
+    case 'keep':
+    case 'lift':
+    case 'markHealthy':
+    case 'preview':
+    case 'register':
+    case 'resize':
+    case 'restore':
+    case 'suspend':
+    case 'switch':
+    case 'unsuspend':
+      return null;
+  }
+};
+
+const onMember = (
+  before: State,
+  planned: State,
+  kind: MemberKind,
+  instanceId: InstanceId,
+): MemberDestruction => ({
+  kind,
+  instanceId,
+  purpose: purposeOf(before, planned, instanceId),
+  isCommanded:
+    kind === 'stop' ? planned.retirement?.orderId != null : isOverridden(planned, instanceId),
+});
+
+const purposeOf = (before: State, planned: State, instanceId: InstanceId): Purpose | null => {
+  const { failover, retirement } = planned;
+  if (failover !== null && !PHASES_ALLOWING_EVICTION.includes(failover.phase)) return 'failover';
+  const eviction = planned.evictions.find(isSame({ instanceId }));
+  if (eviction === undefined) return retirement === null ? null : 'replacement';
+  if (eviction.confirmedAtMs === null) return 'eviction';
+  if (before.evictions.some(({ fence }) => fence === eviction.fence)) return 'nextStep';
+  return eviction.begunBy === 'retirement' ? 'replacement' : 'eviction';
+};

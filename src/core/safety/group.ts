@@ -1,0 +1,51 @@
+/** The rules for terminating the instances of a whole group. They read AWS's present state, because a stored role may be outdated. */
+import { blockedBy, type SafetyBlock, type Situation } from '../acts.ts';
+import { inventoryOf, isInForeignStandby, isSame } from '../observation.ts';
+import type { GroupDestruction } from './destruction.ts';
+import { blocksDestruction } from './gate.ts';
+import { blocksKept } from './operator-intent.ts';
+import { harmProblems, untagged } from './ownership.ts';
+
+/** I2, I5, I11: the group can be read and is the fleet's, and no operator keeps an instance that would go. */
+export const blocksForeignOrKept = (
+  situation: Situation,
+  destruction: GroupDestruction,
+): readonly SafetyBlock[] => {
+  const { side } = destruction;
+  const group = inventoryOf(situation, side);
+  if (!group.ok) return [blockedBy('I2', `the ${side} group cannot be read: ${group.error}`)];
+  if (!group.value.groupTagged) return [blockedBy('I11', untagged(`the ${side} group`))];
+  if (destruction.kind === 'dismiss') return harmProblems(group.value, destruction.instanceId);
+  return destruction.desired > 0
+    ? []
+    : group.value.instances.flatMap(({ instanceId }) => blocksKept(group, instanceId));
+};
+
+/** I10: the load balancer shows that the traffic goes to the other group, and that group is the active one. */
+export const blocksGroupWithTraffic = (
+  situation: Situation,
+  destruction: GroupDestruction,
+): readonly SafetyBlock[] => {
+  const { state, observation } = situation;
+  const { side } = destruction;
+  const group = inventoryOf(situation, side);
+  // An instance in Standby gets no traffic in any group. In the active one it may still be a member with data.
+  if (destruction.kind === 'dismiss' && group.ok) {
+    const instance = group.value.instances.find(isSame(destruction));
+    if (instance !== undefined && isInForeignStandby(instance))
+      return blocksDestruction(situation, instance.instanceId);
+  }
+  const { routing } = observation.move ?? {};
+  if (routing?.ok !== true) {
+    const reason = `it is unknown whether the ${side} group has traffic: ${routing?.error ?? 'the load balancer was not read'}`;
+    return [blockedBy('I2', reason)];
+  }
+  if (side === state.active) return [blockedBy('I10', `the ${side} group is the active one`)];
+  if (routing.value.side === state.active) return [];
+  const routed =
+    routing.value.side === null
+      ? `does not route all traffic to the ${state.active} group`
+      : `routes the traffic to the ${side} group`;
+  const reason = `the load balancer ${routed}, so the ${side} group is not scaled in. Point the listener at the ${state.active} group first`;
+  return [blockedBy('I10', reason)];
+};
