@@ -18,13 +18,6 @@ const SIMULATED_OR_WITHOUT_QUORUM =
 
 export const KNOWN_FAILURES: readonly KnownFailure[] = [
   {
-    id: 'late-is-silent',
-    cause:
-      'A reply after 500 ms counts as silence, so a rebuild terminates members that only answer late.',
-    rules: ['harm'],
-    stories: /^all starved, rebuild|^all run 0.6 s/,
-  },
-  {
     id: 'short-pauses',
     cause:
       'A member has an impact only once its tolerance has ended, and pauses that each stay below it never add up.',

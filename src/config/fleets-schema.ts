@@ -198,7 +198,7 @@ export const fleetSchema = block({
   prefer: v.pipe(
     v.optional(words(['data', 'mitigation']), 'mitigation'),
     v.description(
-      'When backups are not back in sync in time after a loss: data delays the next kill until they are, mitigation proceeds.',
+      'When several members fail together, or before backups are back in sync: mitigation evicts them, and loses what only they hold; data pages and waits.',
     ),
   ),
   failover: v.pipe(

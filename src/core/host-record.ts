@@ -27,6 +27,8 @@ const Outage = v.looseObject({
   wasKilled: v.boolean(),
   /** The last start, reboot, pause or gap in observation. An older report is outdated. */
   changedAtMs: Ms,
+  /** When the master, which alone drops and admits members, was last seen failing. Absent: it has not failed, or is this member. */
+  masterFailedAtMs: v.exactOptional(Ms),
   /** When the startup grace began. */
   graceFromMs: Ms,
 });

@@ -577,6 +577,8 @@ export interface Observation extends GroupObservation {
   readonly startedAtMs: number;
   /** The time after the last response, which is the time of the decision. */
   readonly nowMs: number;
+  /** Background rounds with a long deadline that have just ended (judge/late-answers.ts). Absent in recordings of earlier versions. */
+  readonly rechecks?: readonly Round[];
   /** The status of each pending SSM command, as far as SSM reports it. */
   readonly commands: readonly CommandResult[];
   readonly pause: Pause | null;

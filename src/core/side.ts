@@ -229,6 +229,8 @@ const MemberState = v.looseObject({
       crawlingSinceMs: MsOrNull,
     }),
   ),
+  /** The latest rechecks of a silent member, oldest first: `1` for an answer, `0` for none (judge/late-answers.ts). */
+  rechecks: v.exactOptional(v.looseObject({ seenAtMs: Ms, answers: v.string() })),
   /** The canary partition that did not answer, to be checked again. */
   canaryPartition: v.optional(MsOrNull, null),
   /** The instance carried the fleet's tag when EC2 last described it (I11). */

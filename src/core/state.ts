@@ -48,6 +48,8 @@ export interface Diagnosis {
   readonly isLeftToPeople?: true;
   /** The member gives Hazelcast-level answers, even if it is stalled or an island. The gate protects its data. */
   readonly isResponsive?: true;
+  /** The member misses the probe deadline, but answers within seconds. It is treated like a stalled one. */
+  readonly isLate?: true;
   /** The member's canary replies have been late for some time. `tookMs` is the latest such reply. */
   readonly slow?: { readonly sinceMs: number; readonly tookMs: number };
 }
@@ -453,6 +455,8 @@ export const StoredFleetState = v.looseObject({
   aside: v.optional(v.array(DeregisteredMember), []),
   still: v.optional(v.nullable(HealthCheckSuspension), null),
   asked: v.exactOptional(v.array(HostRecord)),
+  /** The silent members that the loop asks again with a long deadline. Absent: none. */
+  rechecksDue: v.exactOptional(v.array(InstanceId)),
   kills: v.array(Kill),
   failedLaunches: v.exactOptional(FailedLaunches),
   attempts: v.exactOptional(v.array(Attempt)),

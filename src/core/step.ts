@@ -36,6 +36,7 @@ import { planNext, tickOf } from './plan.ts';
 import type { Policy } from './policy.ts';
 import { blocksKept } from './safety/operator-intent.ts';
 import { withRemedy } from './safety/remedy.ts';
+import { withRechecksDue } from './safety/silent-member.ts';
 import {
   activeGroupState,
   type ClusterDiagnosis,
@@ -77,7 +78,8 @@ export const step = (policy: Policy, stored: State, observed: Observation): Step
   const situation = withFacts(withRemedy(withHostReports(diagnosed)));
   const planned = planNext(situation);
   const { plan } = planned;
-  const { state, questions } = planHostQueries(situation, planned);
+  const { state: queried, questions } = planHostQueries(situation, planned);
+  const state = withRechecksDue(situation, queried);
   const { state: learnt, cluster } = situation;
   const { nodes } = diagnosed;
   const summary = {

@@ -29,6 +29,8 @@ export interface ObserveContext {
   readonly pause: Observation['pause'];
   readonly orders: readonly OperatorCommand[];
   readonly cache: InventoryCache;
+  /** The rechecks that have ended since the last tick. Absent: none. */
+  readonly rechecks?: readonly Round[];
   /** What to read for a failover. Absent: what the state requires. */
   readonly needs?: RequiredFailoverReads;
   /** A single look for an operator, which reads every member's metrics whether or not they are due. */

@@ -84,6 +84,7 @@ export const observe = async (context: ObserveContext, stored: State): Promise<O
     nowMs: deps.clock.nowMs(),
     inventory,
     rounds,
+    rechecks: context.rechecks ?? [],
     commands,
     pause,
     orders,

@@ -51,6 +51,7 @@ export interface TickContext {
   readonly policy: Policy;
   readonly deps: Deps;
   readonly cache: InventoryCache;
+  readonly rechecks?: Observation['rounds'];
   /** When this tick was scheduled to begin. */
   readonly dueAtMs: number;
   readonly pause: Observation['pause'];

@@ -14,6 +14,7 @@ import { InventoryCache } from './inventory-cache.ts';
 import { isLive } from './lease.ts';
 import { createMemoryTrendStore } from './memory-trends.ts';
 import type { Deps, Report, Row } from './ports.ts';
+import { Rechecks } from './rechecks.ts';
 import { type LeasedRow, type TickContext, tick, tickWithoutStore } from './tick.ts';
 
 export interface WatchOptions {
@@ -50,6 +51,8 @@ export const watch = async (deps: Deps, options: WatchOptions): Promise<Watched>
 const runTicks = async (deps: Deps, options: WatchOptions): Promise<Watched> => {
   const { clock } = deps;
   const cache = new InventoryCache();
+  const rechecks = new Rechecks();
+  const isSingleTick = options.policy.tickEveryMs >= SINGLE_TICK_INTERVAL_MS;
   const filling = createMemoryTrendStore(deps.store, options.fleet);
   let held: LeasedRow | null = null;
   // The state of the last tick, used for reporting while the store is unavailable.
@@ -78,10 +81,14 @@ const runTicks = async (deps: Deps, options: WatchOptions): Promise<Watched> => 
       const { pause, orders } = row;
       const taken = leasedRowFrom(row, held, options.id);
       const state = taken.state === row.state ? await filling.recall(row.state) : taken.state;
-      const ticked = await tick({ ...context, pause, orders }, { ...taken, state });
+      // No later tick of this invocation could collect the answers.
+      const waitedMs = isSingleTick ? await timed(clock, () => rechecks.ask(context, state)) : 0;
+      const now = { pause, orders, rechecks: rechecks.take(), dueAtMs: dueAtMs + waitedMs };
+      const ticked = await tick({ ...context, ...now }, { ...taken, state });
       held = ticked.held;
       isOvertaken = held === null;
       known = held?.state ?? known;
+      if (!isSingleTick) void rechecks.ask(context, known);
       [dueAtMs] = await Promise.all([sendReport(deps, ticked.report), filling.note(known)]);
     } catch (error) {
       held = null;
@@ -92,7 +99,7 @@ const runTicks = async (deps: Deps, options: WatchOptions): Promise<Watched> => 
       dueAtMs = await sendReport(deps, told.report);
     }
     ticks += 1;
-    if (options.policy.tickEveryMs >= SINGLE_TICK_INTERVAL_MS) {
+    if (isSingleTick) {
       if (!isOvertaken) break;
       // A pause or a command changed the row first. Without another tick, this minute's probes and messages would be lost.
       dueAtMs = clock.nowMs() + LEASE_POLL_MS;
@@ -104,6 +111,13 @@ const runTicks = async (deps: Deps, options: WatchOptions): Promise<Watched> => 
   }
   await releaseOnExit(deps, options, held);
   return { ticks, ended: options.signal?.aborted === true ? 'aborted' : 'time' };
+};
+
+/** @returns how long the work took, in ms */
+const timed = async (clock: Deps['clock'], work: () => Promise<void>): Promise<number> => {
+  const begunMs = clock.nowMs();
+  await work();
+  return clock.nowMs() - begunMs;
 };
 
 const register = async ({ store, clock }: Deps, { fleet, id }: WatchOptions): Promise<boolean> =>

@@ -1,4 +1,5 @@
 /** Reminders of states that are harmless for a while and easy to forget. They belong to no incident and page nobody. */
+import { impactOf } from '../core/impact.ts';
 import type { Pause } from '../core/observation.ts';
 import type { Policy } from '../core/policy.ts';
 import type { State } from '../core/state.ts';
@@ -32,7 +33,11 @@ const REMINDERS: readonly Reminder[] = [
     topic: 'retained',
     firstMs: 15 * MINUTE_MS,
     everyMs: 4 * HOUR_MS,
-    applies: (_, { retained }) => retained !== undefined && retained.retiring === undefined,
+    // While the traffic does not reach the active group, the retained one may have it.
+    applies: (_, { retained, summary }) =>
+      retained !== undefined &&
+      retained.retiring === undefined &&
+      impactOf(summary, 'unrouted') === undefined,
   },
   {
     // Each message of an incident mentions the suspension. This reminder covers a suspension that outlasts them.

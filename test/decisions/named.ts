@@ -157,4 +157,52 @@ const ORDINARY: readonly Story[] = [
   ).map((state) => story(`hang in ${state}`, 3, PRODUCTION, [terminating(state)(2), hang(2, 20)])),
 ];
 
-export const NAMED: readonly Story[] = [...COMMANDS, ...ACTIONS, ...POLICIES, ...ORDINARY];
+const outOfMetaspace = ofProcess({ kind: 'zombie', goodIn10: 0 });
+
+/** test/decisions/permit.test.ts asserts what must hold in these. */
+const PERMIT: readonly Story[] = [
+  story('retire after the listener was put back', 6, SOON_STALLED, [
+    stall(1),
+    stall(2),
+    { at: at(200), what: 'listener', side: 'blue' },
+    retire(240),
+  ]),
+  story('stopped while the master hangs', 4, { nodes: 5 }, [
+    hang(1),
+    ofService('stop', 120_000)(2, 1),
+  ]),
+  story('starting while the master hangs', 4, { nodes: 5 }, [
+    hang(1),
+    ofService('restart', 0, 30_000)(2, 1),
+  ]),
+  story('starting while the master of three hangs, rebuild', 4, { failover: 'rebuild' }, [
+    hang(1),
+    ofService('restart', 0, 30_000)(2, 1),
+  ]),
+  story('the launches of a group that starts from 0 fail', 12, { nodes: 0, failover: 'tell' }, [
+    { at: at(), what: 'badRelease' },
+    { at: at(1), what: 'scaleOut', size: 3 },
+  ]),
+  story(
+    'all out of Metaspace, rebuild',
+    4,
+    { failover: 'rebuild' },
+    [1, 2, 3].map((n) => outOfMetaspace(n)),
+  ),
+  story('all starved for good, standby', 9, {}, [
+    ofThreads({ on: 'member', delayMs: 5_000, replyMs: 1_000 })(1),
+    ofThreads({ on: 'member', delayMs: 5_000, replyMs: 1_000 })(2),
+    ofThreads({ on: 'member', delayMs: 5_000, replyMs: 1_000 })(3),
+  ]),
+  story('one starved among healthy peers', 3, {}, [
+    ofThreads({ delayMs: 5_000, replyMs: 1_000 })(2),
+  ]),
+];
+
+export const NAMED: readonly Story[] = [
+  ...COMMANDS,
+  ...ACTIONS,
+  ...POLICIES,
+  ...ORDINARY,
+  ...PERMIT,
+];

@@ -1,6 +1,9 @@
 /** A fleet for tests of the loop: what the nodes show is a scene, what the loop does is recorded. */
+
 import type { Act, ActionOutcome } from '../../src/core/acts.ts';
+import { RECHECK_DEADLINE_MS } from '../../src/core/judge/late-answers.ts';
 import type { CommandStatus } from '../../src/core/observation.ts';
+import { isSame } from '../../src/core/observation.ts';
 import type { Clock, Deps, Report } from '../../src/loop/ports.ts';
 import { instance, inventoryOf, round, type Scene } from '../core/world.ts';
 import { MemoryStore } from './memory-store.ts';
@@ -30,11 +33,17 @@ export class FakeFleet {
     const clock = this.#clock;
     const observer = (name: string): Deps['observers'][number] => ({
       name,
-      look: async () => {
+      look: async ({ nodes, probeDeadlineMs }) => {
         // A node's answers take a moment, so that invocations overlap as they do in life.
         await clock.sleep(10);
         const { sights, more } = this.scene;
-        return more?.rounds?.find((each) => each.observer === name) ?? round(name, sights);
+        // A recheck reports only the members that it asks.
+        const asked = Object.entries(sights).filter(
+          ([n]) =>
+            probeDeadlineMs !== RECHECK_DEADLINE_MS || nodes.some(isSame(instance(Number(n)))),
+        );
+        const own = more?.rounds?.find((each) => each.observer === name);
+        return own ?? round(name, Object.fromEntries(asked));
       },
       preview: async () =>
         await Promise.resolve({ observer: name, answer: 'silent', detail: 'no preview' }),

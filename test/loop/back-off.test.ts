@@ -2,6 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Act } from '../../src/core/acts.ts';
 import { NEWER_PROCESS } from '../../src/core/judge/host-reports.ts';
+import { RECHECK_DEADLINE_MS } from '../../src/core/judge/late-answers.ts';
 import type { Deps } from '../../src/loop/ports.ts';
 import { watch } from '../../src/loop/watch.ts';
 import * as w from '../core/world.ts';
@@ -175,7 +176,8 @@ describe('a final check that stays unclear', () => {
           ...observer,
           look: async (...call) => {
             const round = await observer.look(...call);
-            const isFinal = at === 0 && call[0].nodes.length < FIVE.length;
+            const isRecheck = call[0].probeDeadlineMs === RECHECK_DEADLINE_MS;
+            const isFinal = at === 0 && call[0].nodes.length < FIVE.length && !isRecheck;
             return isFinal
               ? w.round(observer.name, { ...own.scene.sights, 3: w.works(...FIVE) })
               : round;

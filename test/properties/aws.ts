@@ -57,6 +57,8 @@ export class Aws {
     if (trouble.what === 'stale')
       this.#stale = { blue: this.#instances('blue'), green: this.#instances('green') };
     if (trouble.what === 'badRelease') truth.groups[truth.active].hasBadRelease = true;
+    if (trouble.what === 'listener') truth.balancer.lead({ side: trouble.side }, nowMs);
+    if (trouble.what === 'scaleOut') truth.groups[truth.active].scale(0, trouble.size, nowMs);
     if (trouble.what === 'refresh')
       this.#refresh = { left: [...truth.staying()], everyMs: trouble.everyMs, nextAtMs: nowMs };
     for (const node of struck) {

@@ -27,6 +27,8 @@ export interface Script extends Story {
   readonly healAtMs?: number;
   /** From then on nothing new goes wrong, and the story ends when all has been well for a minute. */
   readonly quietFromMs: number;
+  /** What the row holds at the start. */
+  readonly state?: State;
   /** Replaces that minute. */
   readonly calmMs?: number;
 }
@@ -61,6 +63,8 @@ const CALM_MS = MINUTE_MS;
 const READ_MS = 150;
 const SLOW_READ_MS = 3_500;
 const ACT_MS = 100;
+/** The controller does not wait for a look with such a deadline, unless it ticks rarely. */
+const BACKGROUND_LOOK_MS = 3_000;
 
 class Stage {
   readonly truth: Truth;
@@ -73,15 +77,21 @@ class Stage {
   readonly over = new AbortController();
   #calmSinceMs: number;
   readonly #calmMs: number;
+  readonly #waiting = new Set<{ readonly atMs: number; readonly wake: () => void }>();
   readonly #guarantee: Guarantee;
   readonly #deaths: Extract<Trouble, { what: 'die' }>[];
 
   constructor(script: Script) {
     this.truth = new Truth(script);
+    if (script.state !== undefined) this.store.put('api', { state: script.state });
     this.#guarantee = new Guarantee(this.truth);
     this.users = new Users(this.truth);
     this.truth.onPass = () => {
       const { nowMs } = this.truth;
+      for (const look of [...this.#waiting].filter(({ atMs }) => atMs <= nowMs)) {
+        this.#waiting.delete(look);
+        look.wake();
+      }
       // Nothing is promised for the time before Quorate is deployed.
       if (nowMs < script.startAtMs) return;
       this.users.look();
@@ -153,6 +163,10 @@ class Stage {
         const atMs = this.truth.nowMs;
         const ids = nodes.map(({ instanceId }) => instanceId);
         const round = this.truth.round(name, { ids, deadlineMs, questions });
+        if (deadlineMs >= BACKGROUND_LOOK_MS && this.truth.policy.tickEveryMs < MINUTE_MS) {
+          await new Promise<void>((wake) => this.#waiting.add({ atMs: atMs + deadlineMs, wake }));
+          return round;
+        }
         // Others that look or read at the same time begin before time passes.
         await Promise.resolve();
         await Promise.resolve();

@@ -139,7 +139,7 @@ export class Guarantee {
       (orderedAtMs + SSM_MS >= node.goodSinceMs && !isRefused) ||
       this.#wasUnhealthy(node) ||
       // Peers beyond a network partition still wait for the previous process.
-      truth.isListed(node);
+      (truth.isListed(node) && truth.lasted('cut', node.returnsFromMs - UNSEEN_MS));
     return isExcused
       ? null
       : `restart grace: ${node.instanceId} has been starting again for ${sinceMs} ms`;

@@ -68,6 +68,8 @@ export class Nodes {
   /** The network partition that last made each member useless. */
   readonly #cutOf = new Map<Node, object>();
   readonly #lists = new Lists();
+  /** Ended processes that stay listed, because only the master drops or admits a member. */
+  readonly #undropped = new Set<Node>();
   readonly #refusals: Refusal[] = [];
   #cut: Cut | null = null;
   /** The part of a divided network that is of no use to users. */
@@ -165,6 +167,11 @@ export class Nodes {
 
   live(nowMs: number): void {
     this.#divide(nowMs);
+    for (const node of this.#undropped) {
+      if (this.#waitsForMaster(node, nowMs)) continue;
+      this.#undropped.delete(node);
+      this.#lists.drop(node, nowMs + BREAK_MS);
+    }
     for (const node of this.all) {
       if (!hasAddress(node, nowMs)) {
         if (!node.hasJoined) continue;
@@ -189,6 +196,12 @@ export class Nodes {
     for (let missing = this.desired - this.#counted(nowMs).length; missing > 0; missing -= 1) {
       this.#launch(nowMs, nowMs + LAUNCH_MS, this.size.bootMs);
     }
+  }
+
+  #waitsForMaster(node: Node, nowMs: number): boolean {
+    const viewer = this.#viewer(nowMs);
+    const [master] = viewer === undefined ? [] : this.listOf(viewer, nowMs);
+    return master !== node && master?.process === 'hung';
   }
 
   /** A member of the cluster that serves users. */
@@ -246,7 +259,7 @@ export class Nodes {
     if (node.process === 'dead' && node.unit === 'failed' && node.returnsFromMs === NEVER) {
       node.failedAtMs = nowMs;
     }
-    if (node.process === 'dead' && nowMs >= node.bootedAtMs) {
+    if (node.process === 'dead' && nowMs >= node.bootedAtMs && !this.#undropped.has(node)) {
       node.processMs = nowMs;
       node.returnsFromMs = NEVER;
       turn(node, 'up', nowMs);
@@ -275,7 +288,8 @@ export class Nodes {
     node.spawnedAtMs = NEVER;
     node.bootedAtMs = NEVER;
     this.data.lose(node, nowMs);
-    this.#lists.drop(node, nowMs + BREAK_MS);
+    if (this.#waitsForMaster(node, nowMs)) this.#undropped.add(node);
+    else this.#lists.drop(node, nowMs + BREAK_MS);
   }
 
   /** The host carries out Quorate's kill: it stops the service and keeps it down. */

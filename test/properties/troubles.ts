@@ -69,6 +69,10 @@ export type Trouble =
   | { readonly at: number; readonly what: 'refresh'; readonly everyMs: number }
   /** From now on the service of every new instance fails. */
   | { readonly at: number; readonly what: 'badRelease' }
+  /** Somebody points the listener at a group. */
+  | { readonly at: number; readonly what: 'listener'; readonly side: 'blue' | 'green' }
+  /** The group, which was empty, is scaled to this size. */
+  | { readonly at: number; readonly what: 'scaleOut'; readonly size: number }
   /** The member outside the group (`Fleet.outsider`) fails. */
   | { readonly at: number; readonly what: 'outsider'; readonly fault: Fault }
   /** Two members cannot reach each other. Both stay listed, as they do when neither is the master. */

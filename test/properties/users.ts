@@ -33,7 +33,9 @@ export class Users {
   look(): void {
     const { nowMs, active, groups } = this.#truth;
     if (active !== this.#side) {
-      this.#behind.push({ atMs: nowMs, left: groups[this.#side].data.partitions });
+      // Whoever changes the listener by hand answers for the sessions that stay behind.
+      if (!this.#truth.began('listener', nowMs - 1))
+        this.#behind.push({ atMs: nowMs, left: groups[this.#side].data.partitions });
       this.#side = active;
     }
     for (const each of this.#behind) each.left = each.left.filter(({ isCopied }) => !isCopied);
@@ -59,7 +61,9 @@ export class Users {
   }
 
   #failingShare(): number {
-    const targets = this.#truth.aws.routed();
+    const { groups, active, aws } = this.#truth;
+    if (!groups[active].hasHadUsers) return 0;
+    const targets = aws.routed();
     if (targets.length === 0) return 1;
     return targets.reduce((sum, target) => sum + this.#failingAt(target), 0) / targets.length;
   }

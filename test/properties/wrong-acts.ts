@@ -125,6 +125,8 @@ const PARTIAL_STALL_MS = 30_000;
 const TOO_SLOW_FOR_MS = 60_000;
 
 const toleranceFor = (strain: Strain, policy: Policy): number => {
+  // A member that answers nothing within the probe deadline is silent.
+  if ((strain.replyMs ?? 0) > policy.probeDeadlineMs) return policy.silenceToleranceMs;
   if (!isStall(strain)) return TOO_SLOW_FOR_MS;
   return Math.max(strain.isPartial ? PARTIAL_STALL_MS : 0, policy.faultToleranceMs);
 };

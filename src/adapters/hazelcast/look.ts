@@ -3,6 +3,7 @@ import { isIPv4 } from 'node:net';
 import { monitorEventLoopDelay } from 'node:perf_hooks';
 import { setImmediate } from 'node:timers/promises';
 import type { Fleet } from '../../config/fleet.ts';
+import { RECHECK_DEADLINE_MS } from '../../core/judge/late-answers.ts';
 import type {
   Address,
   ExtraProbes,
@@ -20,8 +21,8 @@ import { withShutPorts } from './shut-port.ts';
 import { type NodeExtras, sightOf } from './sight.ts';
 import { type Witnesses, witnessesOf } from './witnesses.ts';
 
-/** Less than a network round trip with one retransmitted SYN makes no sense; more would outlast the tick. */
-const DEADLINE_MS = { min: 100, max: 5_000 };
+/** Less than a network round trip with one retransmitted SYN makes no sense; the longest deadline is that of a recheck. */
+const DEADLINE_MS = { min: 100, max: RECHECK_DEADLINE_MS };
 /**
  * Nodes at the same time. One that waits for its turn behind others makes the round longer than its deadline when it hangs. Each has at most four
  * sockets open, and up to 400 lines are kept for canaries: a function with its 1,024 file descriptors is asked for 50 nodes, and

@@ -1,6 +1,7 @@
 /** The status for people: at most 80 columns, worst nodes first. */
 
 import { expectedLossOf } from '../../core/failover/copy-problems.ts';
+import { impactOf } from '../../core/impact.ts';
 import type { Pause } from '../../core/observation.ts';
 import type { NodeCondition } from '../../core/side.ts';
 import {
@@ -214,7 +215,11 @@ const failoverLines = (failover: Failover | null, nowMs: number): readonly strin
   ];
 };
 
-const retainedLines = ({ retained }: State, flags: string, nowMs: number): readonly string[] => {
+const retainedLines = (
+  { retained, summary }: State,
+  flags: string,
+  nowMs: number,
+): readonly string[] => {
   if (retained === undefined) return [];
   const { side, sinceMs, retiring } = retained;
   if (retiring !== undefined) return labelled('old group', `${side} is being retired`);
@@ -223,7 +228,9 @@ const retainedLines = ({ retained }: State, flags: string, nowMs: number): reado
       'old group',
       `${side} is still running, ${span(nowMs - sinceMs)} after the failover`,
     ),
-    ...labelled('', adviceWords({ you: RETIRE }, flags)),
+    ...(impactOf(summary, 'unrouted') === undefined
+      ? labelled('', adviceWords({ you: RETIRE }, flags))
+      : []),
   ];
 };
 

@@ -361,6 +361,9 @@ const isListed = (tick: Tick, { instanceId, address }: Eviction): boolean | null
   const { state, cluster, observation } = tick;
   const { inventory } = observation;
   if (inventory.ok && isReused(inventory.value, { instanceId, address })) return false;
+  const { expected, majority } = tick.facts.cluster;
+  const isWithoutCluster = expected.length === 0 && majority.length === 0;
+  if (isWithoutCluster && tick.facts.members.get(instanceId)?.hasJoined === false) return false;
   // In a cluster of two, the remaining member has no quorum, but is the only one to ask.
   const isLastOfTwo =
     (activeGroupState(state).seats.length === 2 && cluster.core.length === 1) ||

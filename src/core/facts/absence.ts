@@ -2,9 +2,26 @@
 import type { Diagnosed } from '../acts.ts';
 import type { Outage } from '../host-record.ts';
 import { isNewProcess, reportCountsFromMs, restartGraceOf } from '../judge/host-reports.ts';
-import { instanceIn, isLeaving } from '../observation.ts';
+import { type InstanceId, instanceIn, isLeaving } from '../observation.ts';
+import type { MemberState } from '../side.ts';
 import { activeGroupState, type Diagnosis, hostOf } from '../state.ts';
 import type { MemberFacts } from './facts.ts';
+
+export const mayBeRunning = (
+  { state, observation }: Diagnosed,
+  instanceId: InstanceId,
+  { hasWorked }: MemberState,
+): boolean => {
+  const { outage, isExhausted } = hostOf(state, instanceId) ?? {};
+  const { ec2State, impairments = [] } = instanceIn(observation, instanceId) ?? {};
+  return (
+    hasWorked &&
+    ec2State === 'running' &&
+    impairments.every(({ kind }) => kind !== 'systemStatus') &&
+    isExhausted !== true &&
+    outage?.port !== 'closed'
+  );
+};
 
 export const absenceOf = (diagnosed: Diagnosed, node: Diagnosis): MemberFacts['absence'] => {
   const { outage, report, isExhausted } = hostOf(diagnosed.state, node.instanceId) ?? {};
@@ -20,14 +37,19 @@ export const absenceOf = (diagnosed: Diagnosed, node: Diagnosis): MemberFacts['a
   return diagnosed.observation.nowMs < graceEndOf(diagnosed, node) ? 'restarting' : null;
 };
 
-/** A peer that returns from a pause or a network partition briefly lists members that the cluster has dropped. */
+/**
+ * A peer that returns from a pause or a network partition briefly lists members that the cluster has dropped. While the master fails,
+ * nobody can drop a member, so its listing says nothing about it.
+ */
 const isStillListed = (
   { policy, state, observation }: Diagnosed,
   { instanceId }: Diagnosis,
   outage: Outage,
 ): boolean => {
   const sinceMs = activeGroupState(state).nodes[instanceId]?.listedSinceMs ?? null;
-  if (sinceMs === null) return false;
+  const { masterFailedAtMs = -Infinity } = outage;
+  if (sinceMs === null || observation.nowMs - masterFailedAtMs < policy.faultToleranceMs)
+    return false;
   return sinceMs <= outage.sinceMs || observation.nowMs - sinceMs >= policy.faultToleranceMs;
 };
 

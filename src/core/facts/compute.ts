@@ -1,12 +1,13 @@
 /** Computes the facts of a tick (facts.ts) from the diagnosis, the observation and the hosts' reports. */
 import type { Diagnosed, Situation } from '../acts.ts';
 import { backupsOf } from '../judge/backups.ts';
+import { severeLatencySuspicionOf } from '../judge/latency.ts';
 import { canServeWithoutMember, isRepairable } from '../judge/quorum-loss.ts';
 import { findingsOf } from '../judge/round.ts';
 import { type InstanceId, instanceIn, isLeaving } from '../observation.ts';
 import type { MemberState } from '../side.ts';
 import { activeGroupState, type Diagnosis, hostOf } from '../state.ts';
-import { absenceOf, graceEndOf } from './absence.ts';
+import { absenceOf, graceEndOf, mayBeRunning } from './absence.ts';
 import { backupCoverOf, syncedMembers } from './backup-cover.ts';
 import { isCutOff, isIndependentlyConfirmed } from './confirmation.ts';
 import { hangsOutsideCluster, quorumThatDropped } from './dropped-member.ts';
@@ -59,6 +60,8 @@ const memberFacts = (
   const isInMajority = cluster.core.includes(instanceId);
   const failingProbers = Object.keys(memory.streaks).length;
   const instance = instanceIn(observation, instanceId);
+  const findings = findingsOf(instanceId, rounds);
+  const isRunning = mayBeRunning(diagnosed, instanceId, memory);
   const suspicion = node?.suspicion ?? null;
   const slot = activeGroupState(state).seats.find((each) => each.instanceId === instanceId);
   return {
@@ -75,7 +78,15 @@ const memberFacts = (
         : null,
     isUnstable: isInMajority && nowMs - (worksSinceMs ?? nowMs) < policy.stableAfterMs,
     failingProbers,
-    servesReads: findingsOf(instanceId, rounds).some(({ work }) => work === 'done'),
+    isSilent:
+      suspicion?.evidence === 'silence' &&
+      isRunning &&
+      findings.some(
+        ({ judgement }) => judgement.says === 'fails' && judgement.evidence === 'silence',
+      ),
+    wasRechecked: memory.rechecks !== undefined,
+    isTooSlow: findings.length > 1 && severeLatencySuspicionOf(memory) !== null,
+    servesReads: findings.some(({ work }) => work === 'done'),
     isCutOff: isCutOff(diagnosed, instanceId),
     isConfirmed: node !== undefined && isIndependentlyConfirmed(diagnosed, node),
     slot: slot?.seat ?? null,
@@ -88,6 +99,7 @@ const memberFacts = (
     holdsUpSplit: holdsUpSplit(diagnosed, instanceId),
     hangsOutsideCluster: node !== undefined && hangsOutsideCluster(diagnosed, node),
     droppedBy: quorumThatDropped(diagnosed, instanceId),
+    mayBeRunning: isRunning,
     absence: node === undefined ? null : absenceOf(diagnosed, node),
     graceEndMs: graceEndOf(diagnosed, { instanceId, suspicion }),
     isStopping: hostOf(state, instanceId)?.report?.isStopping === true,

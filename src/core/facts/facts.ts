@@ -24,6 +24,12 @@ export interface MemberFacts
    */
   /** How many probers see the member fail. */
   readonly failingProbers: number;
+  /** The process that was healthy accepts connections and answers nothing within the probe deadline. */
+  readonly isSilent: boolean;
+  /** The member has recently been asked with a long deadline. If it answers most such questions, it is responsive. */
+  readonly wasRechecked: boolean;
+  /** The member passes its probes, but alone takes seconds for every read, for every prober and for a whole tolerance. */
+  readonly isTooSlow: boolean;
   /** The member has served a canary read in this tick. */
   readonly servesReads: boolean;
   /** Its peers get no answer from the member, its JVM is out of memory, or its instance is down. */
@@ -58,6 +64,8 @@ export interface MemberFacts
   /*
    * Process and data.
    */
+  /** Nothing shows that the process has ended or is out of memory: not its port, its host or EC2. */
+  readonly mayBeRunning: boolean;
   /** The process is gone and may come back: an operator has stopped it, or it may be restarting within its grace. */
   readonly absence: 'stopped' | 'restarting' | null;
   /** When the startup grace of the current failure ends. */

@@ -1,24 +1,50 @@
 /** A member's place in the cluster. */
 import type { Diagnosed } from '../acts.ts';
+import { backupsOf } from '../judge/backups.ts';
 import { onlyZoneSeen } from '../judge/quorum-loss.ts';
-import { type InstanceId, isSame } from '../observation.ts';
+import { type InstanceId, instanceIn, isSame } from '../observation.ts';
 import type { MemberState } from '../side.ts';
-import { activeGroupState, type ClusterDiagnosis, quorumOf } from '../state.ts';
+import { activeGroupState, type ClusterDiagnosis, hostOf, quorumOf } from '../state.ts';
 
 /** In doubt the member has joined: one that works without giving its uuid leaves no trace of having been in the majority partition. */
 export const hasJoined = ({ coreUuid, listedSinceMs, hasWorked, uuid }: MemberState): boolean =>
-  coreUuid !== null || listedSinceMs !== null || (hasWorked && uuid === null);
+  coreUuid !== null || listedSinceMs !== null || (hasWorked && uuid === '');
 
 /** Applies to an instance without a member slot. */
 export const isFailedLaunch = (
-  { state, cluster, observation }: Diagnosed,
-  _instanceId: InstanceId,
-  { condition }: MemberState,
-): boolean =>
-  condition === 'Dead' &&
-  cluster.core.length > 0 &&
+  diagnosed: Diagnosed,
+  instanceId: InstanceId,
+  memory: MemberState,
+): boolean => {
+  const { state, cluster, observation } = diagnosed;
+  if (memory.condition !== 'Dead') return false;
+  if (cluster.core.length === 0) return failsInEmptyGroup(diagnosed, instanceId, memory);
   // If the probers see only one zone, the member may have joined a partition in another zone.
-  onlyZoneSeen(state, observation) === null;
+  return onlyZoneSeen(state, observation) === null;
+};
+
+/**
+ * In a group without any member, no peer shows that the probers can read a healthy one: a wrong port in the fleets file looks the same.
+ * So no target may be healthy, and the host must report the service as failed, or the load balancer must fail an instance whose whole
+ * life Quorate has watched.
+ */
+const failsInEmptyGroup = (
+  { state, observation }: Diagnosed,
+  instanceId: InstanceId,
+  memory: MemberState,
+): boolean => {
+  const side = activeGroupState(state);
+  const instance = instanceIn(observation, instanceId);
+  const { inventory } = observation;
+  if (side.seats.length > 0 || hasJoined(memory) || memory.hasWorked) return false;
+  if (!inventory.ok || inventory.value.instances.some(({ target }) => target === 'healthy'))
+    return false;
+  const isWatched = (instance?.launchedAtMs ?? 0) > backupsOf(side).watchedSinceMs;
+  return (
+    hostOf(state, instanceId)?.report?.service === 'failed' ||
+    (isWatched && instance?.target === 'unhealthy')
+  );
+};
 
 /** Without quorum we cannot tell which partition is the real cluster, so a member that another one lists is not gone. */
 export const isGone = (

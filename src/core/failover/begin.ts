@@ -232,6 +232,8 @@ const expectedBack = (tick: Tick, node: Member): Pick<SafetyBlock, 'untilMs'> | 
   const { outage, report } = hostOf(tick.state, node.instanceId) ?? {};
   const memory = activeGroupState(tick.state).nodes[node.instanceId];
   if (block === undefined || outage === undefined || memory === undefined) return null;
+  // A member that a hung master has not dropped cannot rejoin until that master is gone.
+  if (outage.masterFailedAtMs === tick.observation.nowMs && node.facts.isListed) return null;
   if (block.untilMs === null) return block;
   // A host that loses power closes no port first.
   const isRebooting = outage.wasUnreachable && isOtherProcess(memory);

@@ -136,7 +136,7 @@ export const mayRetireGroup = (
   if (isCopyVerified(situation, failover)) return true;
   if (old === null) return false;
   if (!situation.policy.sessions)
-    return old.nodes.every(({ suspicion }) => suspicion?.evidence !== 'stuck');
+    return old.nodes.every((node) => node.suspicion?.evidence !== 'stuck' && node.isLate !== true);
   const group = inventoryOf(situation, failover.from);
   if (group.ok && unprobedMembers(old.memory.nodes, group.value).length > 0) return false;
   // A new uuid is no proof of a new process: a member that merges gets one too, and keeps its data.

@@ -50,8 +50,10 @@ export const planRebuild = (tick: Tick, failover: Failover): Planned => {
       blocks: blocksInFailover(tick, node),
     }));
     const broken = judged.filter(({ blocks }) => blocks.length === 0).map(({ node }) => node);
-    // A restarting member rejoins, or is replaced after its grace. Other members that the gate protects are left alone.
-    const restarting = judged.flatMap(({ blocks }) => blocks.filter(({ rail }) => rail === 'I15'));
+    // A restarting member rejoins, or is replaced after its grace, and a recheck (I2) ends within seconds. Other members that the gate protects are left alone.
+    const restarting = judged.flatMap(({ blocks }) =>
+      blocks.filter(({ rail }) => rail === 'I15' || rail === 'I2'),
+    );
     if (broken.length === 0)
       return restarting.length > 0
         ? blockedPlan(tick, state, restarting)

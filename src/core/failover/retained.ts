@@ -20,7 +20,12 @@ import {
   isSame,
 } from '../observation.ts';
 import { refusalsOf } from '../safety/permit.ts';
-import { type Retained, type State, withCommandResult } from '../state.ts';
+import {
+  type OperatorCommandRecord,
+  type Retained,
+  type State,
+  withCommandResult,
+} from '../state.ts';
 import { isEnded, SCALE_IN_WAIT_MS, terminateLeftoverInstances } from './old-group.ts';
 
 type RetainedUpkeep = MaintenanceActions & Pick<Planned, 'state'>;
@@ -48,6 +53,7 @@ export const beginRetiringGroup = (tick: Tick, orderId: string): Planned => {
 export const maintainRetainedGroup = (tick: Tick, state: State): RetainedUpkeep => {
   const { retained } = state;
   const idle = { state, acts: [], reason: '' };
+  if (retained?.side === state.active) return withoutStaleRecord(tick, state, retained);
   if (retained === undefined || tick.policy.mode === 'shadow') return idle;
   const group = inventoryOf(tick, retained.side);
   if (!group.ok)
@@ -82,6 +88,20 @@ export const maintainRetainedGroup = (tick: Tick, state: State): RetainedUpkeep 
   return { state, acts, reason: 'retires the retained group' };
 };
 
+/** A version that does not know the record has moved the traffic back to the retained group. */
+const withoutStaleRecord = (tick: Tick, state: State, retained: Retained): RetainedUpkeep => {
+  const { side, processes, untilMs } = retained;
+  // Otherwise the schedule resumes the processes, or has done so.
+  const isResumed =
+    processes.length > 0 && untilMs > tick.observation.nowMs && tick.holds.length === 0;
+  const end = { status: 'refused', detail: `the ${side} group is the active one` } as const;
+  return {
+    state: withoutRetainedGroup(tick, state, end),
+    acts: isResumed ? [{ kind: 'unsuspend', side, processes, isScheduled: true }] : [],
+    reason: 'the retained group is active again',
+  };
+};
+
 const isEmpty = ({ desired, instances }: Inventory, { standingBy }: Retained): boolean =>
   desired === 0 &&
   instances.every(
@@ -107,11 +127,14 @@ const scaleInActions = (
   ];
 };
 
+const RETIRED = { status: 'done', detail: 'the group is retired' } as const;
+
 const withoutRetainedGroup = (
   { observation: { nowMs } }: Tick,
   { retained, ...state }: State,
+  result: Pick<OperatorCommandRecord, 'status' | 'detail'> = RETIRED,
 ): State => {
-  const end = { status: 'done', detail: 'the group is retired', atMs: nowMs } as const;
+  const end = { ...result, atMs: nowMs };
   return {
     ...state,
     orders: withCommandResult(state.orders, retained?.retiring?.orderId ?? null, end),

@@ -21,6 +21,7 @@ import { backupsAfter } from './backups.ts';
 import { clusterOf, memberSlotsAfter, quorumLossAfter, withOutsiders } from './cluster.ts';
 import { diagnoseGhost, ghostsOf, missingNodes } from './gone.ts';
 import { bootsAfter, graceOf } from './grace.ts';
+import { rechecksAfter } from './late-answers.ts';
 import { isReplyDue, lateAfter } from './latency.ts';
 import {
   findMajorityPartition,
@@ -273,8 +274,11 @@ const judgeInstance = (
   instance: Instance,
 ): ProbedNode => {
   const known = state.nodes[instance.instanceId];
-  const { late: wasLate, ...before } =
-    known?.address === instance.address ? known : newNodeMemory(instance, observation);
+  const {
+    late: wasLate,
+    rechecks: asked,
+    ...before
+  } = known?.address === instance.address ? known : newNodeMemory(instance, observation);
   const { instanceId, tagged } = instance;
   const peers = Object.keys(state.nodes).filter((id) => id !== instanceId);
   const late = lateAfter(
@@ -287,6 +291,7 @@ const judgeInstance = (
     ...before,
     instanceId,
   });
+  const rechecks = rechecksAfter(policy, asked, instanceId, observation);
   const [listedAs] = findingsOf(instanceId, observation.rounds).flatMap(
     (finding) => finding.listedAs ?? [],
   );
@@ -298,6 +303,7 @@ const judgeInstance = (
       hasWorked: before.hasWorked || verdict.verdict === 'works',
       ...process,
       ...(late && { late }),
+      ...(rechecks && { rechecks }),
       ...(listedAs !== undefined && { listedAs }),
       canaryPartition: unansweredIn(instanceId, observation.rounds),
       tagged,

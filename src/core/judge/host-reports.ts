@@ -190,7 +190,17 @@ const outageAfter = (situation: Diagnosed, outage: Outage, node: Diagnosis): Out
     changedAtMs:
       isChanged || isUnderOperatorControl ? nowMs : Math.max(outage.changedAtMs, seenSinceMs),
     graceFromMs: isUnderOperatorControl || hasJustGone ? nowMs : outage.graceFromMs,
+    ...(hasFailingMaster(situation, node) && { masterFailedAtMs: nowMs }),
   };
+};
+
+/** Another member, which the majority partition lists first, is suspected. */
+const hasFailingMaster = ({ state, cluster, nodes }: Diagnosed, node: Diagnosis): boolean => {
+  const masters = cluster.core.map((id) => activeGroupState(state).nodes[id]?.view?.[0]);
+  return nodes.some(
+    ({ address, suspicion }) =>
+      address !== node.address && suspicion !== null && masters.includes(address),
+  );
 };
 
 /** @returns `null` when no prober saw the node */

@@ -24,6 +24,7 @@ import type { Policy } from '../policy.ts';
 import { seconds } from '../seconds.ts';
 import type { BrokenLink, MemberState } from '../side.ts';
 import type { Diagnosis, State, Suspicion } from '../state.ts';
+import { answersLate } from './late-answers.ts';
 import { severeLatencySuspicionOf, slownessOf } from './latency.ts';
 import { isExhausted, shortageOf } from './memory.ts';
 import { neighbourRemark, unlessInstanceIsShared } from './neighbour.ts';
@@ -87,6 +88,7 @@ export const diagnoseNode = (judged: ProbedNode, context: ClusterContext): Diagn
   const isUnresponsive =
     isOverdue &&
     failing.evidence !== 'stuck' &&
+    !isLate(judged, context) &&
     probersWithGoodAnswers(judged, policy).length === 0;
   const isToleranceOver = suspicion === null || observation.nowMs >= suspicion.ripeAtMs;
   const keepsCondition = !isToleranceOver && memory.condition !== 'Unknown';
@@ -100,6 +102,7 @@ export const diagnoseNode = (judged: ProbedNode, context: ClusterContext): Diagn
     ...(found.shortage !== undefined && { shortage: found.shortage }),
     ...(found.isLeftToPeople === true && !keepsCondition && { isLeftToPeople: true }),
     ...(!isUnresponsive && mayHoldData(judged, context) && { isResponsive: true }),
+    ...(isLate(judged, context) && { isLate: true }),
     ...slownessOf(memory),
   };
 };
@@ -115,6 +118,13 @@ const severeLatencySuspicion = (
 /** The member gives Hazelcast-level answers in this round; an open port is not enough. */
 const isAnswering = (verdict: Verdict): boolean =>
   verdict.verdict === 'works' || (verdict.verdict === 'fails' && verdict.evidence === 'stuck');
+
+/** The member is silent in this round, but answers those who wait for it. */
+const isLate = (judged: ProbedNode, context: ClusterContext): boolean => {
+  const { verdict, memory } = judged;
+  const isSilent = verdict.verdict === 'fails' && verdict.evidence === 'silence';
+  return isSilent && answersLate(memory) && !isOutOfMemory(judged, context);
+};
 
 const isRefused = ({ byObserver }: Verdict): boolean =>
   byObserver.some((each) => each.says === 'fails' && each.isRefused === true);
@@ -397,6 +407,8 @@ export const islandSince = (
   return isApart ? (memory.strayingSinceMs ?? nowMs) : null;
 };
 
+const LATE = { cause: 'answers only after seconds', evidence: 'stuck' } as const;
+
 const conditionOfFailing = (judged: ProbedNode, context: ClusterContext): NodeAssessment => {
   const { instance, memory, verdict, timers } = judged;
   const { policy, observation, core, listed } = context;
@@ -404,7 +416,8 @@ const conditionOfFailing = (judged: ProbedNode, context: ClusterContext): NodeAs
   const stall = verdict.byObserver.find(
     (each) => each.says === 'fails' && each.evidence === 'stuck',
   );
-  const { cause, evidence } = stall?.says === 'fails' ? stall : verdict;
+  const { cause, evidence } =
+    stall?.says === 'fails' ? stall : isLate(judged, context) ? LATE : verdict;
   const isListed = listed.has(instance.address);
   const isYoung = observation.nowMs - instance.launchedAtMs < policy.startupGraceMs;
   const isStalledAlone = evidence === 'stuck' && core.length === 0;

@@ -34,9 +34,11 @@ const OBSERVATION_DEADLINES_MAX = 3;
 /** Without a healthy majority, Quorate cannot tell which member is the unhealthy one. */
 export const blocksUnjudgedCluster = (
   { facts: { cluster } }: Situation,
-  { instanceId, holdsUpSplit, droppedBy, isOneOfTwo }: MemberFacts,
+  { instanceId, holdsUpSplit, droppedBy, isOneOfTwo, isFailedLaunch }: MemberFacts,
 ): readonly SafetyBlock[] => {
   if (!UNJUDGED.includes(cluster.condition) || holdsUpSplit || droppedBy.length > 0) return [];
+  // No cluster exists that the diagnosis could be wrong about.
+  if (isFailedLaunch && cluster.expected.length === 0 && cluster.majority.length === 0) return [];
   // A booting third instance makes a cluster of two look as if it were forming.
   if (cluster.condition === 'Forming' && isOneOfTwo) return [];
   return [blockedBy('I2', `the cluster is ${cluster.condition}: ${cluster.because}`, instanceId)];

@@ -32,6 +32,7 @@ import { blocksOverRateLimit } from './rate-limit.ts';
 import { blocksDuringReplication } from './replication.ts';
 import { blocksUselessKill } from './restart-grace.ts';
 import { blocksAnyAction } from './rules.ts';
+import { blocksSilentLastCopy, blocksUntilRechecked } from './silent-member.ts';
 import { blocksDroppedMember } from './stale-member.ts';
 
 type Rule = (situation: Situation, member: MemberFacts, removal: Removal) => readonly SafetyBlock[];
@@ -52,6 +53,8 @@ const groupUndisturbed: Rule = (situation, { instanceId }) =>
   blocksReplacement(situation, instanceId);
 /** I13 to I15: the last copy of data, kills that did not help, and restarts. */
 const gate = unlessCommanded(blocksByGate);
+/** I2: late is not silent. */
+const rechecked = unlessCommanded(blocksUntilRechecked);
 /** I3: a victim that fails or leaves no longer counts towards quorum. One that has recovered may. */
 const quorumIfRecovered: Rule = (situation, member) =>
   member.suspicion !== null || member.isLeaving ? [] : blocksQuorumLoss(situation, member);
@@ -80,11 +83,13 @@ const EVICTION: readonly Rule[] = [
   unlessCommanded(blocksUnfenceableGhost), // I3
   unlessCommanded(blocksUselessKill), // I5
   unlessCommanded(blocksDroppedMember), // I13
+  unlessCommanded(blocksSilentLastCopy), // I13
+  rechecked,
   gate,
 ];
 const UNDER_WAY: readonly Rule[] = [quorumIfRecovered, notKept];
 const NEXT_STEP: readonly Rule[] = [...UNDER_WAY, gate];
-const IN_FAILOVER: readonly Rule[] = [owned, notKept, gateInFailover];
+const IN_FAILOVER: readonly Rule[] = [owned, notKept, rechecked, gateInFailover];
 
 /**
  * The rules of each kind of action, by its purpose. `blocksAnyAction` applies to all: nothing is done while Quorate is blind or late

@@ -8,12 +8,14 @@ import type { Facts, MemberFacts } from '../facts/facts.ts';
 /** Why this member of two may not be evicted; `null`: it may. */
 export const twoMemberBlockReason = (
   { cluster, members }: Facts,
-  { instanceId, failingProbers, isCutOff, hangsOutsideCluster }: MemberFacts,
+  { instanceId, failingProbers, isTooSlow, isCutOff, hangsOutsideCluster }: MemberFacts,
   isOrdered: boolean,
 ): string | null => {
   const other = cluster.majority.find((id) => id !== instanceId) ?? '';
   if (members.get(other)?.servesReads !== true)
     return `fleet of two: it is unknown whether ${other} is processing operations (canary)`;
+  // Such a member fails no probe and answers its peer. The comparison with that peer is the third source.
+  if (isTooSlow) return null;
   if (failingProbers < 2) return 'fleet of two: it does not fail for both probers';
   // A peer that has dropped the member has confirmed its failure, and cannot be asked about it any more.
   return isCutOff || hangsOutsideCluster || isOrdered

@@ -45,6 +45,12 @@ export const addInit = (program: Command, { terminal, setExit }: Run): void => {
     .option('--balancer-security-group <id>', 'of the load balancer; gets an ingress rule')
     .option('--email <addresses>', 'for notifications, separated by commas')
     .addOption(new Option('--failover <how>', 'when quorum is lost').choices(['tell', 'act']))
+    .addOption(
+      new Option('--prefer <what>', 'when several members fail together').choices([
+        'mitigation',
+        'data',
+      ]),
+    )
     .option('--standby-group <name>', 'standby Auto Scaling group')
     .option('--standby-cluster <name>', "Hazelcast's cluster name in the standby group")
     .option('--launch-template <id>', "with --standby: its launch template (default: the fleet's)")

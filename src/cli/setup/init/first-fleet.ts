@@ -27,6 +27,11 @@ export const firstFleet = (example: string, answers: Answers, ownsPlumbing: bool
       answers.failover,
       'When quorum is lost. act: the failover starts automatically. tell: Quorate pages and waits for an operator.',
     ],
+    [
+      'prefer',
+      answers.prefer,
+      'When several members fail together. mitigation: evict them, and lose what only they hold. data: page and wait.',
+    ],
     ...(side === null ? [] : sideFields(side)),
   ];
   for (const field of added) if (field[1] !== null) addField(document, FLEET, field);

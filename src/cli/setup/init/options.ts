@@ -24,6 +24,7 @@ export interface InitFlags {
   readonly balancerSecurityGroup?: string;
   readonly email?: string;
   readonly failover?: 'tell' | 'act';
+  readonly prefer?: 'mitigation' | 'data';
   readonly standbyGroup?: string;
   readonly standbyCluster?: string;
   readonly launchTemplate?: string;

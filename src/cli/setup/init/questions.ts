@@ -26,6 +26,7 @@ export interface Answers extends Place {
   readonly memory: Metrics | null;
   readonly side: SideAnswers | null;
   readonly failover: 'tell' | 'act';
+  readonly prefer: 'mitigation' | 'data';
 }
 
 interface Member {
@@ -111,6 +112,7 @@ export const askRest = async (dialogue: Dialogue, found: Discovered): Promise<An
     side,
     failover: options.failover ?? (await askFailover(dialogue, side !== null)),
     ...(await askPlace(dialogue, found, { member, side })),
+    prefer: options.prefer ?? (await askPrefer(dialogue)),
   };
 };
 
@@ -186,6 +188,15 @@ const askMember = async (dialogue: Dialogue, host: HostReport): Promise<Member> 
     notes.push(`not read from a host, so check them under member: ${guessed.join(', ')}`);
   }
   return { port: Number(port) || port, service, cluster, version };
+};
+
+const askPrefer = async ({ ask }: Dialogue): Promise<Answers['prefer']> => {
+  const evicts = await ask(
+    undefined,
+    'When several members stop responding together, may Quorate evict them at once? That ends the outage, but logs out the users whose sessions only they hold. Otherwise it pages and waits, while requests fail',
+    'yes',
+  );
+  return /^y/i.test(evicts) ? 'mitigation' : 'data';
 };
 
 const askFailover = async ({ ask }: Dialogue, hasStandby: boolean): Promise<'tell' | 'act'> => {
