@@ -25,6 +25,7 @@ import {
   type TargetState,
   targetOf,
 } from '../observation.ts';
+import { blocksGroupWithTraffic } from '../safety/group.ts';
 import { blocksKept } from '../safety/operator-intent.ts';
 import { harmProblems } from '../safety/ownership.ts';
 import {
@@ -168,7 +169,7 @@ const hasReplicationEnded = (observation: Observation, failover: Failover): bool
 /** Auto Scaling may list a terminated instance for an hour, because no process is left to complete a lifecycle hook. */
 export const isEnded = ({ ec2State }: Instance): boolean => ec2State === 'terminated';
 
-/** Removes the old group and resumes Auto Scaling processes. The group stays while any instance is tagged to be kept. */
+/** Removes the old group and resumes Auto Scaling processes. The group stays while any instance is tagged to be kept, and is retained if it may have traffic. */
 export const retire = (tick: Tick, failover: Failover): Planned => {
   const { policy, state, observation } = tick;
   const old = inventoryOf(tick, failover.from);
@@ -189,11 +190,13 @@ export const retire = (tick: Tick, failover: Failover): Planned => {
     ? old.value.desired === 0 && old.value.instances.every(isEnded)
     : old.isGone === true;
   const isOver = isEmpty || isLate(tick, failover, policy.goDeadlineMs);
+  const scaleIn = { kind: 'scale', side: failover.from, min: 0, desired: 0 } as const;
+  const isRunning = old.ok && old.value.desired > 0;
+  if (isOver && isRunning && blocksGroupWithTraffic(tick, scaleIn).length > 0)
+    return retain(tick, { ...failover, changed: left });
   if (isOver && left.length === 0) return planUndo(tick, { ...failover, changed: [] });
   const isAsked = old.ok && old.value.desired === 0 && old.value.min === 0;
-  const scale: readonly GroupAction[] = isAsked
-    ? []
-    : [{ kind: 'scale', side: failover.from, min: 0, desired: 0 }];
+  const scale = isAsked ? [] : [scaleIn];
   const isKeeping = isAsked && isLate(tick, failover, SCALE_IN_WAIT_MS);
   const kept = isKeeping ? terminateLeftoverInstances(failover.from, old.value) : [];
   return planFailoverActions(

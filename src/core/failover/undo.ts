@@ -12,6 +12,8 @@ import {
   isInForeignStandby,
   type Observation,
 } from '../observation.ts';
+import { destructionOf } from '../safety/destruction.ts';
+import { blocksGroupWithTraffic } from '../safety/group.ts';
 import {
   activeGroupState,
   type Failover,
@@ -185,10 +187,12 @@ export const withChange = (
 const MISSING_GROUP_TIMEOUT_MS = 30_000;
 /** Any other error may be transient, so it is tolerated for as long as the removal of a group may take. */
 const ROLLBACK_TIMEOUT_MS = 900_000;
+/** How long a rollback waits for the traffic to leave a group. It is short, because a rebuild may be waiting. */
+const TRAFFIC_TIMEOUT_MS = 60_000;
 
 /**
- * Eventually abandons the rollback of changes in a group that is deleted or unreadable, or in which Auto Scaling would
- * replace healthy members. No other incident is handled while a rollback is being retried.
+ * Eventually abandons the rollback of changes in a group that is deleted, is unreadable or may have traffic, or in which
+ * Auto Scaling would replace healthy members. No other incident is handled while a rollback is being retried.
  *
  * @returns the same object while nothing is abandoned
  */
@@ -217,6 +221,12 @@ const reasonToAbandon = (tick: Tick, failover: Failover, entry: FailoverChange):
     if (marked !== undefined) {
       return `Auto Scaling would replace ${marked.instanceId}, which is healthy but cannot be marked Healthy`;
     }
+  }
+  if (inventory.ok && entry.what !== 'processes') {
+    const destruction = destructionOf(tick, state, rollbackAction(entry, failover));
+    const isDue = observation.nowMs - phaseSinceMs >= TRAFFIC_TIMEOUT_MS;
+    if (isDue && destruction !== null && 'side' in destruction)
+      return blocksGroupWithTraffic(tick, destruction)[0]?.reason ?? null;
   }
   if (inventory.ok || side === state.active) return null;
   const sinceMs = Math.max(phaseSinceMs, state.sides[side].lastTickMs);

@@ -41,11 +41,11 @@ export const blocksGroupWithTraffic = (
     return [blockedBy('I2', reason)];
   }
   if (side === state.active) return [blockedBy('I10', `the ${side} group is the active one`)];
-  if (routing.value.side === state.active) return [];
+  if (routing.value.side === state.active && routing.value.isHalf !== true) return [];
   const routed =
-    routing.value.side === null
-      ? `does not route all traffic to the ${state.active} group`
-      : `routes the traffic to the ${side} group`;
+    routing.value.side === side
+      ? `routes the traffic to the ${side} group`
+      : `does not route all traffic to the ${state.active} group`;
   const reason = `the load balancer ${routed}, so the ${side} group is not scaled in. Point the listener at the ${state.active} group first`;
   return [blockedBy('I10', reason)];
 };

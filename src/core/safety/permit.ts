@@ -83,7 +83,7 @@ const EVICTION: readonly Rule[] = [
   unlessCommanded(blocksUnfenceableGhost), // I3
   unlessCommanded(blocksUselessKill), // I5
   unlessCommanded(blocksDroppedMember), // I13
-  unlessCommanded(blocksSilentLastCopy), // I13
+  unlessCommanded(blocksSilentLastCopy), // I13, with `prefer: data`: several members fail together
   rechecked,
   gate,
 ];
