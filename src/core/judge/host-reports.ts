@@ -194,13 +194,16 @@ const outageAfter = (situation: Diagnosed, outage: Outage, node: Diagnosis): Out
   };
 };
 
-/** Another member, which the majority partition lists first, is suspected. */
-const hasFailingMaster = ({ state, cluster, nodes }: Diagnosed, node: Diagnosis): boolean => {
+/** Another member, which the majority partition lists first, is suspected or was seen by no prober. */
+const hasFailingMaster = (situation: Diagnosed, node: Diagnosis): boolean => {
+  const { state, cluster, nodes, observation } = situation;
   const masters = cluster.core.map((id) => activeGroupState(state).nodes[id]?.view?.[0]);
-  return nodes.some(
-    ({ address, suspicion }) =>
-      address !== node.address && suspicion !== null && masters.includes(address),
-  );
+  return nodes
+    .filter(({ address }) => address !== node.address && masters.includes(address))
+    .some(
+      ({ instanceId, suspicion }) =>
+        suspicion !== null || findingsOf(instanceId, observation.rounds).length === 0,
+    );
 };
 
 /** @returns `null` when no prober saw the node */
