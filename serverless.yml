@@ -18,7 +18,7 @@ params:
     # `yes` draws one of all watched fleets: $3 a month, or nothing in an account with fewer than four.
     dashboard: 'no'
     # MB of the function that watches: more for a fleet of more than 20 nodes.
-    watcherMemory: 192
+    watcherMemory: ${file(dist/fleets.json):deploy.watcherMemory, 192}
 
 plugins: [./infra/refuse.cjs, ./infra/plumbing.cjs]
 custom:
@@ -38,13 +38,13 @@ provider:
   # to be, because a probe that waits for its own CPU looks like silence.
   memorySize: 512
   # An incident is looked into within days; a year of ticks is of no use.
-  logRetentionInDays: 30
+  logRetentionInDays: ${file(dist/fleets.json):deploy.logRetentionDays, 30}
   # Old versions are never invoked, and each one would be a resource.
   versionFunctions: false
   logs:
     lambda: { logFormat: JSON, applicationLogLevel: INFO, systemLogLevel: WARN }
   deploymentBucket: { blockPublicAccess: true, serverSideEncryption: AES256 }
-  stackTags: { app: quorate }
+  stackTags: ${file(infra/fleets.cjs):tags}
 
 package:
   individually: true
@@ -146,6 +146,7 @@ functions:
         MAIL: !GetAtt Mail.Arn
         MAIL_RULE: !GetAtt PeopleRule.Arn
         DEAD_LETTERS: !Ref DeadLetters
+        CONCURRENCY: ${file(infra/fleets.cjs):concurrency.kind}
         CHANNELS: ${file(infra/fleets.cjs):channels}
       package: { patterns: ['dist/doctor/*'] }
     # Inside the VPC, one a zone: they reach the nodes, and have no rights.

@@ -16,6 +16,8 @@ const silentOf = (name) => ({
   Period: 60,
   EvaluationPeriods: 3,
   TreatMissingData: 'breaching',
+  // A new alarm finds no heartbeat in its past periods. CloudWatch ends the warm-up early once the periods have data.
+  WarmUpConfiguration: { WarmUpPeriodDurationInMinutes: 15 },
 });
 
 const alarmsOf = (name) => ({
@@ -117,11 +119,15 @@ const fleetAlarms = ({ fleets, idOf, stack }) =>
       const alarms = (isFrugal(fleet) ? frugalAlarmsOf : alarmsOf)(fleet.name);
       return Object.entries(alarms).map(([kind, alarm]) => [
         idOf(`${pascal(kind)}Alarm`, fleet.name),
-        told(stack, `${fleet.name}-${kind}`, {
-          Namespace: 'Quorate',
-          Dimensions: [{ Name: 'Fleet', Value: fleet.name }],
-          ...alarm,
-        }),
+        {
+          ...told(stack, `${fleet.name}-${kind}`, {
+            Namespace: 'Quorate',
+            Dimensions: [{ Name: 'Fleet', Value: fleet.name }],
+            ...alarm,
+          }),
+          // The schedule waits minutes for the functions in the VPC. This order also deletes the alarm before the heartbeats stop.
+          DependsOn: [idOf('Schedule', fleet.name)],
+        },
       ]);
     }),
   );

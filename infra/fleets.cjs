@@ -129,7 +129,10 @@ module.exports = async ({ resolveVariable }) => {
       alarm: 2 * fleets.length,
       // Two people at once; a third one has to repeat the command.
       people: 2,
+      // Doctor warns of a stack whose reservations plumbing.cjs has removed.
+      kind: deploy.reserveConcurrency === false ? 'shared' : 'reserved',
     },
+    tags: { app: 'quorate', ...deploy.tags },
     announcing: announcing({
       fleets,
       idOf: logicalIdOf,

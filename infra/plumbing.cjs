@@ -1,6 +1,6 @@
 /**
- * Adds what `deploy:` of the fleets file asks the stack for: the probers' security group with its ingress rules, email subscriptions, and a
- * permissions boundary. It is a plugin that changes the finished template, so that no new role or function can be forgotten.
+ * Adds what `deploy:` of the fleets file asks the stack for: the probers' security group with its ingress rules, email subscriptions, a
+ * permissions boundary, and a trial without reserved concurrency. It is a plugin that changes the finished template, so that no new role or function can be forgotten.
  */
 const { createHash } = require('node:crypto');
 const { readBuilt } = require('./refuse.cjs');
@@ -48,7 +48,10 @@ const subscriptionOf = (address) => [
 ];
 
 const addPlumbing = (resources, { deploy = {}, ingress = [] }) => {
-  const { vpc, email = [], permissionsBoundary } = deploy;
+  const { vpc, email = [], permissionsBoundary, reserveConcurrency = true } = deploy;
+  for (const each of reserveConcurrency ? [] : ofType(resources, 'AWS::Lambda::Function')) {
+    delete each.Properties.ReservedConcurrentExecutions;
+  }
   if (vpc !== undefined) addSecurityGroup(resources, vpc, ingress);
   Object.assign(resources, Object.fromEntries(email.map(subscriptionOf)));
   if (permissionsBoundary === undefined) return;

@@ -101,13 +101,14 @@ const quotaProblem = (needed, held, { ConcurrentExecutions, UnreservedConcurrent
     held === null ? 0 : Math.max(0, ConcurrentExecutions - UnreservedConcurrentExecutions - held);
   if (ConcurrentExecutions - others >= needed + UNRESERVED) return null;
   const taken = others === 0 ? '' : `, of which other functions reserve ${others}`;
-  return `this needs ${needed + UNRESERVED} concurrent executions, and the account has ${ConcurrentExecutions}${taken}: ask for more in Service Quotas (AWS Lambda, "Concurrent executions")`;
+  return `this needs ${needed + UNRESERVED} concurrent executions, and the account has ${ConcurrentExecutions}${taken}: ask for more in Service Quotas (AWS Lambda, "Concurrent executions"), or for a trial set reserveConcurrency: false under deploy:`;
 };
 
 const sum = (numbers) => numbers.reduce((all, each) => all + each, 0);
 
 /** `null` also for people who may not read the quota: then Lambda itself judges. */
 const findQuotaProblem = async (serverless) => {
+  if (readBuilt()?.deploy?.reserveConcurrency === false) return null;
   // The Serverless Framework's own SDK: this file may stand where there is none.
   const { GetAccountSettingsCommand, GetFunctionConcurrencyCommand, LambdaClient } =
     require.main.require('@aws-sdk/client-lambda');

@@ -1,12 +1,28 @@
 /** `deploy` of a fleets file: where Quorate itself runs, so that the whole deployment is in one reviewed file. */
 import * as v from 'valibot';
-import { block, secretName, securityGroupId, text, words } from './schema-parts.ts';
+import { block, secretName, securityGroupId, text, wholeNumber, words } from './schema-parts.ts';
 import { allowed } from './wording.ts';
 
 const subnet = text(/^subnet-[0-9a-z]{8,17}$/, 'a subnet such as subnet-0a1b2c3d4e5f60718');
 const ARN = /^arn:aws[a-z-]*:(iam|sts)::\d{12}:[!-~]{1,512}$/;
 const POLICY = /^arn:aws[a-z-]*:iam::(\d{12}|aws):policy\/[\w+=,.@/-]{1,640}$/;
 const EMAIL = /^[!-?A-~]{1,64}@[A-Za-z0-9.-]{1,253}$/;
+
+/** CloudWatch Logs accepts only these periods. */
+const RETENTION_DAYS = [
+  1, 3, 5, 7, 14, 30, 60, 90, 120, 150, 180, 365, 400, 545, 731, 1096, 1827, 2192, 2557, 2922, 3288,
+  3653,
+];
+
+/** These characters are valid in the tags of every service that the stack uses. */
+const tagKey = text(
+  /^(?![Aa][Ww][Ss]:|quorate:)[\w .:/=+@-]{1,128}$/,
+  'a tag key of letters, digits, spaces and _.:/=+@- that starts with neither aws: nor quorate:',
+);
+const tagValue = text(
+  /^[\w .:/=+@-]{1,256}$/,
+  'a tag value of letters, digits, spaces and _.:/=+@-',
+);
 
 const TWO = 'two subnets in different zones';
 
@@ -81,6 +97,26 @@ export const deployField = v.pipe(
         v.description(
           'A CloudWatch dashboard of all continuously monitored fleets, for $3 a month. Default false.',
         ),
+      ),
+      watcherMemory: v.pipe(
+        v.exactOptional(wholeNumber(192, 10_240, 'megabytes from 192 to 10240')),
+        v.description(
+          'Memory of the controller function in MB. Set 320 or more for a fleet of over 20 instances. Default 192.',
+        ),
+      ),
+      reserveConcurrency: v.pipe(
+        v.exactOptional(v.boolean(allowed('true or false'))),
+        v.description(
+          'Set false only for a trial in an account with a low Lambda quota: other functions can then throttle Quorate. Default true.',
+        ),
+      ),
+      logRetentionDays: v.pipe(
+        v.exactOptional(v.picklist(RETENTION_DAYS, allowed(RETENTION_DAYS.join(', ')))),
+        v.description("Days for which the functions' logs are kept. Default 30."),
+      ),
+      tags: v.pipe(
+        v.exactOptional(v.record(tagKey, tagValue, allowed('a block of tag keys and values'))),
+        v.description('Tags of the stack, which CloudFormation passes on to its resources.'),
       ),
     }),
     {},

@@ -17,6 +17,7 @@ export const DoctorEnvironment = v.pipe(
     MAIL: v.string(),
     MAIL_RULE: v.string(),
     DEAD_LETTERS: v.string(),
+    CONCURRENCY: v.optional(v.string()),
     CHANNELS: v.optional(list, ''),
   }),
   v.transform((given) => ({
@@ -35,6 +36,8 @@ export const DoctorEnvironment = v.pipe(
     deadLetters: given.DEAD_LETTERS,
     /** `Slack` and `PagerDuty`, where they are configured. */
     channels: given.CHANNELS,
+    /** Whether the stack was deployed with `reserveConcurrency: false`. */
+    isUnreserved: given.CONCURRENCY === 'shared',
   })),
 );
 export type DoctorSettings = DataOf<typeof DoctorEnvironment>;

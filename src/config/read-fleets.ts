@@ -13,6 +13,7 @@ import { readFleetsText } from './fleets-text.ts';
 import { ingressProblems } from './ingress-field.ts';
 import { nameInFile, POLICY_FIELDS } from './policy-fields.ts';
 import { policyProblems } from './policy-problems.ts';
+import { regionProblems } from './region-problems.ts';
 import { toRouting, verifiedBy } from './routing.ts';
 import { sharedParts } from './shared-parts.ts';
 import { sideProblems } from './side-problems.ts';
@@ -84,6 +85,7 @@ const check = (
     ...entries.flatMap(([name, raw]) => foreignArns(name, raw)),
     ...arnsElsewhere(value),
     ...ingressProblems(value),
+    ...regionProblems(value),
     ...sharedParts(entries),
   ]);
   return { fleets: sound.map(({ fleet }) => fleet), problems };

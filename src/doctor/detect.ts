@@ -4,18 +4,24 @@ import { readSwitchedOff } from '../audit/controller.ts';
 import { listed } from '../audit/part.ts';
 import type { Fleet } from '../config/fleet.ts';
 import type { Finding, Instance, Probe, Round } from '../core/observation.ts';
+import { UNRESERVED_WARNING } from '../deploy/concurrency.ts';
 import { observeOnce } from '../loop/evaluate-once.ts';
 import { isStale } from '../report/status.ts';
 import { attemptAll, count, type Examination } from './examination.ts';
 import { aws, openNodePort, REDEPLOY } from './fixes.ts';
-import { type Check, failed, notChecked, orPassed } from './report.ts';
+import { type Check, failed, notApplicable, notChecked, orPassed } from './report.ts';
 
 /** A cold prober needs a round to open its client connections, and one lost packet is no mistake in the setup. */
 const ROUNDS_MAX = 3;
 const BETWEEN_ROUNDS_MS = 1_000;
 
-export const checkDetect = async (examination: Examination): Promise<readonly Check[]> =>
-  await attemptAll({ probes: checkProbes(examination), controller: checkController(examination) });
+export const checkDetect = async (examination: Examination): Promise<readonly Check[]> => [
+  ...(await attemptAll({
+    probes: checkProbes(examination),
+    controller: checkController(examination),
+  })),
+  ...(examination.own.isUnreserved ? [notApplicable('concurrency', UNRESERVED_WARNING)] : []),
+];
 
 const checkController = async (examination: Examination): Promise<readonly Check[]> => {
   const { clients, own, row, deps, signal } = examination;

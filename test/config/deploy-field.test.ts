@@ -48,6 +48,11 @@ describe('deploy', () => {
     ['subnets: [subnet-0a1b2c3d]', 'deploy.subnets: found 1; allowed: two subnets'],
     ['region: eu_central', 'deploy.region: found "eu_central"; allowed: an AWS region'],
     ['vpc: vpc-1', 'deploy.vpc'],
+    ['watcherMemory: 64', 'deploy.watcherMemory: found 64; allowed: megabytes from 192'],
+    ['logRetentionDays: 31', 'deploy.logRetentionDays: found 31; allowed: 1, 3, 5'],
+    ['tags: { "quorate:fleet": api }', 'neither aws: nor quorate:'],
+    ['region: il-central-1, slack: hook', 'deploy.slack: found in region il-central-1'],
+    ['region: ca-west-1, pagerduty: key', 'deploy.pagerduty: found in region ca-west-1'],
   ])('%s is refused, with what is allowed', (line, problem) => {
     expect(() => readDeployment(file(`deploy: { ${line} }\n${FLEET}`))).toThrow(problem);
   });

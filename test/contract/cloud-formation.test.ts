@@ -16,6 +16,7 @@ import { asRecord, record, records } from '../../lab/cloud/gateway/parameters.ts
 import type { RawCalls } from '../../lab/cloud/gateway/raw-calls.ts';
 import { run } from '../../lab/command.ts';
 import { openBuckets } from '../../src/adapters/aws/recording/bucket.ts';
+import { readDoctorSettings } from '../../src/config/settings.ts';
 import { PLAIN_FOLDER } from '../../src/deploy/plain-template.ts';
 import { awsEnvironment } from '../adapters/listen.ts';
 import { FLEETS } from '../package/fleets.ts';
@@ -60,9 +61,9 @@ describe.skipIf(skipWithoutMoto)('a stack in the lab', () => {
   let network: readonly string[];
 
   beforeAll(async () => {
-    for (const stage of ['test', 'other']) {
+    for (const stage of ['test', 'other', 'trial']) {
       const fleets = join(folder, `${stage}.yml`);
-      writeFileSync(fleets, FLEETS.one.text);
+      writeFileSync(fleets, FLEETS[stage === 'trial' ? 'trial' : 'one'].text);
       const { exit, output } = packageInto(join(folder, stage), fleets, '--stage', stage);
       if (exit !== 0) throw new Error(`packaging failed:\n${output}`);
     }
@@ -133,6 +134,25 @@ describe.skipIf(skipWithoutMoto)('a stack in the lab', () => {
       expect.stringMatching(/needs 1\d\d concurrent executions, and the account has 10: ask for/),
     ]);
     expect(changed.filter(({ action }) => !action.startsWith('Describe'))).toEqual([]);
+  });
+
+  it('is deployed to such an account as a trial, with its tags and a doctor that knows it', async () => {
+    const small = await startBench({ concurrencyMax: 10 });
+    try {
+      small.schedules.setPaused(true);
+      const own = await createNetwork(clientsOf(small));
+      const { exit, output } = await oslsAt(small, 'trial', 'deploy', ...own);
+      const told = await rawCallsTo(small.endpoint).query('cloudformation', 'DescribeStacks', {});
+
+      expect([exit, output]).toEqual([0, expect.stringContaining('Service deployed')]);
+      expect(JSON.stringify(told)).toMatch(/"app".*"team".*"shop".*"cost-center".*42/);
+      const { variables } = small.lambda.find('quorate-trial-doctor').spec;
+      expect(readDoctorSettings({ ...variables, AWS_REGION: 'eu-central-1' }).isUnreserved).toBe(
+        true,
+      );
+    } finally {
+      await small.stop();
+    }
   });
 
   it('says why a first deployment failed, and keeps nothing of it', async () => {

@@ -36,7 +36,7 @@ describe.skipIf(skipWithoutMoto)('quorate init', () => {
   const staging = newFolder();
 
   beforeAll(async () => {
-    bench = await startBench();
+    bench = await startBench({ concurrencyMax: 10 });
     bench.hypervisor.run = async () => ({ exitCode: 0, stdout: HOST_OUTPUT, stderr: '' });
     const healthCheck = { port: 8081, path: '/actuator/health' };
     world = await createWorld(bench.clients, { isUnprepared: true, healthCheck, stickinessS: 60 });
@@ -74,6 +74,12 @@ describe.skipIf(skipWithoutMoto)('quorate init', () => {
     expect(out).toContain('check them under member: api-server.service, 5701, 5.x, dev');
     expect(out).toContain(`ResourceId=${GROUP},`);
     expect(out).not.toContain('rehearsal');
+  });
+
+  it('says first that the quota of a new account is too low', async () => {
+    const { error } = await init(newFolder());
+
+    expect(error).toMatch(/^Warning: this account has 10 .* at least 126: .*reserveConcurrency/);
   });
 
   it('prints Terraform, and asks the stack for no security group', async () => {

@@ -101,6 +101,9 @@ export const FLEETS = {
   frugal: { text: EXAMPLE.replace(/ {4}policy:\n(?: {6}.*\n)*/, FRUGAL_POLICY), options: DRAWN },
   one: { text: ONE },
   plumbed: { text: PLUMBED },
+  trial: {
+    text: `deploy: { reserveConcurrency: false, watcherMemory: 320, logRetentionDays: 365, tags: { team: shop, cost-center: 42 } }${ONE}`,
+  },
   two: {
     text: TWO,
     options: ['--stage', 'test', '--param', `watchers=${WATCHER}`, ...DRAWN],

@@ -5,6 +5,7 @@ import { formatDuration } from '../../config/duration.ts';
 import { BY_TAG, type Fleet, type FleetRouting } from '../../config/fleet.ts';
 import { readDeployment, readFleetsFile } from '../../config/read-fleets.ts';
 import type { Policy } from '../../core/policy.ts';
+import { UNRESERVED_WARNING } from '../../deploy/concurrency.ts';
 import { describeRule, ingressRules } from '../../deploy/ingress.ts';
 import { ConfigInvalid } from '../../loop/errors.ts';
 import { tellAnswer } from '../shared/answer.ts';
@@ -83,6 +84,7 @@ const deployLines = (
     `  network      ${isOwn ? network.join(', ') : 'missing: set subnets and securityGroup before you deploy'}`,
     ...ingressRules(fleets).map((rule) => `  opens        ${describeRule(rule)}, for the probers`),
     ...(email.length === 0 ? [] : [`  email        ${email.join(', ')}`]),
+    ...(deploy.reserveConcurrency === false ? [`  warning      ${UNRESERVED_WARNING}`] : []),
   ];
 };
 

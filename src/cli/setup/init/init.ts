@@ -19,6 +19,7 @@ import { firstFleet } from './first-fleet.ts';
 import type { InitOptions } from './options.ts';
 import { tellOutcome } from './outcome.ts';
 import { type Answers, askGroup, askRest, type Discovered, NEW } from './questions.ts';
+import { warnOfQuota } from './quota.ts';
 import { writeRepository } from './repository.ts';
 import { NOTHING_TAGGED, offerTags, otherRoutes, resourcesOf, type Tagging } from './tags.ts';
 import { ruleLines, securityGroupLines } from './terraform.ts';
@@ -79,6 +80,7 @@ const isValid = (file: string): boolean => {
 const discover = async (dialogue: Dialogue, clients: AwsClients | null): Promise<Discovered> => {
   const { options, terminal, notes } = dialogue;
   const account = clients === null ? null : await askAws(clients, dialogue);
+  if (account !== null) await warnOfQuota(account.clients, dialogue);
   const group = await askGroup(dialogue, account);
   const around =
     account === null

@@ -1,0 +1,25 @@
+/** Warns of a Lambda quota that is too low, before any question, because AWS needs time to raise it. */
+import { GetAccountSettingsCommand } from '@aws-sdk/client-lambda';
+import { call, readingOf, within } from '../../../adapters/aws/sdk/call.ts';
+import type { AwsClients } from '../../../adapters/aws/sdk/clients.ts';
+import { LEAST_CONCURRENCY } from '../../../deploy/concurrency.ts';
+import type { Dialogue } from './dialogue.ts';
+
+const DEADLINE_MS = 5_000;
+
+/** A quota that cannot be read is passed over, because `deploy` checks it again. */
+export const warnOfQuota = async (
+  { once }: AwsClients,
+  { terminal, notes }: Dialogue,
+): Promise<void> => {
+  const abortSignal = within(DEADLINE_MS);
+  const sent = once.lambda.send(new GetAccountSettingsCommand({}), { abortSignal });
+  const settings = await readingOf(call('lambda:GetAccountSettings', sent));
+  const free = settings.ok
+    ? settings.value.AccountLimit?.UnreservedConcurrentExecutions
+    : undefined;
+  if (free === undefined || free >= LEAST_CONCURRENCY) return;
+  const warning = `this account has ${free} unreserved concurrent executions, and Quorate needs at least ${LEAST_CONCURRENCY}: ask for more in Service Quotas (AWS Lambda, "Concurrent executions"), or for a trial set reserveConcurrency: false under deploy: in fleets.yml`;
+  if (terminal.isJson !== true) terminal.error(`Warning: ${warning}`);
+  notes.push(warning);
+};
