@@ -70,6 +70,13 @@ const changeApplication = (fleets) => {
   return [
     // routing-acts.ts preview: a rule on the listener ...
     allow('Preview', ['elasticloadbalancing:CreateRule'], listeners),
+    // ... which admits only the probers' subnets (prober-source.ts; `*`: no resource level) ...
+    allow(
+      'SeeProbers',
+      ['lambda:GetFunctionConfiguration'],
+      ['a', 'b'].map((zone) => ({ 'Fn::GetAtt': [`ProbeDash${zone}LambdaFunction`, 'Arn'] })),
+    ),
+    allow('SeeSubnets', ['ec2:DescribeSubnets'], '*'),
     // ... which is born with the fleet's tag ...
     allow('TagPreview', ['elasticloadbalancing:AddTags'], listeners.map(rulesOf), {
       StringEquals: {

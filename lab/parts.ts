@@ -148,6 +148,10 @@ export interface RuleSpec {
   readonly priority: number | null;
   /** Requests whose header has this value; `null` matches all. */
   readonly header: { readonly name: string; readonly value: string } | null;
+  /** Further headers that a request must have. */
+  readonly otherHeaders?: readonly { readonly name: string; readonly value: string }[];
+  /** The client's address must lie in one of these blocks. Absent: any address matches. */
+  readonly sources?: readonly string[];
   readonly forward: readonly { readonly targetGroupArn: string; readonly weight: number }[];
   /** The identity provider that the rule sends unauthenticated requests to. Absent: the rule does not authenticate. */
   readonly loginUrl?: string;

@@ -12,7 +12,11 @@ export type Rejection =
 export const rejectionOf = (spec: BalancerSpec, incoming: IncomingMessage): Rejection | null => {
   const { headers, socket } = incoming;
   if (spec.webAcl !== undefined && isBlocked(spec.webAcl, incoming)) return { status: 403 };
-  const rule = matchingRule(spec, { headers, ...(socket.localPort && { port: socket.localPort }) });
+  const rule = matchingRule(spec, {
+    headers,
+    source: socket.remoteAddress,
+    ...(socket.localPort && { port: socket.localPort }),
+  });
   const isLoggedIn = headers.cookie?.split(/;\s*/).includes(LOGIN_COOKIE) === true;
   return rule?.loginUrl === undefined || isLoggedIn
     ? null

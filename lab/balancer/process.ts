@@ -73,7 +73,12 @@ const handle = (incoming: IncomingMessage, answer: ServerResponse): void => {
   const nowMs = Date.now();
   const affinity = readAffinity(incoming.headers.cookie, nowMs);
   const { headers, socket } = incoming;
-  const from = { headers, affinity, ...(socket.localPort && { port: socket.localPort }) };
+  const from = {
+    headers,
+    affinity,
+    source: socket.remoteAddress,
+    ...(socket.localPort && { port: socket.localPort }),
+  };
   const route = router.route(known, checker.checks(), from);
   if (route === null) {
     answerError(answer, 503);

@@ -1,4 +1,5 @@
 /** Which target gets a request: rule, then target group by weight or cookie, then target in turn. Pure but for its turns. */
+import { BlockList } from 'node:net';
 import type { BalancerSpec, BalancerTarget, RuleSpec, TargetGroupSpec } from '../parts.ts';
 import { activeTargets, type Checks, targetKey } from './health.ts';
 
@@ -17,6 +18,8 @@ export interface Route {
 export interface Incoming {
   /** Where it came in; a listener's own, or 80. */
   readonly port?: number;
+  /** The client's address. */
+  readonly source?: string | undefined;
   readonly headers: Readonly<Record<string, string | readonly string[] | undefined>>;
   /** From the request's cookie, checked for age; `null` without one. */
   readonly affinity: Affinity | null;
@@ -35,15 +38,27 @@ export const headerMatches = (rule: RuleSpec, headers: Incoming['headers']): boo
   return [found].flat().some((value) => whole.test(value));
 };
 
+const sourceMatches = ({ sources }: RuleSpec, source = ''): boolean => {
+  if (sources === undefined) return true;
+  const blocks = new BlockList();
+  for (const [address = '', bits] of sources.map((each) => each.split('/')))
+    blocks.addSubnet(address, Number(bits));
+  return blocks.check(source.replace('::ffff:', ''));
+};
+
 /** A port that no rule names is the users': tests listen where there is room. */
 export const matchingRule = (
   { rules }: BalancerSpec,
-  { headers, port }: Pick<Incoming, 'headers' | 'port'>,
+  { headers, port, source }: Pick<Incoming, 'headers' | 'port' | 'source'>,
 ): RuleSpec | null => {
   const own = rules.filter((rule) => rule.port !== undefined && rule.port === port);
   return (
     (own.length > 0 ? own : rules.filter((rule) => rule.port === undefined))
       .toSorted((a, b) => (a.priority ?? Infinity) - (b.priority ?? Infinity))
+      .filter((rule) => sourceMatches(rule, source))
+      .filter((rule) =>
+        (rule.otherHeaders ?? []).every((header) => headerMatches({ ...rule, header }, headers)),
+      )
       .find((rule) => headerMatches(rule, headers)) ?? null
   );
 };

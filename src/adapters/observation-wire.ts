@@ -82,11 +82,15 @@ const Request = v.strictObject({
   ),
 });
 
+/** The shape of a verification rule's random value. */
+export const TOKEN = /^[0-9a-f]{32}$/;
+
 const PreviewQuestion = v.strictObject({
   preview: v.strictObject({
     fleet: Fleet,
     balancerAddresses: BalancerAddresses,
     deadlineMs: Milliseconds,
+    token: v.exactOptional(v.pipe(v.string(), v.regex(TOKEN))),
   }),
 });
 
@@ -121,8 +125,16 @@ const PreviewSchema = v.object({
 /** How a prober begins when it does not understand a request: an older one does not know what a newer controller asks. */
 export const REFUSED = 'it refused the request';
 
+/** The detail of a verification request begins with this when the prober itself gave no usable answer. */
+export const PROBER_FAILED = 'the prober failed';
+
+/** The token is absent while there is no verification rule, and for the rule of an older version. */
+export interface TokenRequest extends PreviewRequest {
+  readonly token?: string;
+}
+
 /** What a prober is asked: how nodes look, or how the side in preview answers through the load balancer. */
-export type ProberQuestion = LookRequest | { readonly preview: PreviewRequest };
+export type ProberQuestion = LookRequest | { readonly preview: TokenRequest };
 
 export const readRequest = (value: unknown): Reading<ProberQuestion> =>
   isPreview(value) ? read(PreviewQuestion, value) : read(Request, value);

@@ -6,6 +6,7 @@ import { createReplicationChecker } from '../adapters/aws/lambda/check-replicati
 import { lambdaObserver } from '../adapters/aws/lambda/lambda-observer.ts';
 import { createOutputReader } from '../adapters/aws/recording/command-output.ts';
 import { createSegmentWriter } from '../adapters/aws/recording/segment-writer.ts';
+import { withToken } from '../adapters/aws/routing/with-token.ts';
 import { type AwsClients, createClients, type FleetParts } from '../adapters/aws/sdk/clients.ts';
 import { createDynamoStore } from '../adapters/aws/store/dynamo-store.ts';
 import { createReporter } from '../adapters/aws/telemetry/reporter.ts';
@@ -50,7 +51,9 @@ export const composeDeps = (
     clock,
     inventory: createInventory({ fleet, clock, clients }),
     move: createMoveReader({ fleet, settings, clients, clock }),
-    observers: settings.probers.map((prober) => lambdaObserver(prober, clients.once.lambda)),
+    observers: settings.probers.map((prober) =>
+      withToken(lambdaObserver(prober, clients.once.lambda), { fleet, clients }),
+    ),
     actuator: createActuator({ fleet, settings, clients, clock }),
     store,
     reporter: createReporter({ fleet, settings, clients, clock, log, history }),

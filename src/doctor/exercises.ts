@@ -43,7 +43,7 @@ const exercise = async (patient: Patient, request: ExerciseRequest): Promise<rea
   const inventory = await deps.inventory.read(side, within(STEP_DEADLINE_MS), [], followed);
   if (!inventory.ok) throw new AnswerUnusable(inventory.error);
   if (request.exercise === 'verification')
-    return await exerciseVerification(patient, side, inventory.value, request.changesListener);
+    return await exerciseVerification(patient, side, inventory.value, request);
   const [termination, schedule] = await Promise.all([
     exerciseTermination(patient, inventory.value),
     trySchedule(patient, deps.clock.nowMs(), STEP_DEADLINE_MS),

@@ -60,7 +60,11 @@ const checkVerification = async (examination: Examination): Promise<readonly Che
   // The other kinds of routing verify the nodes directly, which is what `detect` checks.
   if (routing?.kind !== 'application' || policy.verifyBy !== 'balancer') return [];
   const changesListener = trigger === 'person';
-  const checks = await exercise({ fleet: name, exercise: 'verification', changesListener }, signal);
+  const cleanup = trigger === 'dry-run' ? {} : ({ removesLeftover: true } as const);
+  const checks = await exercise(
+    { fleet: name, exercise: 'verification', changesListener, ...cleanup },
+    signal,
+  );
   const isUnanswered = ({ id }: Check): boolean => id === 'balancer-port';
   const known = checks.some(isUnanswered) ? await network() : null;
   const fix = known === null ? null : missingRules(examination, known, 'balancer', routing.port);

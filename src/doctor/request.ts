@@ -17,5 +17,7 @@ export const ExerciseRequest = v.strictObject({
   exercise: v.picklist(['replace', 'verification']),
   /** Whether the verification rule may be created and deleted. */
   changesListener: v.boolean(),
+  /** Whether a verification rule that an earlier run or failover left may be deleted. */
+  removesLeftover: v.exactOptional(v.literal(true)),
 });
 export type ExerciseRequest = DataOf<typeof ExerciseRequest>;

@@ -1,11 +1,13 @@
 /** Sends the verification request of a failover through the load balancer, but to the active group. */
 import { within } from '../adapters/aws/sdk/call.ts';
 import { byHand } from '../adapters/aws/sdk/failure.ts';
+import { PROBER_FAILED } from '../adapters/observation-wire.ts';
 import { judgeRequests } from '../core/failover/balancer-check.ts';
 import type { GroupColor, Inventory, Preview, Routing } from '../core/observation.ts';
 import type { Patient } from './examination.ts';
 import { REDEPLOY } from './fixes.ts';
 import { type Check, failed, notApplicable, notChecked, passed } from './report.ts';
+import type { ExerciseRequest } from './request.ts';
 
 const CALL_DEADLINE_MS = 5_000;
 /** A cold prober may miss the first request. A new listener rule takes seconds to reach the load balancer's nodes. */
@@ -17,13 +19,15 @@ export const exerciseVerification = async (
   patient: Patient,
   side: GroupColor,
   { balancerAddresses }: Inventory,
-  changesListener: boolean,
+  { changesListener, removesLeftover }: ExerciseRequest,
 ): Promise<readonly Check[]> => {
   const { fleet, deps } = patient;
   const routing = await deps.move?.routing(within(CALL_DEADLINE_MS));
   if (routing?.ok !== true || balancerAddresses === null)
     return [notChecked('verification', 'the load balancer could not be read: ask again')];
-  const { obstacle } = routing.value;
+  const { obstacle, preview } = routing.value;
+  // No failover is in progress during an exercise, so nothing needs a rule that exists now.
+  if (preview !== null) return await reportLeftover(patient, preview, removesLeftover === true);
   if (obstacle !== undefined && obstacle.cause !== 'path')
     return [notApplicable('verification', `${DIRECT}: ${obstacle.reason}`)];
   const send = async (hasRule: boolean): Promise<Check> =>
@@ -44,6 +48,21 @@ export const exerciseVerification = async (
       ? failed('rule', `the verification rule cannot be created: ${rule.detail}`, fix)
       : notChecked('rule', byHand(rule.detail));
   return [problem, request, ...leftover];
+};
+
+const reportLeftover = async (
+  patient: Patient,
+  side: GroupColor,
+  mayDelete: boolean,
+): Promise<readonly Check[]> => {
+  const detail = 'an earlier failover or doctor run left its verification rule on the listener';
+  if (!mayDelete) return [notChecked('rule', `${detail}: npx quorate doctor deletes it`)];
+  if (patient.fleet.policy.mode !== 'act')
+    return [failed('rule', detail, 'delete the listener rule with the header x-quorate-preview')];
+  const problems = await deleteRule(patient, side);
+  return problems.length > 0
+    ? problems
+    : [failed('rule', detail, 'it is deleted now: run npx quorate doctor again')];
 };
 
 const DIRECT = 'a failover verifies the nodes directly, not through the load balancer';
@@ -80,6 +99,9 @@ const checkOfRequests = (
   }
   if (judged.result === 'direct') return notChecked('verification', `${DIRECT}: ${judged.reason}`);
   const detail = `the verification request fails: ${judged.reason}`;
+  const broken = previews.filter((each) => each.detail.startsWith(PROBER_FAILED));
+  if (broken[0] !== undefined && broken.length === previews.length)
+    return failed('prober', broken[0].detail, `read the log of ${broken[0].observer}, ${REDEPLOY}`);
   if (previews.every(({ answer }) => answer === 'silent'))
     return failed('balancer-port', detail, 'let the probers reach the load balancer');
   const isBehindRule =

@@ -1,6 +1,9 @@
 /** The packaged doctor at the lab's AWS, with its deployed roles. The scenario `doctor-finds-mistakes` adds real members and load. */
 import { createServer, type Server } from 'node:http';
-import { ModifyListenerCommand } from '@aws-sdk/client-elastic-load-balancing-v2';
+import {
+  CreateRuleCommand,
+  ModifyListenerCommand,
+} from '@aws-sdk/client-elastic-load-balancing-v2';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { PLAN, ZONES } from '../../lab/parts.ts';
 import { surplusRights } from '../../lab/rights.ts';
@@ -24,6 +27,8 @@ describe.skipIf(skipWithoutMoto)('doctor', { timeout: 180_000 }, () => {
   let site: Site;
   let balancers: readonly Server[] = [];
   let isAnswering = true;
+  /** For each request that came while a verification rule existed: whether it had that rule's token, and the rule's source. */
+  const guards = new Set<string>();
 
   /** On a busy machine an AWS call may miss its deadline, which leaves a check open and is no result. */
   const examine = async (trigger = 'person'): Promise<DoctorReport> =>
@@ -48,10 +53,13 @@ describe.skipIf(skipWithoutMoto)('doctor', { timeout: 180_000 }, () => {
     const { bench, world, hosts } = fleet;
     site = { region: { ...bench }, world, prefix: PREFIX, folder: bench.logFolder };
     balancers = ZONES.map((zone) =>
-      createServer((_, response) => isAnswering && response.end()).listen(
-        hosts.port,
-        loopbackOf(PLAN.balancer(zone)),
-      ),
+      createServer(({ headers }, response) => {
+        for (const { otherHeaders: [token] = [], sources = [] } of bench.rules()) {
+          if (token !== undefined && 'x-quorate-preview' in headers)
+            guards.add(`${headers[token.name] === token.value} ${sources.join()}`);
+        }
+        if (isAnswering) response.end();
+      }).listen(hosts.port, loopbackOf(PLAN.balancer(zone))),
     );
     await fleet.whole();
   }, 240_000);
@@ -78,6 +86,7 @@ describe.skipIf(skipWithoutMoto)('doctor', { timeout: 180_000 }, () => {
       expect.arrayContaining(['CreateRule', 'DeleteRule', 'CreateSchedule', 'DeleteSchedule']),
     );
     expect(fleet.bench.rules().filter(({ priority }) => priority !== null)).toEqual([]);
+    expect([...guards]).toEqual(['true 10.77.0.0/22']);
     expect(fleet.bench.oneOffs.size).toBe(0);
     expect(fleet.members()).toHaveLength(3);
   });
@@ -98,6 +107,32 @@ describe.skipIf(skipWithoutMoto)('doctor', { timeout: 180_000 }, () => {
     expect(mails().filter(({ text }) => text.includes(`${host}: no SSM agent`))).toHaveLength(1);
     expect(actionsSince(from)).not.toContain('CreateRule');
     expect((await fleet.quorate('status')).stdout).toMatch(/^doctor .* FAILED: evict/m);
+  });
+
+  it('reports and deletes a leftover verification rule, but not in a dry run', async () => {
+    const { aws, world, bench } = fleet;
+    const HttpHeaderConfig = { HttpHeaderName: 'x-quorate-preview', Values: ['api'] };
+    await aws.elb.send(
+      new CreateRuleCommand({
+        ListenerArn: world.listenerArn,
+        Priority: 1,
+        Conditions: [{ Field: 'http-header', HttpHeaderConfig }],
+        Actions: [{ Type: 'forward', TargetGroupArn: world.standby?.targetGroupArn }],
+        Tags: [{ Key: 'quorate:fleet', Value: 'api' }],
+      }),
+    );
+    const rules = () => bench.rules().filter(({ priority }) => priority !== null);
+    const untilReported = async (trigger: string) =>
+      await until(async () =>
+        JSON.stringify(await fleet.invoke('doctor', { fleet: 'api', trigger })).includes(
+          'left its verification rule',
+        ),
+      );
+
+    await untilReported('dry-run');
+    expect(rules()).toHaveLength(1);
+    await untilReported('deploy');
+    expect(rules()).toEqual([]);
   });
 
   it('names a load balancer that does not answer the probers', async () => {

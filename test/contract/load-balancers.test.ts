@@ -21,8 +21,9 @@ import {
 import { createWorld, GROUP, STANDBY, type World } from '../../lab/cloud/world/world.ts';
 import { type Balancer, PLAN } from '../../lab/parts.ts';
 import { createRouter } from '../../src/adapters/aws/routing/router.ts';
+import { withToken } from '../../src/adapters/aws/routing/with-token.ts';
 import { type AwsClients, createClients } from '../../src/adapters/aws/sdk/clients.ts';
-import { preview } from '../../src/adapters/hazelcast/preview.ts';
+import { localObserver } from '../../src/adapters/hazelcast/local-observer.ts';
 import type { Fleet, FleetRouting } from '../../src/config/fleet.ts';
 import { judgeRequests } from '../../src/core/failover/balancer-check.ts';
 import { awsEnvironment, listen } from '../adapters/listen.ts';
@@ -114,9 +115,13 @@ describe.skipIf(skipWithoutMoto)('verifying the green group', () => {
     const router = routerOf(fleetWith(settings, more));
     const { outcome } = await router.preview('green', within());
     await serve();
+    const fleet = fleetWith(settings, more);
     const request = { fleet: 'api', balancerAddresses: [ADDRESS], deadlineMs: PATIENCE_MS };
-    const reply = await preview(fleetWith(settings, more), request, within());
-    const check = judgeRequests(await router.read(within()), [{ observer: 'a', ...reply }]);
+    const reply = await withToken(localObserver('a', fleet), { fleet, clients }).preview(
+      request,
+      within(),
+    );
+    const check = judgeRequests(await router.read(within()), [reply]);
     return { rule: outcome, ...check, reached };
   };
 
@@ -143,6 +148,14 @@ describe.skipIf(skipWithoutMoto)('verifying the green group', () => {
   it('is direct behind an allow list', async () => {
     bench.setWebAcl({ allowedSources: [PLAN.clients] });
     expect(await verify()).toMatchObject(direct('done', /HTTP 403.*AWS WAF/));
+  });
+
+  it("lets no client use the verification rule that knows only the fleet's name", async () => {
+    expect(await verify()).toEqual(PASSED);
+
+    await statusWith({ 'x-quorate-preview': 'api', 'user-agent': 'Quorate' });
+
+    expect(reached).toEqual(['green', 'blue']);
   });
 
   it('passes with a management port if routing.verify names a page', async () => {

@@ -99,9 +99,10 @@ describe('rights', () => {
 
   it('of the query are what the watcher reads, no less and no more', () => {
     const reading = /:(Describe|List|Get)\w+$/;
-    // Only the recorder reads the evidence of a kill.
+    // Only the recorder reads the evidence of a kill, and only a new verification rule needs the probers' subnets.
+    const ofActions = new Set(['KillEvidence', 'SeeProbers', 'SeeSubnets']);
     const watched = actionsOf(
-      template.statementsOf('ScheduleRole').filter(({ Sid }) => Sid !== 'KillEvidence'),
+      template.statementsOf('ScheduleRole').filter(({ Sid }) => !ofActions.has(Sid)),
     );
     const asked = template.statementsOf('QueryRole').filter(({ Sid }) => Sid !== 'Log');
 
@@ -161,6 +162,7 @@ describe('rights', () => {
       'ScheduleRole KillEvidence',
       'ScheduleRole Measure',
       'ScheduleRole SeeRouting',
+      'ScheduleRole SeeSubnets',
       'QueryRole See',
       'QueryRole KillOutcome',
       'QueryRole SeeRouting',

@@ -175,14 +175,19 @@ const readRules = async (moto: Clients): Promise<readonly Listening[]> => {
 
 const ruleOf = (rule: Rule): RuleSpec => {
   const isDefault = rule.IsDefault === true || rule.Priority === 'default';
-  const header = rule.Conditions?.find((each) => each.Field === 'http-header')?.HttpHeaderConfig;
-  const name = header?.HttpHeaderName;
-  const value = header?.Values?.[0];
+  const { Conditions = [] } = rule;
+  const [header = null, ...otherHeaders] = Conditions.flatMap(({ HttpHeaderConfig = {} }) => {
+    const { HttpHeaderName: name, Values: [value] = [] } = HttpHeaderConfig;
+    return name === undefined || value === undefined ? [] : [{ name, value }];
+  });
+  const sources = Conditions.find(({ Field }) => Field === 'source-ip')?.SourceIpConfig?.Values;
   const login = rule.Actions?.find(({ Type }) => Type === 'authenticate-oidc');
   const loginUrl = login?.AuthenticateOidcConfig?.AuthorizationEndpoint;
   return {
     priority: isDefault ? null : Number(rule.Priority),
-    header: name !== undefined && value !== undefined ? { name, value } : null,
+    header,
+    ...(otherHeaders.length > 0 && { otherHeaders }),
+    ...(sources !== undefined && { sources }),
     forward: (rule.Actions ?? []).flatMap(forwardsOf),
     ...(loginUrl !== undefined && { loginUrl }),
   };

@@ -1,6 +1,8 @@
 /** Functions of a template: where they run, and with which settings. */
-import { NAMESPACES, type Zone } from '../../parts.ts';
+import { DescribeSubnetsCommand } from '@aws-sdk/client-ec2';
+import { NAMESPACES, PLAN, type Zone } from '../../parts.ts';
 import type { Security } from '../ec2/security-groups.ts';
+import type { Clients } from '../gateway/clients.ts';
 import {
   optionalNumber,
   optionalText,
@@ -18,6 +20,7 @@ import type { Kind } from './kind.ts';
 export type Install = (name: string, properties: Parameters) => Promise<string>;
 
 interface FunctionParts {
+  readonly clients: Clients;
   readonly lambda: Lambda;
   readonly authority: Authority;
   readonly zoneOfSubnet: (subnetId: string) => Promise<Zone | null>;
@@ -39,7 +42,7 @@ const EVENT_AGE_S = 21_600;
 export const createFunctions = (
   resolver: Resolver,
   { install, usesNamespaces }: FunctionOptions,
-  { lambda, authority, zoneOfSubnet, security }: FunctionParts,
+  { clients, lambda, authority, zoneOfSubnet, security }: FunctionParts,
 ): Kind => {
   const { nameOf } = resolver;
   const namespaceOf = async (
@@ -65,12 +68,26 @@ export const createFunctions = (
         ...spec,
         namespace: await namespaceOf(resource, properties),
         securityGroups: texts(record(properties, 'VpcConfig'), 'SecurityGroupIds'),
+        subnets: await subnetsOf(clients, properties, zoneByTurn(resolver, resource)),
         codeDirectory,
       });
     },
     remove: async (resource) => await lambda.remove(nameOf(resource)),
     exists: async (resource) => lambda.functions.has(nameOf(resource)),
   };
+};
+
+/** A placeholder stands for the subnet of the zone in which the lab runs the function. */
+const subnetsOf = async (
+  { ec2 }: Clients,
+  properties: Parameters,
+  zone: Zone,
+): Promise<readonly string[]> => {
+  const given = texts(record(properties, 'VpcConfig'), 'SubnetIds');
+  if (given.length === 0) return [];
+  const { Subnets = [] } = await ec2.send(new DescribeSubnetsCommand({}));
+  const own = Subnets.find(({ CidrBlock }) => CidrBlock === PLAN.subnet(zone))?.SubnetId;
+  return given.map((id) => (Subnets.some(({ SubnetId }) => SubnetId === id) ? id : (own ?? id)));
 };
 
 /** Subnets that the lab does not know: the first function in a VPC goes to zone a, the second to b. */

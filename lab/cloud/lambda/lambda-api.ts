@@ -43,7 +43,9 @@ export const lambdaHandlers = ({ lambda, events, concurrencyMax }: LambdaApiPart
       PackageType: 'Zip',
       Architectures: ['arm64'],
       LastModified: new Date(modifiedAtMs).toISOString().replace('Z', '+0000'),
-      VpcConfig: spec.isInVpc ? { SecurityGroupIds: spec.securityGroups } : undefined,
+      VpcConfig: spec.isInVpc
+        ? { SecurityGroupIds: spec.securityGroups, SubnetIds: spec.subnets }
+        : undefined,
       Environment: { Variables: spec.variables },
     };
   };

@@ -18,6 +18,7 @@ export interface FunctionSpec {
   readonly isInVpc: boolean;
   /** Of a function in a VPC. */
   readonly securityGroups?: readonly string[];
+  readonly subnets?: readonly string[];
   readonly variables: Readonly<Record<string, string>>;
   /** ARN; the rights of its calls are found there. */
   readonly role: string | null;

@@ -1,8 +1,7 @@
 /** The last proof before users are sent to another side: one call as theirs, through the load balancer, led there by a header. */
 import type { Fleet } from '../../config/fleet.ts';
 import type { Probe } from '../../core/observation.ts';
-import type { PreviewRequest } from '../../loop/ports.ts';
-import type { PreviewReply } from '../observation-wire.ts';
+import type { PreviewReply, TokenRequest } from '../observation-wire.ts';
 import { verificationRequestOf } from '../verification-request.ts';
 import { type Answer, ask } from './http-probe.ts';
 import { clampDeadline } from './look.ts';
@@ -19,7 +18,7 @@ const ADDRESSES_MAX = 3;
  */
 export const preview = async (
   fleet: Fleet,
-  { balancerAddresses, deadlineMs }: PreviewRequest,
+  { balancerAddresses, deadlineMs, token }: TokenRequest,
   signal: AbortSignal,
 ): Promise<PreviewReply> => {
   const { routing, application } = fleet;
@@ -34,7 +33,7 @@ export const preview = async (
       `no address of the load balancer is private or inside the networks of fleet ${fleet.name}`,
     );
   }
-  const { path, headers } = verificationRequestOf(fleet, routing);
+  const { path, headers } = verificationRequestOf(fleet, routing, token);
   const usual = { ...applicationQuestion(path), headers, isSecure: routing.isSecure };
   const expected = routing.verify?.status;
   const question = {

@@ -44,12 +44,13 @@ export const deployedParts = async (
 /** Everything that the loop needs, with this machine as its only observer. */
 export const localDeps = async (fleet: Fleet, parts: LocalParts): Promise<Deps> => {
   const { localObserver } = await import('../../adapters/hazelcast/local-observer.ts');
+  const { withToken } = await import('../../adapters/aws/routing/with-token.ts');
   const { composeDeps } = await import('../../compose/controller.ts');
   const { store, clients, log, ...names } = parts;
   const settings = { ...names, probers: [], resumer: '' };
   return {
     ...composeDeps(fleet, settings, clients, { log, store }),
-    observers: [localObserver(hostname(), fleet)],
+    observers: [withToken(localObserver(hostname(), fleet), { fleet, clients })],
   };
 };
 

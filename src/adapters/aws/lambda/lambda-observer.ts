@@ -12,6 +12,7 @@ import {
   BALANCER_ADDRESSES_MAX,
   CROSSINGS_MAX,
   type LookReply,
+  PROBER_FAILED,
   type ProberQuestion,
   REFUSED,
   readPreview,
@@ -71,13 +72,32 @@ export const lambdaObserver = (functionName: string, client: LambdaClient): Obse
       const question = { preview: { ...request, balancerAddresses } };
       const deadline = within(request.deadlineMs + WARM_MARGIN_MS, signal);
       const answer = await answerOf({ client, functionName }, question, deadline);
+      if ('token' in request && answer.ok && isRefusal(answer.value))
+        return { observer: functionName, ...WITHOUT_TOKEN };
       const reply = answer.ok ? readPreview(answer.value) : answer;
       return {
         observer: functionName,
-        ...(reply.ok ? reply.value : { answer: 'silent', detail: reply.error }),
+        ...(reply.ok
+          ? reply.value
+          : { answer: 'silent', detail: `${PROBER_FAILED}: ${reply.error}` }),
       };
     },
   };
+};
+
+/**
+ * An older prober refuses the token. Without it the request would miss the rule, and the old group's response would pass for
+ * the new group's. The request therefore counts as forbidden, which makes a failover verify the nodes directly.
+ */
+const WITHOUT_TOKEN = {
+  answer: 'wrong',
+  status: 403,
+  detail: "an older prober cannot send the rule's token until the deploy has finished",
+} as const;
+
+const isRefusal = (answer: unknown): boolean => {
+  const reply = readReply(answer);
+  return reply.ok && 'failed' in reply.value && reply.value.failed.startsWith(REFUSED);
 };
 
 /** At least one, so that a fleet without nodes still gets the observer's self-test. */

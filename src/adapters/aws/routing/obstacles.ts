@@ -5,6 +5,7 @@ import type { VerificationObstacle } from '../../../core/observation.ts';
 import { type VerificationRequest, verificationRequestOf } from '../../verification-request.ts';
 import { CallFailed } from '../sdk/call.ts';
 import { authenticates, type ByRules, forwardedTo, type KnownRules } from './routing.ts';
+import { limitsSource, tokenOf } from './rule-guards.ts';
 import { mayMatch, onlyPathOf } from './rule-match.ts';
 import type { SideTargets } from './target-pairs.ts';
 
@@ -67,13 +68,15 @@ export const findObstacle = async (
 
 /** An earlier rule may forward the request to the old group, whose response would then pass for the new group's. */
 const findInterception = async (
-  { fleet, routing, layout }: ByRules,
+  { fleet, routing, layout, probers }: ByRules,
   { all, previews, listener }: KnownRules,
   freePriority: number,
   signal: AbortSignal,
 ): Promise<VerificationObstacle | null> => {
-  const request = verificationRequestOf(fleet, routing);
   const [rule] = previews;
+  const request = verificationRequestOf(fleet, routing, tokenOf(rule));
+  if (rule !== undefined && probers.length === 0 && limitsSource(rule))
+    return { cause: 'request', reason: 'the verification rule admits only the deployed probers' };
   if (rule !== undefined && !mayMatch(rule, request))
     return {
       cause: 'request',

@@ -23,16 +23,17 @@ export interface Router {
 
 interface RouterParts extends RoutingParts {
   readonly clock: Pick<Clock, 'nowMs'>;
+  readonly settings?: { readonly probers: readonly string[] };
 }
 
 /** Made once per process: it keeps what changes seldom. `null`: the fleet has nothing that leads users to one of two sides. */
-export const createRouter = ({ fleet, clients, clock }: RouterParts): Router | null => {
+export const createRouter = ({ fleet, clients, clock, settings }: RouterParts): Router | null => {
   const { routing } = fleet;
   if (routing === null) return null;
   switch (routing.kind) {
     case 'application': {
       const layout = createLayout(clients.retried.balancing, fleet.name, clock);
-      const parts = { fleet, clients, routing, layout };
+      const parts = { fleet, clients, routing, layout, probers: settings?.probers ?? [] };
       return {
         read: async (signal) => await readRouting(parts, signal),
         switchTo: async (side, signal) => await switchTo(parts, side, signal),

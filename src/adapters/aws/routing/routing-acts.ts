@@ -19,7 +19,9 @@ import { done, failed, gone, knowing, mutate, type Result, worstOf } from '../sd
 import { counterparts, type KnownRouting, readKnown } from './application-routing.ts';
 import { placeForRule } from './obstacles.ts';
 import type { OtherRule } from './other-rules.ts';
+import { findProberSource } from './prober-source.ts';
 import { type ByRules, forwardedTo, forwardTo, type KnownRules, readRules } from './routing.ts';
+import { newGuards } from './rule-guards.ts';
 import { onlyPathOf } from './rule-match.ts';
 
 type Parts = ByRules;
@@ -94,7 +96,7 @@ const lead = async (
   });
 };
 
-/** Adds the verification rule before the rule that routes traffic. It matches only the verification request's header and path. */
+/** Adds the verification rule before the rule that routes traffic. It matches only the probers' verification request. */
 export const preview = async (
   parts: Parts,
   side: GroupColor,
@@ -113,11 +115,13 @@ export const preview = async (
   });
 
 const create = async (
-  { fleet, clients, routing }: Parts,
+  parts: Parts,
   side: GroupColor,
   { rules, others, pairs, wanted, priority }: Known & { readonly priority: number },
   abortSignal: AbortSignal,
 ): Promise<Result> => {
+  const { fleet, clients, routing } = parts;
+  const source = await findProberSource(parts, wanted, abortSignal);
   // Those that are led along later have their health checked from now on as well; AWS refuses what belongs to another load balancer.
   const idle = others
     .filter(({ isTagged, arn }) => isTagged && balancerOf(arn) === balancerOf(rules.listener))
@@ -133,6 +137,7 @@ const create = async (
         HttpHeaderConfig: { HttpHeaderName: PREVIEW_HEADER, Values: [fleet.name] },
       },
       ...onlyPathOf(verificationRequestOf(fleet, routing)),
+      ...newGuards(source),
     ],
     Actions: [forwardTo(wanted, wanted.length + idle.length > 1 ? STICKY : undefined, idle)],
     Tags: [{ Key: FLEET_TAG, Value: fleet.name }],

@@ -28,6 +28,8 @@ export interface RoutedBy<Kind extends FleetRouting['kind']> extends RoutingPart
 /** An Application Load Balancer, with what is kept of it. */
 export interface ByRules extends RoutedBy<'application'> {
   readonly layout: Layout;
+  /** The prober functions' names; empty where the controller probes by itself. */
+  readonly probers: readonly string[];
 }
 
 export interface KnownRules {

@@ -1,0 +1,65 @@
+/** Finds the address block from which the load balancer sees the probers' requests. */
+import { DescribeSubnetsCommand } from '@aws-sdk/client-ec2';
+import { GetFunctionConfigurationCommand } from '@aws-sdk/client-lambda';
+import { call, readingOf, within } from '../sdk/call.ts';
+import type { ByRules } from './routing.ts';
+
+/** The rule must still be created within the deadline of its action. */
+const DEADLINE_MS = 2_000;
+const ADDRESS_BITS = 32;
+/** A wider block joins unrelated address ranges, and would limit nothing. */
+const PREFIX_BITS_MIN = 8;
+
+/**
+ * A request from outside the block would miss the rule and reach the old group, so any doubt gives `null`: a controller that
+ * probes by itself, a read that fails, or probers in another VPC, whose addresses may be translated on the way.
+ */
+export const findProberSource = async (
+  parts: ByRules,
+  targetGroups: readonly string[],
+  signal: AbortSignal,
+): Promise<string | null> => {
+  if (parts.probers.length === 0) return null;
+  const source = await readingOf(readSource(parts, targetGroups, within(DEADLINE_MS, signal)));
+  return source.ok ? source.value : null;
+};
+
+const readSource = async (
+  { clients, probers, layout }: ByRules,
+  targetGroups: readonly string[],
+  abortSignal: AbortSignal,
+): Promise<string | null> => {
+  const subnetsOf = async (FunctionName: string): Promise<readonly string[]> => {
+    const command = new GetFunctionConfigurationCommand({ FunctionName });
+    const sent = clients.once.lambda.send(command, { abortSignal });
+    return (await call('lambda:GetFunctionConfiguration', sent)).VpcConfig?.SubnetIds ?? [];
+  };
+  const ids = await Promise.all(probers.map(subnetsOf));
+  if (ids.some((each) => each.length === 0)) return null;
+  const SubnetIds = [...new Set(ids.flat())];
+  const sent = clients.retried.ec2.send(new DescribeSubnetsCommand({ SubnetIds }), { abortSignal });
+  const [{ Subnets = [] }, [group]] = await Promise.all([
+    call('ec2:DescribeSubnets', sent),
+    layout.targetGroups(targetGroups, abortSignal),
+  ]);
+  const blocks = Subnets.flatMap(({ VpcId, CidrBlock }) =>
+    VpcId === group?.VpcId ? (CidrBlock ?? []) : [],
+  );
+  return blocks.length === SubnetIds.length ? enclosingBlock(blocks) : null;
+};
+
+/** The smallest IPv4 block that contains all of these, because the rule has room for only one. */
+export const enclosingBlock = (blocks: readonly string[]): string | null => {
+  const [first = '', ...others] = blocks.map(prefixBitsOf);
+  const differsAt = first.split('').findIndex((bit, at) => others.some((each) => each[at] !== bit));
+  const shared = differsAt === -1 ? first : first.slice(0, differsAt);
+  if (shared.length < PREFIX_BITS_MIN) return null;
+  const octets = shared.padEnd(ADDRESS_BITS, '0').match(/.{8}/g) ?? [];
+  return `${octets.map((bits) => Number.parseInt(bits, 2)).join('.')}/${shared.length}`;
+};
+
+const prefixBitsOf = (block: string): string => {
+  const [address = '', length] = block.split('/');
+  const bits = address.split('.').map((octet) => Number(octet).toString(2).padStart(8, '0'));
+  return bits.join('').slice(0, Number(length));
+};

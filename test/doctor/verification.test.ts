@@ -1,0 +1,25 @@
+/** Doctor's diagnosis of a verification request that gets no response. */
+import { expect, it } from 'vitest';
+import { PROBER_FAILED } from '../../src/adapters/observation-wire.ts';
+import type { Inventory } from '../../src/core/observation.ts';
+import type { Patient } from '../../src/doctor/examination.ts';
+import { exerciseVerification } from '../../src/doctor/verification.ts';
+import { TWO_SIDES } from '../adapters/wire-sides.ts';
+
+it.each([
+  [`${PROBER_FAILED}: it failed (Unhandled)`, 'prober', 'read the log of probe-a'],
+  ['10.0.0.1: connectTimeout', 'balancer-port', 'let the probers reach the load balancer'],
+])('diagnoses "%s" as %s', async (detail, id, fix) => {
+  const deps = {
+    clock: { sleep: async () => {} },
+    move: { routing: async () => ({ ok: true, value: { side: 'blue', preview: null } }) },
+    observers: [{ preview: async () => ({ observer: 'probe-a', answer: 'silent', detail }) }],
+  };
+  const patient = { fleet: TWO_SIDES, deps } as unknown as Patient;
+  const inventory = { balancerAddresses: ['10.0.0.1'] } as unknown as Inventory;
+  const request = { fleet: 'shop', exercise: 'verification', changesListener: false } as const;
+
+  const checks = await exerciseVerification(patient, 'blue', inventory, request);
+
+  expect(checks).toMatchObject([{ id, status: 'failed', fix: expect.stringContaining(fix) }]);
+});
