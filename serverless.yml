@@ -176,6 +176,7 @@ resources:
   - Resources: ${file(infra/fleets.cjs):announcing}
   - ${file(infra/entries.yml)}
   - ${file(infra/alarms.yml)}
+  - Resources: ${file(infra/fleets.cjs):aliases}
   - Resources: ${file(infra/fleets.cjs):schedules}
   - Resources: ${file(infra/fleets.cjs):alarms}
   - Resources: ${file(infra/fleets.cjs):dashboard}

@@ -13,12 +13,14 @@ const DECIDE_MS = 25_000;
 /** The doctor function's request for harmless calls with this function's role. */
 const Exercise = v.object({ exercise: v.string() });
 
+const isCheck = (event: unknown): boolean => v.is(Exercise, event);
+
 const fleets = composeFleets();
 
 export const handler = handled(
-  { read: asItIs, log: createFunctionLog(), told: 'a command is answered' },
+  { read: asItIs, log: createFunctionLog(), told: 'a command is answered', isCheck },
   async (event, { awsRequestId: id }) =>
-    v.is(Exercise, event)
+    isCheck(event)
       ? await answerExercise(event, fleets)
       : await carryOut(event, fleets, { id, untilMs: systemClock.nowMs() + DECIDE_MS }),
 );

@@ -26,10 +26,15 @@ const read = (event: unknown): Understood<Job, Worked> => {
     : { event: { fleet, asked } };
 };
 
+const isCheck = (event: unknown): boolean => {
+  const request = readCourierRequest(event);
+  return request.ok && 'check' in request.value;
+};
+
 const work = composeCourier();
 
 export const handler = handled(
-  { read, log: createFunctionLog(), told: 'a courier is done' },
+  { read, log: createFunctionLog(), told: 'a courier is done', isCheck },
   async ({ fleet, asked }, context) => {
     const untilMs = sliceUntilMs(systemClock.nowMs(), context.getRemainingTimeInMillis());
     return await work(fleet, asked, { holder: context.awsRequestId, untilMs });

@@ -4,6 +4,7 @@
  */
 const announcing = require('./announcing.cjs');
 const { fleetAlarms, isFrugal, proberAlarms } = require('./alarms.cjs');
+const { aliasArnOf, aliasesOf } = require('./checks-alias.cjs');
 const dashboardOf = require('./dashboard.cjs');
 const { readBuilt } = require('./refuse.cjs');
 const { courierName, couriers, sideResources } = require('./sides.cjs');
@@ -40,7 +41,7 @@ const scheduleOf = ({ name, policy }) => ({
  * people saw (github.com/aws-solutions-library-samples/accelerated-intelligent-document-processing-on-aws, issue 801). These are called
  * in an emergency only.
  */
-const awakeOf = (id) => ({
+const awakeOf = (Arn) => ({
   Type: 'AWS::Scheduler::Schedule',
   Properties: {
     Description: 'Keeps a function ready that is seldom called',
@@ -48,7 +49,7 @@ const awakeOf = (id) => ({
     FlexibleTimeWindow: { Mode: 'FLEXIBLE', MaximumWindowInMinutes: 60 },
     State: 'ENABLED',
     Target: {
-      Arn: arnOf(id),
+      Arn,
       RoleArn: arnOf('SchedulerRole'),
       // No request that any of them knows: it is refused, and this is in the log beside it. The doctor function runs its checks and the audit then.
       Input: JSON.stringify({ awake: 'once a day, so that Lambda keeps this function ready' }),
@@ -56,16 +57,19 @@ const awakeOf = (id) => ({
   },
 });
 
-/** Logical ids of the functions that are seldom called. */
-const seldom = (fleets) =>
-  [
-    'Alarm',
-    'Query',
-    'Command',
-    'Pause',
-    'Doctor',
-    ...(courierName(fleets) === '' ? [] : ['Courier']),
-  ].map((name) => `${name}LambdaFunction`);
+/** The functions that are seldom called and can change something. */
+const guarded = (fleets) => [
+  'Alarm',
+  'Command',
+  'Pause',
+  ...(courierName(fleets) === '' ? [] : ['Courier']),
+];
+
+/** The functions that are seldom called, each with the ARN that the scheduler may invoke. */
+const seldom = (fleets) => [
+  ...['Query', 'Doctor'].map((name) => ({ name, arn: arnOf(`${name}LambdaFunction`) })),
+  ...guarded(fleets).map((name) => ({ name, arn: aliasArnOf(name) })),
+];
 
 const ROLES = ['ScheduleRole', 'AlarmRole', 'CommandRole', 'DoctorRole'];
 
@@ -101,10 +105,11 @@ module.exports = async ({ resolveVariable }) => {
   return {
     schedules: Object.fromEntries([
       ...fleets.map((fleet) => [logicalIdOf('Schedule', fleet.name), scheduleOf(fleet)]),
-      ...seldom(fleets).map((id) => [`Awake${id}`, awakeOf(id)]),
+      ...seldom(fleets).map(({ name, arn }) => [`Awake${name}LambdaFunction`, awakeOf(arn)]),
     ]),
     /** What the schedules may call. */
-    scheduled: ['ScheduleLambdaFunction', ...seldom(fleets)].map(arnOf),
+    scheduled: [arnOf('ScheduleLambdaFunction'), ...seldom(fleets).map(({ arn }) => arn)],
+    aliases: aliasesOf(guarded(fleets)),
     alarms: { ...alarms, ...proberAlarms({ fleets, stack }) },
     dashboard: isDrawn
       ? dashboardOf({

@@ -238,7 +238,7 @@ Resources:
               - Sid: Exercise
                 Effect: Allow
                 Action: lambda:InvokeFunction
-                Resource: !GetAtt CommandLambdaFunction.Arn
+                Resource: !Ref CommandChecksAlias
               # simulation.ts.
               - Sid: Simulate
                 Effect: Allow

@@ -3,6 +3,7 @@
  * one, so that all others are deployed without. CommonJS, because that is what the Serverless Framework loads.
  */
 
+const { aliasArnOf } = require('./checks-alias.cjs');
 const { allow, changeRouting, GROUPS, seeRouting, taggedAs } = require('./routing.cjs');
 
 const LEADERS = ['ScheduleRole', 'AlarmRole', 'CommandRole'];
@@ -122,7 +123,9 @@ const sideResources = ({ fleets, stack }) => {
   const see = seeRouting(routed);
   // check-replication.ts: the dry run of a failover asks the courier for its read-only check.
   const check =
-    carrying.length > 0 ? [allow('CheckReplication', ['lambda:InvokeFunction'], COURIER)] : [];
+    carrying.length > 0
+      ? [allow('CheckReplication', ['lambda:InvokeFunction'], aliasArnOf('Courier'))]
+      : [];
   const lead = policy('lead', [...see, ...(moving.length > 0 ? leadStatements(moving) : [])]);
   return {
     ...(routed.length > 0

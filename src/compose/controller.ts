@@ -13,6 +13,7 @@ import { createReporter } from '../adapters/aws/telemetry/reporter.ts';
 import { systemClock } from '../adapters/system/clock.ts';
 import { createLog, type Log } from '../adapters/system/log.ts';
 import { bundledFleets } from '../config/bundled-fleets.ts';
+import { withChecksAlias } from '../config/checks-alias.ts';
 import type { Fleet, Settings } from '../config/fleet.ts';
 import { readSettings } from '../config/settings.ts';
 import { isFrugal } from '../cost/cost.ts';
@@ -27,14 +28,23 @@ export interface ComposedFleet extends Fleet, FleetParts {
 export const composeFleets = (): readonly ComposedFleet[] => {
   const clients = createClients();
   const settings = readSettings();
+  const checkedCourier = settings.courier === '' ? '' : withChecksAlias(settings.courier);
   return bundledFleets.map((fleet) => ({
     ...fleet,
     fleet,
     settings,
     clients,
-    deps: composeDeps(fleet, settings, clients),
+    deps: composeDeps(fleet, settings, clients, { checkedCourier }),
   }));
 };
+
+interface Overrides {
+  readonly log?: Log;
+  readonly store?: StateStore;
+  readonly clock?: Clock;
+  /** The name under which the courier is asked for its check. The query and doctor roles may invoke only its alias. */
+  readonly checkedCourier?: string;
+}
 
 export const composeDeps = (
   fleet: Fleet,
@@ -44,7 +54,8 @@ export const composeDeps = (
     log = createLog(),
     store = createDynamoStore({ table: settings.table, clients }),
     clock = systemClock,
-  }: { readonly log?: Log; readonly store?: StateStore; readonly clock?: Clock } = {},
+    checkedCourier = settings.courier,
+  }: Overrides = {},
 ): Deps => {
   const { history } = store;
   return {
@@ -58,7 +69,11 @@ export const composeDeps = (
     store,
     reporter: createReporter({ fleet, settings, clients, clock, log, history }),
     ...(fleet.sessions !== null && {
-      checkReplication: createReplicationChecker({ fleet, settings, clients }),
+      checkReplication: createReplicationChecker({
+        fleet,
+        settings: { ...settings, courier: checkedCourier },
+        clients,
+      }),
     }),
     ...(settings.recordings !== undefined && {
       recorder: composeRecorder(fleet, clients, log, {

@@ -1,5 +1,6 @@
 /** Puts together what the doctor function needs for each fleet. */
 import { requestExercise } from '../adapters/aws/doctor/exercise-call.ts';
+import { withChecksAlias } from '../config/checks-alias.ts';
 import { readDoctorSettings } from '../config/settings.ts';
 import type { Doctor } from '../doctor/examination.ts';
 import { composeFleets } from './controller.ts';
@@ -10,6 +11,11 @@ export const composeDoctors = (): readonly (Doctor & { readonly name: string })[
     ...each,
     own,
     exercise: async (request, signal) =>
-      await requestExercise(each.clients, `quorate-${own.stage}-command`, request, signal),
+      await requestExercise(
+        each.clients,
+        withChecksAlias(`quorate-${own.stage}-command`),
+        request,
+        signal,
+      ),
   }));
 };

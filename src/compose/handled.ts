@@ -3,6 +3,7 @@
 import middy, { type MiddlewareObj } from '@middy/core';
 import type { Context } from 'aws-lambda';
 import type { FunctionLog } from '../adapters/system/log.ts';
+import { isChecksAlias } from '../config/checks-alias.ts';
 import { printable, printableIn } from '../text/printable.ts';
 
 /** Characters of an event that are logged. This is longer than any valid request: a reason has 200. */
@@ -24,13 +25,21 @@ interface Around<Event, Answer> {
   readonly log?: Log;
   /** The log message for each answer. Without it, answers are not logged. */
   readonly told?: string;
+  /** Which events the function answers through its alias `checks`. Without it, none. */
+  readonly isCheck?: (event: unknown) => boolean;
 }
+
+const ONLY_CHECKS = {
+  ok: false,
+  why: 'refused',
+  message: 'the alias checks answers only checks: invoke the function without it',
+} as const;
 
 /** For handlers whose work parses the event itself, because the command line calls it too. */
 export const asItIs = (event: unknown): { readonly event: unknown } => ({ event });
 
 export const handled = <Event, Answer>(
-  { read, log, told }: Around<Event, Answer>,
+  { read, log, told, isCheck = () => false }: Around<Event, Answer>,
   work: (event: Event, context: Context) => Promise<Answer>,
 ): ((event: unknown, context: Context) => Promise<Answer>) => {
   const stack = middy<unknown, Answer>({
@@ -38,7 +47,7 @@ export const handled = <Event, Answer>(
     timeoutEarlyResponse: async () => await reportTimeout(log),
   });
   if (log !== undefined) stack.use([logContext(log), logAnswer(log, told), logError(log)]);
-  return stack.use(parseEvent(read)).handler(async (event, context) => {
+  return stack.use(parseEvent(read, isCheck)).handler(async (event, context) => {
     // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- parseEvent has replaced the event
     const understood = event as Understood<Event, Answer>;
     return 'answer' in understood ? understood.answer : await work(understood.event, context);
@@ -46,10 +55,14 @@ export const handled = <Event, Answer>(
 };
 
 /** A refusal is passed on as the event, not as an early response, which would skip `logAnswer`. */
-const parseEvent = (read: (event: unknown) => unknown): Middleware => ({
+const parseEvent = (
+  read: (event: unknown) => unknown,
+  isCheck: (event: unknown) => boolean,
+): Middleware => ({
   before: (request) => {
     request.internal.rawEvent = request.event;
-    request.event = read(request.event);
+    const isRefused = isChecksAlias(request.context.invokedFunctionArn) && !isCheck(request.event);
+    request.event = isRefused ? { answer: ONLY_CHECKS } : read(request.event);
   },
 });
 

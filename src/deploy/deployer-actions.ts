@@ -114,6 +114,9 @@ export const TYPE_GRANTS: Readonly<Record<string, readonly Grant[]>> = {
       'role/PREFIX*',
     ),
   ],
+  'AWS::Lambda::Alias': [
+    grant('lambda', '*Alias GetProvisionedConcurrencyConfig', FUNCTION, `${FUNCTION}:*`),
+  ],
   'AWS::Lambda::EventInvokeConfig': [grant('lambda', '*FunctionEventInvokeConfig', FUNCTION)],
   'AWS::Lambda::Function': [
     grant(

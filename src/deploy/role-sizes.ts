@@ -8,6 +8,8 @@ const ROLE_CHARS_MAX = 10_240;
 
 const Policies = v.optional(v.array(v.object({ PolicyDocument: v.unknown() })), []);
 
+const Alias = v.object({ FunctionName: v.object({ Ref: v.string() }), Name: v.string() });
+
 const ACCOUNT = '123456789012';
 /** No region has a longer name. It is assumed where the fleets file names none. */
 const LONGEST_REGION = 'ap-southeast-2';
@@ -36,6 +38,10 @@ const createFiller = (resources: Resources, region: string) => {
   const resolved = (reference: string): string => {
     const [id = '', attribute] = reference.split('.');
     const { Type = '', Properties = {} } = resources[id] ?? {};
+    if (Type === 'AWS::Lambda::Alias') {
+      const { FunctionName, Name } = v.parse(Alias, Properties);
+      return `${resolved(`${FunctionName.Ref}.Arn`)}:${Name}`;
+    }
     const [property, arn] = SHAPES[Type] ?? OTHER_SHAPE;
     const own = Properties[property];
     const name = typeof own === 'string' ? own : `${stackNameOf(resources)}-${id}-${RANDOM_SUFFIX}`;

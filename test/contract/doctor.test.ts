@@ -156,6 +156,19 @@ describe.skipIf(skipWithoutMoto)('doctor', { timeout: 180_000 }, () => {
     expect(keysOf(await examine('dry-run'))).toEqual(['failover/routing']);
   });
 
+  it('cannot give a command or a pause through the alias that it and the scheduler invoke', async () => {
+    const from = fleet.bench.journal.find().length;
+    const [instanceId] = fleet.members();
+    const order = { kind: 'evict', fleet: 'api', instanceId, reason: 'test', by: 'test' };
+
+    for (const name of ['command', 'pause', 'alarm']) {
+      expect(await fleet.invoke(`${name}:checks`, order)).toMatchObject({
+        message: expect.stringContaining('answers only checks'),
+      });
+    }
+    expect(actionsSince(from)).toEqual([]);
+  });
+
   it('has needed every permission of its role', () => {
     const { rights } = fleet.bench;
     const own = (names: readonly string[]) => names.filter((name) => name.startsWith('doctor/'));

@@ -37,6 +37,7 @@ describe('the template', () => {
       'AWS::Events::Rule': 6,
       // One a function, and one each for schedules, for what is resumed, for what people hear, and for mails.
       'AWS::IAM::Role': 13,
+      'AWS::Lambda::Alias': 4,
       'AWS::Lambda::EventInvokeConfig': 9,
       'AWS::Lambda::Function': 9,
       // Alarms, topics, and a rule each.
@@ -186,10 +187,9 @@ describe('the template', () => {
 
     const called = daily.map(({ Properties }) => (Properties['Target'] as { Arn: object }).Arn);
     expect(called).toEqual(seldom);
-    expect(called).toEqual(
-      ['Alarm', 'Query', 'Command', 'Pause', 'Doctor', 'Courier'].map((name) => ({
-        'Fn::GetAtt': [`${name}LambdaFunction`, 'Arn'],
-      })),
-    );
+    expect(called).toEqual([
+      ...['Query', 'Doctor'].map((name) => ({ 'Fn::GetAtt': [`${name}LambdaFunction`, 'Arn'] })),
+      ...['Alarm', 'Command', 'Pause', 'Courier'].map((name) => ({ Ref: `${name}ChecksAlias` })),
+    ]);
   });
 });

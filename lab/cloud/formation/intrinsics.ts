@@ -90,6 +90,9 @@ const ARN: Readonly<Record<string, (name: string) => string>> = {
 const arn = (service: string, rest: string): string =>
   `arn:aws:${service}:${PLAN.region}:${PLAN.account}:${rest}`;
 
+const aliasArn = ({ FunctionName, Name }: Parameters): string =>
+  arn('lambda', `function:${String(FunctionName)}:${String(Name)}`);
+
 export const queueUrl = (name: string): string =>
   `https://sqs.${PLAN.region}.amazonaws.com/${PLAN.account}/${name}`;
 
@@ -139,6 +142,7 @@ export const createResolver = (
     if (isRecord(parameter)) return parameter['Default'];
     const resource = resourceOf(name);
     if (resource.type === 'AWS::SNS::Topic') return arnOf(resource);
+    if (resource.type === 'AWS::Lambda::Alias') return aliasArn(propertiesOf(resource));
     return resource.type === 'AWS::SQS::Queue' ? queueUrl(nameOf(resource)) : nameOf(resource);
   };
   const attribute = (path: string): string => {

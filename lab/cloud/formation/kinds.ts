@@ -67,6 +67,8 @@ export const createKinds = (resolver: Resolver, options: KindOptions, parts: Kin
       remove: async (resource) => authority.forget(nameOf(resource)),
     },
     'AWS::Lambda::Function': createFunctions(resolver, options, parts),
+    // Every qualifier runs the function's only version.
+    'AWS::Lambda::Alias': { create: async () => {} },
     // Read with its function.
     'AWS::Lambda::EventInvokeConfig': { create: async () => {} },
     'AWS::SSM::Document': {

@@ -3,7 +3,7 @@
 import type { ScheduleSpec } from '../eventbridge/schedule.ts';
 import type { Journal } from '../gateway/journal.ts';
 import type { Authority } from '../iam/authority.ts';
-import { type Lambda, lambdaArn } from './lambda.ts';
+import { invokedArn, type Lambda } from './lambda.ts';
 import type { AsyncEvents } from './lambda-events.ts';
 
 export interface Invocations {
@@ -62,7 +62,8 @@ export const createInvocations = (parts: InvocationsParts): Invocations => {
     };
   return {
     bySchedule: (spec, event) => {
-      const arn = lambdaArn(lambda.find(spec.functionName).spec.name);
+      lambda.find(spec.functionName);
+      const arn = invokedArn(spec.functionName);
       if (scheduleMay(spec, 'lambda:InvokeFunction', arn)) {
         accept(arn, event);
         return;

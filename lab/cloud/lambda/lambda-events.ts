@@ -24,8 +24,8 @@ type Condition = 'RetriesExhausted' | 'EventAgeExceeded';
 
 export const createAsyncEvents = (parts: AsyncEventsParts): AsyncEvents => {
   const { lambda, sleep } = parts;
-  const process = async (target: LabFunction, event: string): Promise<void> => {
-    const { name, retriesMax, eventAgeMaxMs } = target.spec;
+  const process = async (target: LabFunction, name: string, event: string): Promise<void> => {
+    const { retriesMax, eventAgeMaxMs } = target.spec;
     const acceptedMs = Date.now();
     let throttleMs = THROTTLE_MS;
     for (let failures = 0; failures <= retriesMax; ) {
@@ -56,7 +56,7 @@ export const createAsyncEvents = (parts: AsyncEventsParts): AsyncEvents => {
   return {
     accept: (nameOrArn, event) => {
       const target = lambda.find(nameOrArn);
-      process(target, event).catch((error: unknown) =>
+      process(target, nameOrArn, event).catch((error: unknown) =>
         parts.onFailure(`event for ${target.spec.name}`, error),
       );
     },

@@ -101,6 +101,10 @@ const LOG_TAIL_LENGTH = 4096;
 export const lambdaArn = (name: string): string =>
   `arn:aws:lambda:${PLAN.region}:${PLAN.account}:function:${name}`;
 
+/** The ARN as IAM and the function see it: with the alias, if the caller named one. */
+export const invokedArn = (nameOrArn: string): string =>
+  nameOrArn.startsWith('arn:') ? nameOrArn : lambdaArn(nameOrArn);
+
 export const createLambda = (parts: LambdaParts): Lambda => {
   const functions = new Map<string, Running>();
   /** Those that were replaced, too: what they were about may last. */
@@ -138,7 +142,7 @@ export const createLambda = (parts: LambdaParts): Lambda => {
     const { slot, isCold } = claim(target);
     const startedMs = Date.now();
     target.output = '';
-    const answer = await run(target, slot, event, log);
+    const answer = await run(target, slot, { event, arn: invokedArn(nameOrArn) }, log);
     slot.isBusy = false;
     if (answer.kind === 'died' || functions.get(target.spec.name) !== target) {
       target.slots.delete(slot);
@@ -208,16 +212,16 @@ type Answered = Answer & { readonly requestId: string };
 const run = async (
   target: Running,
   slot: Slot,
-  event: string,
+  { event, arn }: { readonly event: string; readonly arn: string },
   log: (target: Running, text: string) => void,
 ): Promise<Answered> => {
   const requestId = randomUUID();
-  const { timeoutS, name } = target.spec;
+  const { timeoutS } = target.spec;
   const ready = await slot.environment.ready;
   if ('error' in ready) return { requestId, kind: 'died', error: ready.error };
   log(target, `START RequestId: ${requestId} Version: $LATEST\n`);
   const deadlineMs = Date.now() + timeoutS * 1000;
-  const about = { requestId, arn: lambdaArn(name), deadlineMs, timeoutS };
+  const about = { requestId, arn, deadlineMs, timeoutS };
   return { requestId, ...(await slot.environment.invoke(event, about)) };
 };
 
