@@ -9,6 +9,8 @@ export interface Grant {
   readonly actions: string;
   /** The end of each ARN after the account, with `STACK` for the stack's name. `*` alone stands where AWS has no resource level. */
   readonly on: readonly string[];
+  /** A condition key, and the value that it must have. */
+  readonly when?: readonly [key: string, value: string];
 }
 
 const grant = (service: string, actions: string, ...on: readonly string[]): Grant => ({
@@ -17,6 +19,13 @@ const grant = (service: string, actions: string, ...on: readonly string[]): Gran
   on,
 });
 
+const only = (key: string, value: string, granted: Grant): Grant => ({
+  ...granted,
+  when: [key, value],
+});
+
+/** Only CloudFormation can set this tag. */
+const STACK_TAG = 'aws:cloudformation:stack-name';
 const TAGS = 'TagResource UntagResource';
 const BUCKET = 'BUCKET';
 const FUNCTION = 'function:STACK-*';
@@ -25,7 +34,7 @@ const FUNCTION = 'function:STACK-*';
 export const TOOL_GRANTS: readonly Grant[] = [
   grant(
     'cloudformation',
-    'CreateChangeSet DeleteChangeSet DescribeChangeSet ExecuteChangeSet DeleteStack DescribeStacks DescribeStackEvents DescribeStackResource ListStackResources',
+    `CreateChangeSet DeleteChangeSet DescribeChangeSet ExecuteChangeSet DeleteStack DescribeStacks DescribeStackEvents DescribeStackResource ListStackResources ${TAGS}`,
     'stack/STACK/*',
   ),
   grant('cloudformation', 'ValidateTemplate', '*'),
@@ -54,7 +63,14 @@ export const TYPE_GRANTS: Readonly<Record<string, readonly Grant[]>> = {
   ],
   'AWS::EC2::SecurityGroup': [
     grant('ec2', 'CreateSecurityGroup', 'vpc/VPC', 'security-group/*'),
-    grant('ec2', 'DeleteSecurityGroup CreateTags DeleteTags', 'security-group/*'),
+    only('ec2:CreateAction', 'CreateSecurityGroup', grant('ec2', 'CreateTags', 'security-group/*')),
+    only(`aws:RequestTag/${STACK_TAG}`, 'STACK', grant('ec2', 'CreateTags', 'security-group/*')),
+    only(
+      `aws:ResourceTag/${STACK_TAG}`,
+      'STACK',
+      grant('ec2', 'DeleteSecurityGroup CreateTags DeleteTags', 'security-group/*'),
+    ),
+    grant('ec2', 'DescribeInstances', '*'),
   ],
   'AWS::EC2::SecurityGroupIngress': [
     grant(
@@ -69,8 +85,8 @@ export const TYPE_GRANTS: Readonly<Record<string, readonly Grant[]>> = {
     grant(
       'events',
       'CreateApiDestination UpdateApiDestination DeleteApiDestination DescribeApiDestination',
-      'api-destination/*',
-      'connection/*',
+      'api-destination/DESTINATIONS',
+      'connection/CONNECTIONS',
     ),
   ],
   // A connection keeps its credentials in a secret that a service-linked role manages. The team's own secrets are read to fill it.
@@ -78,12 +94,12 @@ export const TYPE_GRANTS: Readonly<Record<string, readonly Grant[]>> = {
     grant(
       'events',
       'CreateConnection UpdateConnection DeleteConnection DescribeConnection',
-      'connection/*',
+      'connection/CONNECTIONS',
     ),
     grant(
       'secretsmanager',
       'CreateSecret UpdateSecret DeleteSecret DescribeSecret GetSecretValue PutSecretValue',
-      'secret:events!connection/*',
+      'secret:events!connection/CONNECTIONS',
     ),
     grant('secretsmanager', 'GetSecretValue', 'secret:SECRETS-??????'),
     grant(
@@ -99,7 +115,14 @@ export const TYPE_GRANTS: Readonly<Record<string, readonly Grant[]>> = {
       'event-bus/STACK',
     ),
   ],
-  'AWS::Events::EventBusPolicy': [grant('events', 'PutPermission RemovePermission', '*')],
+  // These actions have no resource level, so they are allowed only as part of a stack operation.
+  'AWS::Events::EventBusPolicy': [
+    only(
+      'aws:CalledViaFirst',
+      'cloudformation.amazonaws.com',
+      grant('events', 'PutPermission RemovePermission', '*'),
+    ),
+  ],
   'AWS::Events::Rule': [
     grant(
       'events',
@@ -138,15 +161,15 @@ export const TYPE_GRANTS: Readonly<Record<string, readonly Grant[]>> = {
   'AWS::Logs::LogGroup': [
     grant(
       'logs',
-      `CreateLogGroup DeleteLogGroup PutRetentionPolicy ListTagsForResource ${TAGS}`,
+      `CreateLogGroup DeleteLogGroup PutRetentionPolicy GetDataProtectionPolicy ListTagsForResource ${TAGS}`,
       'log-group:/aws/lambda/STACK-*',
     ),
-    grant('logs', 'DescribeLogGroups', '*'),
+    grant('logs', 'DescribeLogGroups DescribeIndexPolicies DescribeResourcePolicies', '*'),
   ],
   'AWS::S3::Bucket': [
     grant(
       's3',
-      `CreateBucket DeleteBucket GetBucket* PutBucketTagging PutBucketPublicAccessBlock *EncryptionConfiguration *LifecycleConfiguration ${TAGS}`,
+      `CreateBucket DeleteBucket GetBucket* Get*Configuration ListTagsForResource PutBucketTagging PutBucketPublicAccessBlock *EncryptionConfiguration *LifecycleConfiguration ${TAGS}`,
       BUCKET,
     ),
   ],

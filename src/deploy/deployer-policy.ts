@@ -21,6 +21,15 @@ export interface PolicyDocument {
 /** CloudFormation shortens the stack's name in the names that it generates for buckets, roles, rules and schedules. */
 const KEPT_CHARS = 23;
 
+/** A logical id longer than this may be shortened in a generated name of 64 characters. */
+const KEPT_ID_CHARS = 40;
+
+/** CloudFormation names connections and API destinations after their logical ids, without the stack's name. */
+const generatedNames = (resources: Resources, type: string): readonly string[] =>
+  Object.entries(resources)
+    .filter(([, { Type }]) => Type === type)
+    .map(([id]) => (id.length > KEPT_ID_CHARS ? `${id.slice(0, KEPT_ID_CHARS)}*` : `${id}-*`));
+
 /** What the capitalised words in a grant stand for. A word with several values gives several ARNs. */
 const wordsOf = (resources: Resources, { vpc = '*' }: Deployment) => {
   const stack = stackNameOf(resources);
@@ -34,6 +43,8 @@ const wordsOf = (resources: Resources, { vpc = '*' }: Deployment) => {
     ['PREFIX', [prefix]],
     ['BUCKET', [`${prefix.toLowerCase()}*`]],
     ['VPC', [vpc]],
+    ['CONNECTIONS', generatedNames(resources, 'AWS::Events::Connection')],
+    ['DESTINATIONS', generatedNames(resources, 'AWS::Events::ApiDestination')],
     ['OPENED', rules.map(({ Properties }) => String(Properties['GroupId']))],
     ['SECRETS', Array.from(secrets, ([, name = '']) => name)],
   ]);
@@ -55,10 +66,11 @@ export const deployerPolicy = (resources: Resources, deploy: Deployment): Policy
     const [word, values] = [...words].find(([each]) => end.includes(each)) ?? ['', ['']];
     return values.map((value) => end.replace(word, value));
   };
-  const statementOf = ({ service, actions, on }: Grant): PolicyStatement => ({
+  const statementOf = ({ service, actions, on, when }: Grant): PolicyStatement => ({
     Effect: 'Allow',
     Action: actions.split(' ').map((action) => `${service}:${action}`),
     Resource: unique(on.flatMap(expand)).map((end) => arnOf(service, end, deploy)),
+    ...(when !== undefined && { Condition: { StringEquals: { [when[0]]: expand(when[1])[0] } } }),
   });
   const types = unique(Object.values(resources).map(({ Type }) => Type)).toSorted();
   const { permissionsBoundary } = deploy;

@@ -111,12 +111,28 @@ describe("the deployer's policy", () => {
         const fits = Resource.includes('*')
           ? facts.arns.length === 0
           : Resource.some((arn) => facts.arns.some((known) => arnMatches(known, arn)));
-        const isTestable = Condition === undefined || hasKey(facts, 'iam:permissionsboundary');
+        const isTestable = Object.values(Condition ?? {})
+          .flatMap((keys: object) => Object.keys(keys))
+          .every((key) => key === 'aws:CalledViaFirst' || hasKey(facts, key.toLowerCase()));
         if (!fits || !isTestable) problems.push(`${action} on ${Resource.join()}`);
       }
     }
 
     expect(problems).toEqual([]);
+  });
+
+  it.each([
+    ['ec2:DeleteSecurityGroup', '"aws:ResourceTag/aws:cloudformation:stack-name":"quorate-prod"'],
+    ['events:UpdateApiDestination', ':api-destination/Slack-*"'],
+    ['events:UpdateConnection', ':connection/SlackKey-*"'],
+    ['secretsmanager:PutSecretValue', ':secret:events!connection/SlackKey-*"'],
+    ['events:PutPermission', '"aws:CalledViaFirst":"cloudformation.amazonaws.com"'],
+  ])('limits %s', (action, limit) => {
+    const statements = policy.Statement.filter(({ Action }) => Action.includes(action));
+
+    expect(statements.map((each) => JSON.stringify(each))).toEqual([
+      expect.stringContaining(limit),
+    ]);
   });
 
   it('writes only roles with the boundary, opens only the named groups, and fits a role', () => {
