@@ -66,6 +66,7 @@ export default defineConfig({
         // Real members of Hazelcast's lines.
         test: {
           name: 'versions',
+          globalSetup: ['./test/scratch.ts'],
           include: ['test/versions/**/*.test.ts'],
           fileParallelism: false,
           testTimeout: 300_000,

@@ -91,6 +91,7 @@ describe.skipIf(skipWithoutMoto)('quorate init', () => {
     expect(readDeployment(join(folder, 'fleets.yml'))).not.toHaveProperty('vpc');
     expect(out).toContain(`security_group_id            = "${world.securityGroups.nodes}"`);
     expect(out).toContain('propagate_at_launch = true');
+    expect(out).toContain('ignore_changes = [suspended_processes]');
   });
 
   it('sets up no staging fleet without confirmation', async () => {

@@ -76,12 +76,16 @@ const generate = async (job: Job, clients: AwsClients, dialogue: Dialogue): Prom
   const side = await askSide(dialogue, { around, host, group, cluster, line });
   const balancer = await askBalancerGroup(dialogue, around, side.route);
   const { launchTemplate } = flags;
-  const wanted = { fleet: fleet.name, ...side.standby, launchTemplate };
+  const wanted = { fleet: fleet.name, ...side.standby, liveCluster: cluster, launchTemplate };
   const template = await standbyTemplate(around, wanted);
   const text = withSide(job, side, { balancer, failover: flags.failover });
   const changed = readFleets(text, options.fleets).filter(({ name }) => name === fleet.name);
-  const duties = [teamLines(fleet, side, launchTemplate), driftLines(fleet, side)];
-  writeFileSync(file, `${duties.flat().join('\n')}\n${template}`);
+  const duties = [
+    teamLines(fleet, side, launchTemplate),
+    template.omissions,
+    driftLines(fleet, side),
+  ];
+  writeFileSync(file, `${duties.flat().join('\n')}\n${template.text}`);
   writeFileSync(options.fleets, text);
   const { region } = account;
   const plan = { region, fleet: fleet.name, isStaging: false, groups: [], instances: [] };
@@ -123,7 +127,7 @@ const teamLines = (
     ? `#   Both groups share a launch template, so read the name from the instance's tag ${CLUSTER_TAG}, or give the stack another LaunchTemplateId.`
     : `#   Set it in the launch template ${launchTemplate}.`,
   '# - Members must discover only their own group, for example by the tag aws:autoscaling:groupName.',
-  '# - Deploy each release to both groups. Lifecycle hooks, scaling policies and warm pools were not copied.',
+  '# - Deploy each release to both groups.',
 ];
 
 const driftLines = ({ group }: Fleet, { route }: SideAnswers): readonly string[] => {
@@ -133,7 +137,7 @@ const driftLines = ({ group }: Fleet, { route }: SideAnswers): readonly string[]
   return [
     '# A failover changes the routing and both group sizes. Your IaC must not revert them, or traffic goes to an empty group. In Terraform:',
     `#   ${resource}, and every other route to the group: lifecycle { ignore_changes = [${field}] }`,
-    `#   aws_autoscaling_group ${group}: lifecycle { ignore_changes = [min_size, max_size, desired_capacity] }`,
+    `#   aws_autoscaling_group ${group}: lifecycle { ignore_changes = [min_size, max_size, desired_capacity, suspended_processes] }`,
   ];
 };
 

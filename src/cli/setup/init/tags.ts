@@ -122,6 +122,8 @@ const commandLines = (plan: TagPlan): readonly string[] => {
 const terraformLines = (plan: TagPlan): readonly string[] => [
   ...plan.groups.flatMap((group) => [
     `# In the aws_autoscaling_group ${group}:`,
+    '# An apply must not resume the health checks that Quorate has suspended.',
+    'lifecycle { ignore_changes = [suspended_processes] }',
     ...tagsOf(plan).flatMap(({ Key, Value }) => [
       'tag {',
       `  key                 = "${Key}"`,

@@ -1,0 +1,103 @@
+/** The launch templates of a standby group. Auto Scaling describes them in a form that CloudFormation does not accept. */
+import type {
+  AutoScalingGroup,
+  LaunchTemplateOverrides,
+  LaunchTemplateSpecification,
+} from '@aws-sdk/client-auto-scaling';
+import { DescribeLaunchTemplateVersionsCommand } from '@aws-sdk/client-ec2';
+import { AnswerUnusable } from '../../../adapters/aws/inventory/group.ts';
+import { call } from '../../../adapters/aws/sdk/call.ts';
+import type { AwsClients } from '../../../adapters/aws/sdk/clients.ts';
+
+export interface Launch {
+  /** The template's parameters: an id and a version for each launch template. */
+  readonly parameters: object;
+  /** The group's properties that refer to them. */
+  readonly properties: object;
+  readonly omitted: readonly string[];
+}
+
+interface Resolved {
+  readonly id: string;
+  readonly version: string;
+}
+
+/**
+ * @param other the id or name of another launch template than the live group's
+ * @throws CallFailed, AnswerUnusable
+ */
+export const copyLaunch = async (
+  clients: AwsClients,
+  group: AutoScalingGroup,
+  other: string | undefined,
+): Promise<Launch> => {
+  const { MixedInstancesPolicy: mixed } = group;
+  const named =
+    other === undefined
+      ? (group.LaunchTemplate ?? mixed?.LaunchTemplate?.LaunchTemplateSpecification)
+      : { [other.startsWith('lt-') ? 'LaunchTemplateId' : 'LaunchTemplateName']: other };
+  if (named === undefined) {
+    throw new AnswerUnusable(
+      `${group.AutoScalingGroupName} has no launch template: name one for the standby with --launch-template`,
+    );
+  }
+  const parameters = parametersOf('', await resolve(clients, named));
+  if (mixed === undefined)
+    return { parameters, properties: { LaunchTemplate: referenceTo('') }, omitted: [] };
+  const omitted: string[] = [];
+  const Overrides: object[] = [];
+  for (const [index, override] of (mixed.LaunchTemplate?.Overrides ?? []).entries()) {
+    const { LaunchTemplateSpecification: own, ...rest } = override;
+    const prefix = `Override${index + 1}`;
+    Overrides.push(
+      own === undefined ? rest : { ...rest, LaunchTemplateSpecification: referenceTo(prefix) },
+    );
+    if (own === undefined) continue;
+    // A team that names another template keeps the cluster name in it, so the live one would join the live cluster.
+    const resolved = other === undefined ? await resolve(clients, own) : null;
+    Object.assign(parameters, parametersOf(prefix, resolved));
+    if (resolved === null) omitted.push(describeOmitted(prefix, override));
+  }
+  const LaunchTemplate = {
+    LaunchTemplateSpecification: referenceTo(''),
+    ...(Overrides.length > 0 && { Overrides }),
+  };
+  return {
+    parameters,
+    properties: { MixedInstancesPolicy: { ...mixed, LaunchTemplate } },
+    omitted,
+  };
+};
+
+const describeOmitted = (prefix: string, { InstanceType }: LaunchTemplateOverrides): string =>
+  `the launch template for ${InstanceType ?? prefix}: create the stack with --parameter-overrides ${prefix}LaunchTemplateId=ID ${prefix}LaunchTemplateVersion=NUMBER`;
+
+const referenceTo = (prefix: string): object => ({
+  LaunchTemplateId: { Ref: `${prefix}LaunchTemplateId` },
+  Version: { Ref: `${prefix}LaunchTemplateVersion` },
+});
+
+/** Without defaults, CloudFormation refuses to create the stack until the team gives the values. */
+const parametersOf = (prefix: string, defaults: Resolved | null): object => ({
+  [`${prefix}LaunchTemplateId`]: { Type: 'String', Default: defaults?.id },
+  [`${prefix}LaunchTemplateVersion`]: {
+    Type: 'String',
+    Default: defaults?.version,
+    Description: 'The release that a failover starts. Update it with each release.',
+  },
+});
+
+/** CloudFormation accepts neither `$Latest` nor `$Default`, so the version is resolved to its number. */
+const resolve = async (
+  { retried }: AwsClients,
+  { LaunchTemplateId, LaunchTemplateName, Version = '$Default' }: LaunchTemplateSpecification,
+): Promise<Resolved> => {
+  const request = new DescribeLaunchTemplateVersionsCommand({
+    ...(LaunchTemplateId === undefined ? { LaunchTemplateName } : { LaunchTemplateId }),
+    Versions: [Version],
+  });
+  const answer = await call('ec2:DescribeLaunchTemplateVersions', retried.ec2.send(request));
+  const { LaunchTemplateId: id, VersionNumber } = answer.LaunchTemplateVersions?.[0] ?? {};
+  if (id === undefined) throw new AnswerUnusable(`the launch template has no version ${Version}`);
+  return { id, version: String(VersionNumber) };
+};

@@ -1,0 +1,51 @@
+/** What a standby group does not take over from the live one, and the lines that tell the team. */
+import type { AutoScalingGroup, TagDescription } from '@aws-sdk/client-auto-scaling';
+import { REHEARSAL_TAG } from './tags.ts';
+
+const RESERVED_KEY = /^(aws|quorate):/;
+const DISCOVERY_KEY = /hazelcast|cluster|discovery|(^|[^a-z])hz([^a-z]|$)/i;
+
+/** With a tag that members discover each other by, the standby's members would find the live ones. AWS does not say which tag that is. */
+const mayBeForDiscovery = ({ Key = '', Value }: TagDescription, cluster: string): boolean =>
+  !RESERVED_KEY.test(Key) && (DISCOVERY_KEY.test(Key) || Value === cluster);
+
+export const copiedTags = (
+  { Tags = [] }: AutoScalingGroup,
+  cluster: string,
+): readonly TagDescription[] =>
+  Tags.filter(({ Key = '' }) => Key === REHEARSAL_TAG || !RESERVED_KEY.test(Key)).filter(
+    (tag) => !mayBeForDiscovery(tag, cluster),
+  );
+
+const SETTINGS: readonly (readonly [keyof AutoScalingGroup, string])[] = [
+  [
+    'NewInstancesProtectedFromScaleIn',
+    'scale-in protection, which would keep the group from being emptied',
+  ],
+  ['PlacementGroup', 'the placement group'],
+  ['LoadBalancerNames', 'Classic Load Balancers'],
+  ['EnabledMetrics', 'group metrics'],
+  ['SuspendedProcesses', 'suspended processes'],
+];
+
+const isSet = (value: unknown): boolean =>
+  Array.isArray(value) ? value.length > 0 : Boolean(value);
+
+export const omissionLines = (
+  live: AutoScalingGroup,
+  cluster: string,
+  others: readonly string[],
+): readonly string[] => [
+  '# Not copied from the live group:',
+  ...[
+    ...others,
+    ...(live.Tags ?? [])
+      .filter((tag) => mayBeForDiscovery(tag, cluster))
+      .map(
+        ({ Key, Value }) =>
+          `the tag ${JSON.stringify(`${Key}=${Value}`)}: if members discover each other by it, add it with another value`,
+      ),
+    ...SETTINGS.filter(([name]) => isSet(live[name])).map(([, words]) => words),
+    'any lifecycle hooks, scaling policies, scheduled actions, warm pool, and zonal or capacity reservation settings',
+  ].map((each) => `# - ${each}`),
+];
