@@ -20,7 +20,7 @@ params:
     # MB of the function that watches: more for a fleet of more than 20 nodes.
     watcherMemory: ${file(dist/fleets.json):deploy.watcherMemory, 192}
 
-plugins: [./infra/refuse.cjs, ./infra/plumbing.cjs]
+plugins: [./infra/refuse.cjs, ./infra/plumbing.cjs, ./infra/deployed.cjs]
 custom:
   # What it looks at before a deploy.
   network:

@@ -20,6 +20,8 @@ const arnOf = (id) => ({ 'Fn::GetAtt': [id, 'Arn'] });
 
 const scheduleOf = ({ name, policy }) => ({
   Type: 'AWS::Scheduler::Schedule',
+  // `deploy --dry-run` reads the deployed modes from here and from the description (src/deploy/stack-changes.ts).
+  Metadata: { failover: policy.failover },
   Properties: {
     Description: `Quorate watches fleet ${name} (${policy.mode})`,
     ScheduleExpression: 'rate(1 minute)',

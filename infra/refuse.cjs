@@ -81,10 +81,10 @@ const accountProblem = async (serverless) => {
 
 /** What is wrong with a command before it begins, or `null`. */
 const problemOf = (command, service) => {
-  if (command !== 'deploy' && command !== 'package') return null;
+  if (!['deploy', 'deployed', 'package'].includes(command)) return null;
   const built = readBuilt();
   if (built === null) return 'nothing is built: npm run package comes first';
-  return command === 'deploy' ? deployProblem(built, service) : null;
+  return command === 'package' ? null : deployProblem(built, service);
 };
 
 /** What Lambda leaves to functions that reserve nothing. */
@@ -137,13 +137,16 @@ module.exports = class {
       if (problem !== null) throw new serverless.classes.Error(problem, 'QUORATE_REFUSED');
     };
     const refuseAccount = async () => refuse(await accountProblem(serverless));
+    const refuseDeploy = async () => {
+      await refuseAccount();
+      refuse(await findQuotaProblem(serverless));
+    };
     this.hooks = {
       initialize: () =>
         refuse(problemOf(serverless.processedInput.commands[0], serverless.service)),
-      'before:deploy:deploy': async () => {
-        await refuseAccount();
-        refuse(await findQuotaProblem(serverless));
-      },
+      'before:deploy:deploy': refuseDeploy,
+      // A dry run refuses what the deploy would refuse.
+      'before:deployed:save': refuseDeploy,
       'before:remove:remove': refuseAccount,
     };
   }

@@ -34,7 +34,7 @@ const FUNCTION = 'function:STACK-*';
 export const TOOL_GRANTS: readonly Grant[] = [
   grant(
     'cloudformation',
-    `CreateChangeSet DeleteChangeSet DescribeChangeSet ExecuteChangeSet DeleteStack DescribeStacks DescribeStackEvents DescribeStackResource ListStackResources ${TAGS}`,
+    `CreateChangeSet DeleteChangeSet DescribeChangeSet ExecuteChangeSet DeleteStack DescribeStacks DescribeStackEvents DescribeStackResource GetTemplate ListStackResources ${TAGS}`,
     'stack/STACK/*',
   ),
   grant('cloudformation', 'ValidateTemplate', '*'),

@@ -21,7 +21,7 @@ export interface Packaging extends Running {
 
 /** It takes some seconds. */
 const PACKAGE_TIMEOUT_MS = 120_000;
-const TEMPLATE = 'cloudformation-template-update-stack.json';
+export const TEMPLATE = 'cloudformation-template-update-stack.json';
 
 /**
  * In Quorate's own folder: bundles in dist, zips and template in .serverless. Elsewhere a service folder of its own, so that two

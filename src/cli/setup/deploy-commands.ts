@@ -61,6 +61,7 @@ export const addDeploying = (program: Command, { terminal, setExit, optionsOf }:
     .action(begin('packageFleets', 'nothing was packaged'));
   withPackage(program.command('deploy'))
     .description('package and deploy to AWS; safe to repeat')
+    .option('--dry-run', 'show the changes of modes, permissions and resources, and change nothing')
     .action(begin('deploy', 'nothing was deployed'));
   withPackage(program.command('remove'))
     .description('remove the deployment; the state table is kept')

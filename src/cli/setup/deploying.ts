@@ -9,6 +9,7 @@ import type { Deployment } from '../../config/deploy-field.ts';
 import type { Fleet } from '../../config/fleet.ts';
 import { readDeployment, readFleetsFile } from '../../config/read-fleets.ts';
 import { DEPLOYER_POLICY } from '../../deploy/deployer-policy.ts';
+import { compareWithDeployed } from '../../deploy/dry-run.ts';
 import { framework, type Running } from '../../deploy/framework.ts';
 import { packageService } from '../../deploy/package.ts';
 import { PLAIN_FOLDER } from '../../deploy/plain-template.ts';
@@ -26,12 +27,14 @@ import { withProgress } from '../shared/progress.ts';
 import { tellRefusal } from '../shared/refusal.ts';
 import { identifyTarget, inTarget } from '../shared/target.ts';
 import { EXIT, type Exit, paint, type Session } from '../shared/terminal.ts';
+import { dryRunLines } from './dry-run-lines.ts';
 import { leftovers, reasonToWait } from './removal.ts';
 
 interface PackageOptions extends GlobalOptions {
   readonly out: string;
   readonly param: readonly string[];
   readonly verbose?: boolean;
+  readonly dryRun?: boolean;
 }
 
 export interface RemoveOptions extends PackageOptions {
@@ -99,6 +102,14 @@ export const deploy = async (options: PackageOptions, terminal: Session): Promis
   const watched = await packaged(options, terminal);
   const fleets = fleetsOf(watched);
   const { stage } = options;
+  if (options.dryRun === true) {
+    const comparing = compareWithDeployed(argumentsOf(options), running(options, terminal));
+    const changes = await withProgress('CloudFormation', comparing, terminal);
+    tellAnswer({ ok: true, dryRun: true, stage, fleets, ...changes }, terminal, (shown) =>
+      dryRunLines(shown, stage),
+    );
+    return EXIT.fine;
+  }
   const deploying = framework(
     ['deploy', '--verbose', ...argumentsOf(options)],
     running(options, terminal),

@@ -1,0 +1,37 @@
+/**
+ * The command `serverless deployed`, which only reads: it saves the deployed stack's template and tags for `quorate deploy --dry-run`.
+ * It is a plugin because the Serverless Framework has the CloudFormation client, and resolves the stack's name and region.
+ */
+const { writeFileSync } = require('node:fs');
+const { join } = require('node:path');
+
+const saveDeployed = async (serverless) => {
+  const { CloudFormationClient, DescribeStacksCommand, GetTemplateCommand } = require.main.require(
+    '@aws-sdk/client-cloudformation',
+  );
+  const provider = serverless.getProvider('aws');
+  const client = new CloudFormationClient(await provider.getAwsSdkV3Config());
+  const StackName = provider.naming.getStackName();
+  const read = async () => {
+    const { Stacks } = await client.send(new DescribeStacksCommand({ StackName }));
+    const { TemplateBody } = await client.send(new GetTemplateCommand({ StackName }));
+    const tags = Object.fromEntries((Stacks[0].Tags ?? []).map(({ Key, Value }) => [Key, Value]));
+    return { template: TemplateBody, tags };
+  };
+  const deployed = await read().catch((error) => {
+    if (/does not exist/.test(error.message)) return null;
+    throw new serverless.classes.Error(error.message, 'QUORATE_UNREAD');
+  });
+  const tags = { STAGE: provider.getStage(), ...serverless.service.provider.stackTags };
+  writeFileSync(join(serverless.serviceDir, 'deployed.json'), JSON.stringify({ deployed, tags }));
+};
+
+// oxlint-disable-next-line typescript/no-extraneous-class -- Serverless requires a plugin to be a class.
+module.exports = class {
+  constructor(serverless) {
+    this.commands = {
+      deployed: { usage: 'Save the deployed template', lifecycleEvents: ['save'] },
+    };
+    this.hooks = { 'deployed:save': async () => await saveDeployed(serverless) };
+  }
+};
