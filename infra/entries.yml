@@ -40,6 +40,23 @@ Resources:
       Action: lambda:InvokeFunction
       Principal: events.amazonaws.com
       SourceArn: !GetAtt AlarmRule.Arn
+  # Every instance of the region sends notices, and the next tick sees the same. This alias has no failure destination, so that a
+  # mass termination, whose notices expire while the function is throttled, does not raise the alarm `undelivered`.
+  NoticesAlias:
+    Type: AWS::Lambda::Alias
+    Properties:
+      Name: notices
+      Description: Takes notices of EC2, which may be dropped
+      FunctionName: !Ref AlarmLambdaFunction
+      FunctionVersion: $LATEST
+  NoticesInvokeConfig:
+    Type: AWS::Lambda::EventInvokeConfig
+    DependsOn: NoticesAlias
+    Properties:
+      FunctionName: !Ref AlarmLambdaFunction
+      Qualifier: notices
+      MaximumRetryAttempts: 0
+      MaximumEventAgeInSeconds: 60
   # EC2 takes an instance: looking at once gains most of the two minutes that a spot notice gives.
   NoticeRule:
     Type: AWS::Events::Rule
@@ -48,10 +65,10 @@ Resources:
       EventPattern:
         source: [aws.ec2]
         detail-type: [EC2 Spot Instance Interruption Warning, EC2 Instance Rebalance Recommendation]
-      Targets: [*alarm]
-  NoticeRuleMayWake:
+      Targets: [&notices { <<: *alarm, Arn: !Ref NoticesAlias }]
+  NoticeRuleMayNotify:
     Type: AWS::Lambda::Permission
-    Properties: { <<: *mayWake, SourceArn: !GetAtt NoticeRule.Arn }
+    Properties: { <<: *mayWake, FunctionName: !Ref NoticesAlias, SourceArn: !GetAtt NoticeRule.Arn }
   # The other states follow from these and tell nothing new.
   StopRule:
     Type: AWS::Events::Rule
@@ -61,7 +78,7 @@ Resources:
         source: [aws.ec2]
         detail-type: [EC2 Instance State-change Notification]
         detail: { state: [stopping, shutting-down] }
-      Targets: [*alarm]
-  StopRuleMayWake:
+      Targets: [*notices]
+  StopRuleMayNotify:
     Type: AWS::Lambda::Permission
-    Properties: { <<: *mayWake, SourceArn: !GetAtt StopRule.Arn }
+    Properties: { <<: *mayWake, FunctionName: !Ref NoticesAlias, SourceArn: !GetAtt StopRule.Arn }

@@ -10,6 +10,8 @@ beforeAll(() => {
   template = new Template(packaged('one').out);
 });
 
+const ALARM = { 'Fn::GetAtt': ['AlarmLambdaFunction', 'Arn'] };
+const NOTICES = { Ref: 'NoticesAlias' };
 const ACCOUNT = { Ref: 'AWS::AccountId' };
 
 describe('a fleet without a standby', () => {
@@ -34,10 +36,9 @@ describe('the alarm', () => {
       .ofType('AWS::Lambda::Permission')
       .map(({ Properties }) => Properties);
 
-    for (const { FunctionName, Action } of permissions) {
-      expect(FunctionName).toEqual({ 'Fn::GetAtt': ['AlarmLambdaFunction', 'Arn'] });
-      expect(Action).toBe('lambda:InvokeFunction');
-    }
+    expect(permissions.map(({ FunctionName, Action }) => [FunctionName, Action])).toEqual(
+      [ALARM, ALARM, ALARM, NOTICES, NOTICES].map((arn) => [arn, 'lambda:InvokeFunction']),
+    );
     const [alarms, topics, ...rules] = permissions;
     expect(alarms).toMatchObject({
       Principal: 'lambda.alarms.cloudwatch.amazonaws.com',
@@ -62,16 +63,25 @@ describe('the alarm', () => {
     );
 
     expect(targets).toEqual(
-      targets.map(() => [
+      [ALARM, NOTICES, NOTICES].map((Arn) => [
         {
           Id: 'alarm',
-          Arn: { 'Fn::GetAtt': ['AlarmLambdaFunction', 'Arn'] },
+          Arn,
           RetryPolicy: { MaximumRetryAttempts: 0, MaximumEventAgeInSeconds: 60 },
         },
       ]),
     );
     expect(template.propertiesOf('AlarmRule')['EventPattern']).toMatchObject({
       detail: { alarmName: [{ prefix: 'quorate-prod-' }], state: { value: ['ALARM'] } },
+    });
+  });
+
+  it('keeps no expired notice of EC2 in the dead-letter queue', () => {
+    expect(template.propertiesOf('NoticesInvokeConfig')).toEqual({
+      FunctionName: { Ref: 'AlarmLambdaFunction' },
+      Qualifier: template.propertiesOf('NoticesAlias')['Name'],
+      MaximumRetryAttempts: 0,
+      MaximumEventAgeInSeconds: 60,
     });
   });
 

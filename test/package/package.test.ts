@@ -37,8 +37,8 @@ describe('the template', () => {
       'AWS::Events::Rule': 6,
       // One a function, and one each for schedules, for what is resumed, for what people hear, and for mails.
       'AWS::IAM::Role': 13,
-      'AWS::Lambda::Alias': 4,
-      'AWS::Lambda::EventInvokeConfig': 9,
+      'AWS::Lambda::Alias': 5,
+      'AWS::Lambda::EventInvokeConfig': 10,
       'AWS::Lambda::Function': 9,
       // Alarms, topics, and a rule each.
       'AWS::Lambda::Permission': 5,
@@ -91,7 +91,7 @@ describe('the template', () => {
     const configs = template.ofType('AWS::Lambda::EventInvokeConfig');
 
     expect(configs.map(({ Properties }) => Properties)).toEqual(
-      FUNCTIONS.map(() =>
+      [...FUNCTIONS, 'NoticesAlias'].map(() =>
         expect.objectContaining({ MaximumRetryAttempts: 0, MaximumEventAgeInSeconds: 60 }),
       ),
     );

@@ -103,6 +103,7 @@ const eventConfigOf = (resolver: Resolver, functionName: string): Parameters => 
   for (const resource of resolver.resources) {
     if (resource.type !== 'AWS::Lambda::EventInvokeConfig') continue;
     const resolved = resolver.propertiesOf(resource);
+    if ((optionalText(resolved, 'Qualifier') ?? '$LATEST') !== '$LATEST') continue;
     if (String(resolved['FunctionName']).split(':').at(-1) === functionName) return resolved;
   }
   return {};
