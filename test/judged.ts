@@ -7,9 +7,9 @@ import * as core from '../src/core/judge/final-check.ts';
 import { knownOf } from '../src/core/judge/process.ts';
 import * as seen from '../src/core/observation.ts';
 import type { Policy } from '../src/core/policy.ts';
-import type { GroupState } from '../src/core/side.ts';
 import { activeGroupState, type Eviction, type State } from '../src/core/state.ts';
 import * as steps from '../src/core/step.ts';
+import type { GroupState } from '../src/core/stored/side.ts';
 
 export type Round = SightedRound | seen.Round;
 type Move = NonNullable<seen.Observation['move']>;

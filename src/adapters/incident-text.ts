@@ -1,5 +1,5 @@
 import * as v from 'valibot';
-import { Incident } from '../core/history.ts';
+import { Incident } from '../core/stored/history.ts';
 import { parseJson } from '../text/parse-json.ts';
 
 /** An incident as both stores keep it; none where the text is anything else. */

@@ -5,8 +5,8 @@
 import * as v from 'valibot';
 import { asInFlight, evictionsFrom, finishingOf, inFlightOf } from '../core/evictions.ts';
 import { type DataOf, OperatorCommand, oppositeGroup, Pause } from '../core/observation.ts';
-import { EMPTY_GROUP_STATE, GroupState } from '../core/side.ts';
 import { Eviction, Failover, type State, StoredFleetState, toForwardPhase } from '../core/state.ts';
+import { EMPTY_GROUP_STATE, GroupState } from '../core/stored/side.ts';
 import { StateUnreadable } from '../loop/errors.ts';
 import type { Row } from '../loop/ports.ts';
 import { printable } from '../text/printable.ts';

@@ -3,7 +3,7 @@
  * texts here are what an editor shows; what a value means and where its default comes from stands in core/policy.ts.
  */
 import type { Policy } from '../core/policy.ts';
-import { namesOf } from '../core/side.ts';
+import { namesOf } from '../core/stored/side.ts';
 
 /** A field of `Policy` that a fleets file may set. */
 export type PolicyKey = Exclude<

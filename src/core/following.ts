@@ -4,8 +4,8 @@
  */
 import { blockedBy, type SafetyBlock } from './acts.ts';
 import { type Inventory, isSame, type Reading } from './observation.ts';
-import { EMPTY_GROUP_STATE } from './side.ts';
 import { type Eviction, evictionStepOf, type State } from './state.ts';
+import { EMPTY_GROUP_STATE } from './stored/side.ts';
 
 /** What the inventory reader needs to know in order to choose the group. */
 export interface Followed {

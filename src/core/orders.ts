@@ -12,7 +12,6 @@ import { begin, chooseRecoveryPath, type RecoveryPath } from './failover/begin.t
 import { abort } from './failover/failover.ts';
 import { beginRetiringGroup, blocksRetiringGroup } from './failover/retained.ts';
 import { hasTrafficLeft } from './following.ts';
-import type { Summary } from './history.ts';
 import {
   type InstanceId,
   instanceIn,
@@ -32,6 +31,7 @@ import {
   type OperatorCommandRecord,
   type State,
 } from './state.ts';
+import type { Summary } from './stored/history.ts';
 
 /** How many results are kept to answer repeated requests. */
 const RESULTS_MAX = 20;

@@ -48,7 +48,6 @@ import {
 import { refusalsOf, withPermit } from './safety/permit.ts';
 import { withJoins } from './safety/rate-limit.ts';
 import { blocksAnyAction } from './safety/rules.ts';
-import { hasRecentFailures } from './side.ts';
 import {
   activeGroupState,
   type Diagnosis,
@@ -58,6 +57,7 @@ import {
   isUnderWay,
   PHASES_ALLOWING_EVICTION,
 } from './state.ts';
+import { hasRecentFailures } from './stored/side.ts';
 
 /** Every plan must pass the permit. */
 export const planNext = (situation: Situation): Planned => {

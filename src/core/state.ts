@@ -1,14 +1,11 @@
 /**
  * The diagnosis of members and clusters, and the stored state of everything that Quorate has started. The state of the
- * members is in side.ts. Stored types are inferred from the schemas that parse them.
+ * members is in stored/side.ts. Stored types are inferred from the schemas that parse them.
  *
  * Times are milliseconds since the epoch on the controller's clock. The probers' clocks are never used.
  */
 
 import * as v from 'valibot';
-import { Attempt, FailedLaunches } from './attempts.ts';
-import { Incident, NotificationState, Summary } from './history.ts';
-import { HostRecord } from './host-record.ts';
 import {
   Address,
   type DataOf,
@@ -19,14 +16,17 @@ import {
   SnapshotReport,
   Target,
 } from './observation.ts';
-import { ReplicationHeartbeat } from './replication-heartbeat.ts';
+import { Attempt, FailedLaunches } from './stored/attempts.ts';
+import { Incident, NotificationState, Summary } from './stored/history.ts';
+import { HostRecord } from './stored/host-record.ts';
+import { ReplicationHeartbeat } from './stored/replication-heartbeat.ts';
 import {
   type ClusterCondition,
   EMPTY_GROUP_STATE,
   type GroupState,
   type MemberSlot,
   NodeCondition,
-} from './side.ts';
+} from './stored/side.ts';
 
 const Ms = v.number();
 const MsOrNull = v.nullable(Ms);

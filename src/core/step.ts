@@ -20,9 +20,8 @@ import {
 import { planHostQueries } from './evict/host-queries.ts';
 import { withFacts } from './facts/compute.ts';
 import { withFollowedGroup } from './following.ts';
-import type { Summary } from './history.ts';
-import { impactSummaryOf } from './impact.ts';
-import { incidentAfter } from './incident.ts';
+import { impactSummaryOf } from './incidents/impact.ts';
+import { incidentAfter } from './incidents/incident.ts';
 import { diagnose } from './judge/diagnose.ts';
 import { withHostReports } from './judge/host-reports.ts';
 import {
@@ -44,6 +43,7 @@ import {
   type State,
   toleratedSuspicion,
 } from './state.ts';
+import type { Summary } from './stored/history.ts';
 
 export interface StepResult {
   readonly state: State;

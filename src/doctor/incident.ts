@@ -1,5 +1,5 @@
 /** Decides whether an incident is in progress. During one, doctor sends no command to a host and exercises nothing. */
-import { NO_QUORUM_CONDITIONS } from '../core/incident.ts';
+import { NO_QUORUM_CONDITIONS } from '../core/incidents/incident.ts';
 import { activeGroupState, evictionsOf, type State } from '../core/state.ts';
 import { isStale } from '../report/status.ts';
 

@@ -2,7 +2,7 @@
 
 import { judgedRound } from '../adapters/hazelcast/judge/findings.ts';
 import { type Followed, hasTrafficLeft } from '../core/following.ts';
-import { metricsTurnOf } from '../core/judge/metrics-schedule.ts';
+import { metricsTurnOf } from '../core/forecast/metrics-schedule.ts';
 import { knownOf } from '../core/judge/process.ts';
 import type { RequiredFailoverReads } from '../core/judge/questions.ts';
 import type {
@@ -18,7 +18,7 @@ import type {
   Target,
 } from '../core/observation.ts';
 import type { Policy } from '../core/policy.ts';
-import type { GroupState } from '../core/side.ts';
+import type { GroupState } from '../core/stored/side.ts';
 import type { Deps } from './ports.ts';
 
 export interface ObserveContext {

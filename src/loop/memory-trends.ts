@@ -3,10 +3,10 @@
  * takes a few minutes longer and nothing else is lost, so an unavailable store is not an error here.
  */
 import * as v from 'valibot';
-import { MEMORY_POOLS, MIN_MEMORY_GROWTH } from '../core/judge/memory.ts';
+import { MEMORY_POOLS, MIN_MEMORY_GROWTH } from '../core/forecast/memory.ts';
 import { type DataOf, InstanceId } from '../core/observation.ts';
-import { type GroupState, type MemberState, MemoryTrend } from '../core/side.ts';
 import type { State } from '../core/state.ts';
+import { type GroupState, type MemberState, MemoryTrend } from '../core/stored/side.ts';
 import { parseJson } from '../text/parse-json.ts';
 import { StoreUnavailable } from './errors.ts';
 import type { StateStore } from './ports.ts';

@@ -4,7 +4,7 @@
  */
 
 import { followedIn, withFollowedGroup } from '../core/following.ts';
-import { impactOf } from '../core/impact.ts';
+import { impactOf } from '../core/incidents/impact.ts';
 import {
   failoverReadsFor,
   openCommands,
@@ -22,8 +22,8 @@ import {
   type Reading,
   type Round,
 } from '../core/observation.ts';
-import { GONE_AFTER_MS, type GroupState } from '../core/side.ts';
 import { activeGroupState, evictionsOf, type FailoverPhase, type State } from '../core/state.ts';
+import { GONE_AFTER_MS, type GroupState } from '../core/stored/side.ts';
 import { type ObserveContext, targetsOf } from './inventory-cache.ts';
 import type { MoveReader } from './ports.ts';
 

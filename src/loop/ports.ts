@@ -11,7 +11,6 @@ import type {
   SafetyBlock,
 } from '../core/acts.ts';
 import type { Followed } from '../core/following.ts';
-import type { Incident, Summary } from '../core/history.ts';
 import type {
   Address,
   CommandResult,
@@ -41,6 +40,7 @@ import type {
   SnapshotState,
   State,
 } from '../core/state.ts';
+import type { Incident, Summary } from '../core/stored/history.ts';
 
 export interface Clock {
   nowMs(): number;
@@ -277,7 +277,7 @@ export interface Message {
   /**
    * `lost`: quorum is lost; `held`: a safety rule blocks an action; `short`: a member is missing and no replacement
    * arrives; `memory`: a member will run out of memory; `release`: most members will; `left`: requests fail, and
-   * remediation is left to Auto Scaling. The topics from `member` to `slow` are kinds of impact (core/impact.ts);
+   * remediation is left to Auto Scaling. The topics from `member` to `slow` are kinds of impact (core/incidents/impact.ts);
    * `paused`, `retained` and `suspended` are reminders (report/reminders.ts).
    */
   readonly topic:

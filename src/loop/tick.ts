@@ -19,7 +19,7 @@ import {
 } from '../core/acts.ts';
 import { withQueryCommandIds } from '../core/evict/host-queries.ts';
 import { finishingOf, inFlightOf } from '../core/evictions.ts';
-import { isScaledToZero } from '../core/impact.ts';
+import { isScaledToZero } from '../core/incidents/impact.ts';
 import { finalCheckVerdict } from '../core/judge/final-check.ts';
 import { finalCheckQuestions } from '../core/judge/questions.ts';
 import { requestsFailingSince } from '../core/judge/request-failures.ts';

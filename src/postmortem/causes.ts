@@ -1,5 +1,5 @@
 /** The probable cause of each affected member's failure. A cause is named only with a measurement behind it; otherwise it is unknown. */
-import type { Affected } from '../core/history.ts';
+import type { Affected } from '../core/stored/history.ts';
 import type { HostEvidence, Pool } from '../recording/evidence.ts';
 import type { Cause, Member, MemoryUse, Timeline } from './model.ts';
 import { count, duration, plural, poolUse } from './units.ts';
@@ -16,7 +16,7 @@ interface Facts {
 
 /** The thresholds of infra/documents/counters.sh: a JVM whose committed Metaspace or old generation is this full collects all the time. */
 const EXHAUSTED = 0.9;
-/** Metrics report used Metaspace, and fragmentation exhausts it at about 83 % (core/judge/memory.ts). */
+/** Metrics report used Metaspace, and fragmentation exhausts it at about 83 % (core/forecast/memory.ts). */
 const METRIC_EXHAUSTED = { metaspace: 80, heap: 90 } as const;
 /** A memory reading that is older than this at the time of the failure says nothing about it. Metrics are read once a minute. */
 const READING_AGE_MS = 70_000;

@@ -1,5 +1,5 @@
 /** The data of an incident report, as `quorate report --json` prints it. Times are milliseconds since the epoch. */
-import type { Incident } from '../core/history.ts';
+import type { Incident } from '../core/stored/history.ts';
 import type { Block, Evidence, Requests } from '../recording/format.ts';
 import type { Gap } from '../recording/gaps.ts';
 import type { Period } from '../recording/segments.ts';

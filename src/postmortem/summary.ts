@@ -1,5 +1,5 @@
 /** The first screen of a report: what happened, for how long, what users lost, the probable cause, and what to change. */
-import type { Affected, Incident } from '../core/history.ts';
+import type { Affected, Incident } from '../core/stored/history.ts';
 import type { Entry } from '../recording/read.ts';
 import { describeImpact, describeLoss } from '../report/impact-words.ts';
 import { changesFor } from './advice.ts';

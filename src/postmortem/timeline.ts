@@ -1,5 +1,5 @@
 /** Folds a recording into the timeline of a report in one pass. Observations and states are dropped as soon as they are read. */
-import type { Incident } from '../core/history.ts';
+import type { Incident } from '../core/stored/history.ts';
 import type { Evidence, Header, Requests, Scope, Tick } from '../recording/format.ts';
 import { type Gap, gapBetween, LATE_MS } from '../recording/gaps.ts';
 import type { Entry } from '../recording/read.ts';

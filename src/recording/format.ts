@@ -5,7 +5,7 @@
  * `FORMAT_VERSION` changes only when an older reader would misread a line.
  */
 import * as v from 'valibot';
-import { Incident } from '../core/history.ts';
+import { Incident } from '../core/stored/history.ts';
 import { HostEvidence } from './evidence.ts';
 
 export const FORMAT_NAME = 'quorate-recording';

@@ -1,8 +1,9 @@
-/** Turns impact (core/impact.ts) into notifications and pages. Nothing here looks at the mode or the plan. */
-import type { Impact, NotificationState, Summary } from '../core/history.ts';
-import { confirmedImpacts, impactOf } from '../core/impact.ts';
-import { failureOf, NO_QUORUM_CONDITIONS } from '../core/incident.ts';
+/** Turns impact (core/incidents/impact.ts) into notifications and pages. Nothing here looks at the mode or the plan. */
+
+import { confirmedImpacts, impactOf } from '../core/incidents/impact.ts';
+import { failureOf, NO_QUORUM_CONDITIONS } from '../core/incidents/incident.ts';
 import { activeGroupState, type State } from '../core/state.ts';
+import type { Impact, NotificationState, Summary } from '../core/stored/history.ts';
 import type { Message } from '../loop/ports.ts';
 
 /** A reason for a message. */

@@ -1,11 +1,11 @@
 /** What a single look cannot know. Said with every report that rests on one, instead of being left out. */
 
-import type { Summary } from '../core/history.ts';
-import { EMPTY_MEMORY_HISTORY } from '../core/judge/memory.ts';
+import { EMPTY_MEMORY_HISTORY } from '../core/forecast/memory.ts';
 import { passedSelfTest } from '../core/observation.ts';
 import { seconds } from '../core/seconds.ts';
-import type { GroupState, MemoryTrend } from '../core/side.ts';
 import { activeGroupState } from '../core/state.ts';
+import type { Summary } from '../core/stored/history.ts';
+import type { GroupState, MemoryTrend } from '../core/stored/side.ts';
 import type { FleetEvaluation } from '../loop/evaluate-once.ts';
 import { isLive } from '../loop/lease.ts';
 import { describeHold } from './tick-words.ts';

@@ -1,6 +1,7 @@
 /** Impact and data loss in words that messages, `status` and `history` share. */
-import type { DataLoss } from '../core/history.ts';
-import type { ImpactKind } from '../core/impact.ts';
+
+import type { ImpactKind } from '../core/incidents/impact.ts';
+import type { DataLoss } from '../core/stored/history.ts';
 
 export const IMPACT_WORDS: Readonly<Record<ImpactKind, string>> = {
   blind: 'Quorate cannot see the cluster',

@@ -4,12 +4,12 @@
  */
 
 import { expectedLossOf } from '../core/failover/copy-problems.ts';
-import { type ImpactKind, impactOf } from '../core/impact.ts';
-import { failureOf, isFullyRecovered } from '../core/incident.ts';
+import { type ImpactKind, impactOf } from '../core/incidents/impact.ts';
+import { failureOf, isFullyRecovered } from '../core/incidents/incident.ts';
 import { ruleName } from '../core/safety/names.ts';
 import { seconds } from '../core/seconds.ts';
-import type { NodeCondition } from '../core/side.ts';
 import { activeGroupState, evictionsOf, type State } from '../core/state.ts';
+import type { NodeCondition } from '../core/stored/side.ts';
 import type { Advice, Message, Report } from '../loop/ports.ts';
 import { isoSecond } from '../postmortem/units.ts';
 import { printable } from '../text/printable.ts';

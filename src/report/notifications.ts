@@ -2,21 +2,25 @@
  * Decides when people get a message, and about what. The state records what was sent, so that no later invocation repeats it. The
  * wording is in message.ts.
  *
- * Impact (core/impact.ts) always produces a message, whatever Quorate does about it. This file adds what Quorate does or is blocked from
+ * Impact (core/incidents/impact.ts) always produces a message, whatever Quorate does about it. This file adds what Quorate does or is blocked from
  * doing. Alarms report that Quorate is not running (infra/alarms.cjs).
  */
 
 import { blocksOf, type Planned, type SafetyBlock } from '../core/acts.ts';
 import { isLeftToAutoScaling } from '../core/auto-scaling.ts';
-import type { NotificationState } from '../core/history.ts';
-import { impactOf, isScaledToZero } from '../core/impact.ts';
-import { isFullyRecovered, NO_QUORUM_CONDITIONS, UNCERTAIN_CONDITIONS } from '../core/incident.ts';
+import { impactOf, isScaledToZero } from '../core/incidents/impact.ts';
+import {
+  isFullyRecovered,
+  NO_QUORUM_CONDITIONS,
+  UNCERTAIN_CONDITIONS,
+} from '../core/incidents/incident.ts';
 import { isPartlyServed, requestsFailingSince } from '../core/judge/request-failures.ts';
 import type { Observation } from '../core/observation.ts';
 import type { Policy } from '../core/policy.ts';
-import type { NodeCondition } from '../core/side.ts';
 import { activeGroupState, evictionsOf, type State } from '../core/state.ts';
 import type { StepResult } from '../core/step.ts';
+import type { NotificationState } from '../core/stored/history.ts';
+import type { NodeCondition } from '../core/stored/side.ts';
 import type { Message } from '../loop/ports.ts';
 import { alertsOf, type Concern, lostQuorum, memberKeys, PAGED, protectsData } from './alerts.ts';
 import { remind } from './reminders.ts';

@@ -1,5 +1,5 @@
 /** Reminders of states that are harmless for a while and easy to forget. They belong to no incident and page nobody. */
-import { impactOf } from '../core/impact.ts';
+import { impactOf } from '../core/incidents/impact.ts';
 import type { Pause } from '../core/observation.ts';
 import type { Policy } from '../core/policy.ts';
 import type { State } from '../core/state.ts';

@@ -2,12 +2,10 @@
 
 import { isLeftToAutoScaling } from '../core/auto-scaling.ts';
 import { inFlightOf } from '../core/evictions.ts';
-import type { Summary } from '../core/history.ts';
-import { confirmedImpacts, impactOf } from '../core/impact.ts';
+import { confirmedImpacts, impactOf } from '../core/incidents/impact.ts';
 import { isPartlyServed, requestsFailingSince } from '../core/judge/request-failures.ts';
 import { ruleName } from '../core/safety/names.ts';
 import { seconds } from '../core/seconds.ts';
-import type { ClusterCondition, GroupState } from '../core/side.ts';
 import {
   activeGroupState,
   EVICTABLE,
@@ -15,6 +13,8 @@ import {
   type Failover,
   type State,
 } from '../core/state.ts';
+import type { Summary } from '../core/stored/history.ts';
+import type { ClusterCondition, GroupState } from '../core/stored/side.ts';
 import { protectsData } from './alerts.ts';
 import { describeImpact, IMPACT_WORDS } from './impact-words.ts';
 import { SHORT_MS } from './notifications.ts';

@@ -1,8 +1,8 @@
 /** `status` for machines, and what it amounts to. */
-import { confirmedImpacts, impactOf } from '../core/impact.ts';
+import { confirmedImpacts, impactOf } from '../core/incidents/impact.ts';
 import { oppositeGroup } from '../core/observation.ts';
-import type { ClusterCondition } from '../core/side.ts';
 import { activeGroupState, clusterHasQuorum, evictionsOf, type State } from '../core/state.ts';
+import type { ClusterCondition } from '../core/stored/side.ts';
 import { canaryCaveat, keptWords } from './caveats.ts';
 import { isStale, type Status } from './status.ts';
 import { type Verdict, verdictOfCluster } from './verdict.ts';

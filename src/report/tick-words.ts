@@ -9,7 +9,7 @@ import {
 } from '../core/acts.ts';
 import { finishingOf, inFlightOf } from '../core/evictions.ts';
 import { latestSnapshotAgeMs } from '../core/failover/sessions.ts';
-import { impactOf, outsidersOf } from '../core/impact.ts';
+import { impactOf, outsidersOf } from '../core/incidents/impact.ts';
 import {
   type InstanceId,
   type Observation,
@@ -19,7 +19,6 @@ import {
 import { describeBlock, ruleName } from '../core/safety/names.ts';
 import { notOptedIn } from '../core/safety/ownership.ts';
 import { seconds } from '../core/seconds.ts';
-import type { GroupState } from '../core/side.ts';
 import {
   activeGroupState,
   type ClusterDiagnosis,
@@ -35,6 +34,7 @@ import {
   type Suspicion,
   toleratedSuspicion,
 } from '../core/state.ts';
+import type { GroupState } from '../core/stored/side.ts';
 import { IMPACT_WORDS } from './impact-words.ts';
 
 /** What each phase waits for. */

@@ -1,6 +1,6 @@
 /** A report's verdict in one word, which is also the command line's exit code. */
 import * as v from 'valibot';
-import type { ClusterCondition, NodeCondition } from '../core/side.ts';
+import type { ClusterCondition, NodeCondition } from '../core/stored/side.ts';
 
 /** `unknown`: it cannot be told. */
 export const Verdict = v.picklist(['fine', 'unhealthy', 'unknown']);

@@ -4,8 +4,12 @@ import { inject } from 'vitest';
 import { createFileStore } from '../../src/adapters/system/file-store.ts';
 import { run } from '../../src/cli/program.ts';
 import type { Terminal } from '../../src/cli/shared/terminal.ts';
-import { EMPTY_GROUP_STATE, type GroupState, type MemberState } from '../../src/core/side.ts';
 import { INITIAL_STATE, type State } from '../../src/core/state.ts';
+import {
+  EMPTY_GROUP_STATE,
+  type GroupState,
+  type MemberState,
+} from '../../src/core/stored/side.ts';
 
 export const NOW_MS = Date.UTC(2026, 10, 23, 12, 0, 0);
 

@@ -2,8 +2,8 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it, vi } from 'vitest';
 import { createFileStore } from '../../src/adapters/system/file-store.ts';
-import type { GroupState } from '../../src/core/side.ts';
 import type { State } from '../../src/core/state.ts';
+import type { GroupState } from '../../src/core/stored/side.ts';
 import { readDocument } from '../adapters/documents.ts';
 import { useWire } from '../adapters/use-wire.ts';
 import { groupXml, IDS, willingAnswers } from '../adapters/wire-fleet.ts';

@@ -1,8 +1,8 @@
 /** What every state store promises, run against each of them. */
 import { beforeEach, describe, expect, it } from 'vitest';
 import { textOfState } from '../../src/adapters/state-row.ts';
-import type { Incident } from '../../src/core/history.ts';
 import type { OperatorCommand, Pause } from '../../src/core/observation.ts';
+import type { Incident } from '../../src/core/stored/history.ts';
 import { StateUnreadable } from '../../src/loop/errors.ts';
 import type { StateStore } from '../../src/loop/ports.ts';
 import { stateWith } from './states.ts';

@@ -2,10 +2,10 @@
 import { describe, expect, it } from 'vitest';
 import type { Sight } from '../../src/adapters/hazelcast/judge/sight.ts';
 import type { Act } from '../../src/core/acts.ts';
-import { withReading } from '../../src/core/judge/memory.ts';
+import { withReading } from '../../src/core/forecast/memory.ts';
 import { settle } from '../../src/core/settle.ts';
-import type { MemorySample } from '../../src/core/side.ts';
 import { activeGroupState, type State } from '../../src/core/state.ts';
+import type { MemorySample } from '../../src/core/stored/side.ts';
 import * as w from './world.ts';
 
 const { T0 } = w;

@@ -12,7 +12,6 @@ import type {
   Probe,
 } from '../../src/core/observation.ts';
 import { DEFAULT_POLICY, type Policy } from '../../src/core/policy.ts';
-import type { GroupState } from '../../src/core/side.ts';
 import {
   activeGroupState,
   INITIAL_STATE,
@@ -20,6 +19,7 @@ import {
   withGroupState,
 } from '../../src/core/state.ts';
 import type { StepResult } from '../../src/core/step.ts';
+import type { GroupState } from '../../src/core/stored/side.ts';
 import type { Observation, Round } from '../judged.ts';
 import { step } from '../judged.ts';
 

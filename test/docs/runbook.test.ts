@@ -2,8 +2,8 @@
 import { describe, expect, it } from 'vitest';
 import { RULES } from '../../src/audit/findings.ts';
 import { ruleName } from '../../src/core/safety/names.ts';
-import { CLUSTER_CONDITIONS, NODE_CONDITIONS, namesOf } from '../../src/core/side.ts';
 import { FAILOVER_PHASES } from '../../src/core/state.ts';
+import { CLUSTER_CONDITIONS, NODE_CONDITIONS, namesOf } from '../../src/core/stored/side.ts';
 import { headingsOf, read, rowNamesIn, sectionOf } from './manual.ts';
 
 const RUNBOOK = 'docs/runbook.md';

@@ -2,8 +2,8 @@
 import { afterEach, expect, it } from 'vitest';
 import { localObserver } from '../../src/adapters/hazelcast/local-observer.ts';
 import type { Fleet } from '../../src/config/fleet.ts';
-import type { MemberState } from '../../src/core/side.ts';
 import { activeGroupState } from '../../src/core/state.ts';
+import type { MemberState } from '../../src/core/stored/side.ts';
 import { InventoryCache, type ObserveContext } from '../../src/loop/inventory-cache.ts';
 import { fleetAt, healthy, Nodes } from '../adapters/nodes.ts';
 import * as w from '../core/world.ts';

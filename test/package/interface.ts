@@ -2,7 +2,7 @@
 import { globSync, readFileSync } from 'node:fs';
 import { basename } from 'node:path';
 import { toJsonSchema } from '@valibot/to-json-schema';
-import { Incident } from '../../src/core/history.ts';
+import { Incident } from '../../src/core/stored/history.ts';
 import { ExplainReport } from '../../src/report/explain.ts';
 import { FailoverReport } from '../../src/report/failover.ts';
 import { OrdersReport } from '../../src/report/orders.ts';

@@ -1,7 +1,7 @@
 /** What cannot be foreseen of members' memory is said, with what helps. */
 import { describe, expect, it } from 'vitest';
-import type { MemoryTrend } from '../../src/core/side.ts';
 import { activeGroupState } from '../../src/core/state.ts';
+import type { MemoryTrend } from '../../src/core/stored/side.ts';
 import { createMemoryTrendStore } from '../../src/loop/memory-trends.ts';
 import { memoryCaveats } from '../../src/report/caveats.ts';
 import { statusOf, withUnwatched } from '../../src/report/status.ts';

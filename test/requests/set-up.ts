@@ -1,7 +1,7 @@
 /** A fleet to ask and to order of, on a clock that jumps. */
 
-import type { GroupState } from '../../src/core/side.ts';
 import { INITIAL_STATE, type OperatorCommandRecord, type State } from '../../src/core/state.ts';
+import type { GroupState } from '../../src/core/stored/side.ts';
 import { carryOut } from '../../src/requests/command.ts';
 import { answerQuery } from '../../src/requests/query.ts';
 import { HEALTHY_THREE, POLICY, quorate, type Scene, T0, withHere } from '../core/world.ts';

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { readFile, stat } from 'node:fs/promises';
 import { gzipSync } from 'node:zlib';
 import { createRecordingFolder } from '../../adapters/system/recording-folder.ts';
-import type { Incident } from '../../core/history.ts';
+import type { Incident } from '../../core/stored/history.ts';
 import { StoreUnavailable } from '../../loop/errors.ts';
 import type { StateStore } from '../../loop/ports.ts';
 import { endOf } from '../../postmortem/summary.ts';

@@ -1,5 +1,5 @@
 /** Incidents for people: when, how long, whether users felt it; then each member, and what became of it. */
-import type { Affected, Incident } from '../../core/history.ts';
+import type { Affected, Incident } from '../../core/stored/history.ts';
 import { describeImpact, describeLoss } from '../../report/impact-words.ts';
 import { labelled, span, wrapped } from '../shared/layout.ts';
 import { paint, type Terminal } from '../shared/terminal.ts';

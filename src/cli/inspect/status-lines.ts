@@ -1,9 +1,8 @@
 /** The status for people: at most 80 columns, worst nodes first. */
 
 import { expectedLossOf } from '../../core/failover/copy-problems.ts';
-import { impactOf } from '../../core/impact.ts';
+import { impactOf } from '../../core/incidents/impact.ts';
 import type { Pause } from '../../core/observation.ts';
-import type { NodeCondition } from '../../core/side.ts';
 import {
   activeGroupState,
   type Eviction,
@@ -15,6 +14,7 @@ import {
   reasonToUndo,
   type State,
 } from '../../core/state.ts';
+import type { NodeCondition } from '../../core/stored/side.ts';
 import type { OrderStory } from '../../report/orders.ts';
 import { adviceWords, RETIRE, situationOf } from '../../report/situation.ts';
 import { isStale, type Status } from '../../report/status.ts';

@@ -1,6 +1,6 @@
 /** What a fleet's state means for `quorate remove`: an action to wait for, or changes that nobody will undo afterwards. */
 import { type Fleet, fleetOn, withFollowed } from '../../config/fleet.ts';
-import { confirmedImpacts } from '../../core/impact.ts';
+import { confirmedImpacts } from '../../core/incidents/impact.ts';
 import type { GroupColor } from '../../core/observation.ts';
 import { evictionsOf, isUnderWay, type State } from '../../core/state.ts';
 import { quoted } from '../../doctor/fixes.ts';

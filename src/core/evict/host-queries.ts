@@ -3,14 +3,13 @@
  * Neither needs a response from the JVM.
  *
  *   while the member fails   so that a JVM that is out of memory is evicted at once, and a failed service is not awaited
- *   every few minutes        for healthy members whose metrics do not report the heap after collections (judge/memory.ts)
+ *   every few minutes        for healthy members whose metrics do not report the heap after collections (forecast/memory.ts)
  *
  * judge/host-reports.ts records the answers.
  */
 import type { HostQuery, Member, Planned, Situation } from '../acts.ts';
-import type { HostRecord } from '../host-record.ts';
+import { EMPTY_MEMORY_HISTORY, isMetered } from '../forecast/memory.ts';
 import { HOST_ANSWER_MS, reportCountsFromMs } from '../judge/host-reports.ts';
-import { EMPTY_MEMORY_HISTORY, isMetered } from '../judge/memory.ts';
 import {
   type InstanceId,
   instanceIn,
@@ -30,6 +29,7 @@ import {
   type State,
   withNode,
 } from '../state.ts';
+import type { HostRecord } from '../stored/host-record.ts';
 
 /** The shortest interval between two queries. A query is repeated because the JVM's memory may have filled since. */
 const QUERY_INTERVAL_MIN_MS = 4_000;

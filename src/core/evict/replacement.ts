@@ -20,7 +20,7 @@ import {
   type SafetyBlock,
   type Tick,
 } from '../acts.ts';
-import { mayBeLoad } from '../judge/memory.ts';
+import { mayBeLoad } from '../forecast/memory.ts';
 import {
   type Instance,
   type InstanceId,

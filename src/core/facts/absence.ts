@@ -1,10 +1,10 @@
 /** Whether a member whose process is gone is expected back, by what its host and its port show. */
 import type { Diagnosed } from '../acts.ts';
-import type { Outage } from '../host-record.ts';
 import { isNewProcess, reportCountsFromMs, restartGraceOf } from '../judge/host-reports.ts';
 import { type InstanceId, instanceIn, isLeaving } from '../observation.ts';
-import type { MemberState } from '../side.ts';
 import { activeGroupState, type Diagnosis, hostOf } from '../state.ts';
+import type { Outage } from '../stored/host-record.ts';
+import type { MemberState } from '../stored/side.ts';
 import type { MemberFacts } from './facts.ts';
 
 export const mayBeRunning = (

@@ -2,8 +2,8 @@
 import type { Diagnosed } from '../acts.ts';
 import { backupsOf, nodeAt } from '../judge/backups.ts';
 import { type InstanceId, instanceIn } from '../observation.ts';
-import type { MemberState } from '../side.ts';
 import { activeGroupState } from '../state.ts';
+import type { MemberState } from '../stored/side.ts';
 import type { BackupCover, Facts, SyncedMember } from './facts.ts';
 
 export const backupCoverOf = (

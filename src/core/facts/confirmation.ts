@@ -1,6 +1,6 @@
 /** What sources other than Quorate's own probers say about a member. */
 import type { Diagnosed } from '../acts.ts';
-import { isExhausted } from '../judge/memory.ts';
+import { isExhausted } from '../forecast/memory.ts';
 import { peerVerdict } from '../judge/peers.ts';
 import { type InstanceId, instanceIn } from '../observation.ts';
 import { activeGroupState, type Diagnosis } from '../state.ts';

@@ -3,8 +3,8 @@ import type { Diagnosed } from '../acts.ts';
 import { backupsOf } from '../judge/backups.ts';
 import { onlyZoneSeen } from '../judge/quorum-loss.ts';
 import { type InstanceId, instanceIn, isSame } from '../observation.ts';
-import type { MemberState } from '../side.ts';
 import { activeGroupState, type ClusterDiagnosis, hostOf, quorumOf } from '../state.ts';
+import type { MemberState } from '../stored/side.ts';
 
 /** In doubt the member has joined: one that works without giving its uuid leaves no trace of having been in the majority partition. */
 export const hasJoined = ({ coreUuid, listedSinceMs, hasWorked, uuid }: MemberState): boolean =>

@@ -7,7 +7,7 @@
  */
 import type { Address, InstanceId, Observation, Round } from '../observation.ts';
 import type { Policy } from '../policy.ts';
-import type { Backups, GroupState, MemberState, Resync } from '../side.ts';
+import type { Backups, GroupState, MemberState, Resync } from '../stored/side.ts';
 import { findingsOf } from './round.ts';
 
 /** Two rounds are required, because a single round may fall between two migrations. */

@@ -21,15 +21,6 @@ import {
   type Round,
 } from '../observation.ts';
 import {
-  GONE_AFTER_MS,
-  type GroupState,
-  hasRecentFailures,
-  type Loss,
-  type MemberSlot,
-  type MemberState,
-  type NodeCondition,
-} from '../side.ts';
-import {
   type ClusterDiagnosis,
   type Diagnosis,
   EVICTABLE,
@@ -38,6 +29,15 @@ import {
   type State,
   toleratedSuspicion,
 } from '../state.ts';
+import {
+  GONE_AFTER_MS,
+  type GroupState,
+  hasRecentFailures,
+  type Loss,
+  type MemberSlot,
+  type MemberState,
+  type NodeCondition,
+} from '../stored/side.ts';
 import { unprobedMembers } from './gone.ts';
 
 interface ClusterInputs {

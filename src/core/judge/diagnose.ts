@@ -5,6 +5,14 @@
 
 import type { Diagnosed } from '../acts.ts';
 import {
+  answerOf,
+  areMostRunningOutOfMemory,
+  EMPTY_MEMORY_HISTORY,
+  memoryHistoryFrom,
+  memoryLevelsFromHost,
+  memoryLevelsFromMetrics,
+} from '../forecast/memory.ts';
+import {
   type Address,
   type Instance,
   type InstanceId,
@@ -15,8 +23,8 @@ import {
   oppositeGroup,
 } from '../observation.ts';
 import type { Policy } from '../policy.ts';
-import type { GroupState, MemberState, NodeCondition } from '../side.ts';
 import { activeGroupState, type GroupDiagnosis, type State, withGroupState } from '../state.ts';
+import type { GroupState, MemberState, NodeCondition } from '../stored/side.ts';
 import { backupsAfter } from './backups.ts';
 import { clusterOf, memberSlotsAfter, quorumLossAfter, withOutsiders } from './cluster.ts';
 import { diagnoseGhost, ghostsOf, missingNodes } from './gone.ts';
@@ -29,14 +37,6 @@ import {
   listsAfter,
   withEc2Addresses,
 } from './membership.ts';
-import {
-  answerOf,
-  areMostRunningOutOfMemory,
-  EMPTY_MEMORY_HISTORY,
-  memoryHistoryFrom,
-  memoryLevelsFromHost,
-  memoryLevelsFromMetrics,
-} from './memory.ts';
 import { neighbourAfter } from './neighbour.ts';
 import {
   type ClusterContext,

@@ -1,8 +1,8 @@
 /** The final check: evaluates one more probe of a member immediately before an action against it. */
 
 import { failingApplications, type InstanceId, type Round } from '../observation.ts';
-import type { GroupState } from '../side.ts';
 import type { Eviction } from '../state.ts';
+import type { GroupState } from '../stored/side.ts';
 import { withEc2Addresses } from './membership.ts';
 import { peerVerdict } from './peers.ts';
 import { addressesOf, findingsOf, observersOf, unreadableListReason, verdictOf } from './round.ts';

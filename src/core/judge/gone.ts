@@ -2,8 +2,8 @@
 
 import { type Address, type InstanceId, type Inventory, isReused } from '../observation.ts';
 import type { Policy } from '../policy.ts';
-import { GONE_AFTER_MS, type GroupState, type MemberState } from '../side.ts';
 import type { Diagnosis } from '../state.ts';
+import { GONE_AFTER_MS, type GroupState, type MemberState } from '../stored/side.ts';
 import { STOPPED_TIMERS } from './timers.ts';
 
 /**

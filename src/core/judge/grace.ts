@@ -5,8 +5,8 @@
  */
 import { type Instance, type InstanceId, isLeaving } from '../observation.ts';
 import type { Policy } from '../policy.ts';
-import type { GroupState, MemberState } from '../side.ts';
 import { evictionsOf, type State } from '../state.ts';
+import type { GroupState, MemberState } from '../stored/side.ts';
 
 const BOOTS_KEPT = 20;
 /** With fewer recorded boots, the grace period from the fleets file applies. */

@@ -3,7 +3,6 @@
  * is older than the last start, reboot or pause says nothing about now. evict/host-queries.ts asks; safety/restart-grace.ts decides by it.
  */
 import type { Diagnosed } from '../acts.ts';
-import type { HostRecord, HostReport, Outage } from '../host-record.ts';
 import { type CommandResult, isSame, targetOf } from '../observation.ts';
 import { isPaused } from '../safety/operator-intent.ts';
 import {
@@ -13,6 +12,7 @@ import {
   evictionsOf,
   hostOf,
 } from '../state.ts';
+import type { HostRecord, HostReport, Outage } from '../stored/host-record.ts';
 import { operatorClusterState } from './cluster.ts';
 import { graceOf } from './grace.ts';
 import { isRefusal } from './process.ts';

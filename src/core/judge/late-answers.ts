@@ -4,7 +4,7 @@
  */
 import type { Finding, InstanceId, Observation } from '../observation.ts';
 import type { Policy } from '../policy.ts';
-import type { MemberState } from '../side.ts';
+import type { MemberState } from '../stored/side.ts';
 import { findingsOf } from './round.ts';
 
 /** The first answers arrive within the default tolerance for silence (10 s), so a real outage waits no longer. */

@@ -6,8 +6,8 @@
 import type { InstanceId, Observation } from '../observation.ts';
 import type { Policy } from '../policy.ts';
 import { seconds } from '../seconds.ts';
-import type { MemberState } from '../side.ts';
 import type { Diagnosis, Suspicion } from '../state.ts';
+import type { MemberState } from '../stored/side.ts';
 import { findingsOf, LATE_MS, REPLY_MAX_MS } from './round.ts';
 
 /** Late replies are reported once they have recurred for this long. */

@@ -18,7 +18,7 @@ import {
   passedSelfTest,
   type Round,
 } from '../observation.ts';
-import type { GroupState, MemberState } from '../side.ts';
+import type { GroupState, MemberState } from '../stored/side.ts';
 import { sharedAddresses } from './neighbour.ts';
 import type { Core, ProbedNode } from './node.ts';
 import {

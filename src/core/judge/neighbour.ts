@@ -8,8 +8,8 @@
  * that remains listed may not be the one that fails.
  */
 import type { Address, Instance, InstanceId, Round } from '../observation.ts';
-import type { MemberState } from '../side.ts';
 import { type Diagnosis, EVICTABLE } from '../state.ts';
+import type { MemberState } from '../stored/side.ts';
 import { findingsOf } from './round.ts';
 
 /** A restart overlaps for less than this, because Hazelcast drops a member as soon as its connection closes. */

@@ -7,6 +7,7 @@
  * disagree. A member that passes its probes can still be `Island`, `Severed` or `Impaired`.
  */
 
+import { isExhausted, shortageOf } from '../forecast/memory.ts';
 import {
   type Address,
   failingApplications,
@@ -22,11 +23,10 @@ import {
 } from '../observation.ts';
 import type { Policy } from '../policy.ts';
 import { seconds } from '../seconds.ts';
-import type { BrokenLink, MemberState } from '../side.ts';
 import type { Diagnosis, State, Suspicion } from '../state.ts';
+import type { BrokenLink, MemberState } from '../stored/side.ts';
 import { answersLate } from './late-answers.ts';
 import { severeLatencySuspicionOf, slownessOf } from './latency.ts';
-import { isExhausted, shortageOf } from './memory.ts';
 import { neighbourRemark, unlessInstanceIsShared } from './neighbour.ts';
 import { disconnectedPeers, peerVerdict, unreachedSince } from './peers.ts';
 import {

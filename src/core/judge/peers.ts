@@ -4,7 +4,7 @@
  */
 
 import { type InstanceId, passedSelfTest, type Round } from '../observation.ts';
-import type { BrokenLink, GroupState } from '../side.ts';
+import type { BrokenLink, GroupState } from '../stored/side.ts';
 
 /** One direction of the link between two members, combined over all probers in this round. */
 interface Link {

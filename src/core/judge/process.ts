@@ -18,7 +18,7 @@ import {
   type Round,
   type ViewMember,
 } from '../observation.ts';
-import type { GroupState, MemberState } from '../side.ts';
+import type { GroupState, MemberState } from '../stored/side.ts';
 import { findingsOf, roundList } from './round.ts';
 
 export const NO_ANSWERS: Answered = { health: false, view: false };

@@ -11,7 +11,6 @@ import type {
   Reading,
   Target,
 } from '../observation.ts';
-import type { GroupState } from '../side.ts';
 import {
   activeGroupState,
   commandInFlight,
@@ -20,6 +19,7 @@ import {
   PREPARING_PHASES,
   type State,
 } from '../state.ts';
+import type { GroupState } from '../stored/side.ts';
 import { isAskingForBackups } from './backups.ts';
 
 /** What a tick must read in addition to the active group. */

@@ -13,8 +13,8 @@ import {
   type Observation,
   passedSelfTest,
 } from '../observation.ts';
-import type { GroupState, MemberState } from '../side.ts';
 import type { ClusterDiagnosis, Diagnosis } from '../state.ts';
+import type { GroupState, MemberState } from '../stored/side.ts';
 
 /** Single requests fail occasionally, so even a failure on all members must last this long. */
 const ALL_FAILING_TOLERANCE_MS = 30_000;

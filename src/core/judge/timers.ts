@@ -10,8 +10,8 @@
  * (`recentFailuresAfter`).
  */
 import type { Policy } from '../policy.ts';
-import type { FailureDebt, MemberState, Streak } from '../side.ts';
 import type { Suspicion } from '../state.ts';
+import type { FailureDebt, MemberState, Streak } from '../stored/side.ts';
 import { type ObserverVerdict, observersOf, type Verdict } from './round.ts';
 
 type PreviousTimers = Pick<

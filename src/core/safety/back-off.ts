@@ -16,9 +16,9 @@ import {
   type Tick,
   withBlocks,
 } from '../acts.ts';
-import type { Attempt } from '../attempts.ts';
 import type { InstanceId } from '../observation.ts';
 import type { State } from '../state.ts';
+import type { Attempt } from '../stored/attempts.ts';
 
 /** Attempts without any delay. At one tick a second they outlast the deadlines of a kill and of a fence. */
 const FREE_ATTEMPTS = 10;

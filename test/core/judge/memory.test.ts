@@ -7,8 +7,8 @@ import {
   msUntilFull,
   shortageOf,
   withReading,
-} from '../../../src/core/judge/memory.ts';
-import type { MemorySample } from '../../../src/core/side.ts';
+} from '../../../src/core/forecast/memory.ts';
+import type { MemorySample } from '../../../src/core/stored/side.ts';
 
 const MINUTE = 60;
 const HOUR = 3_600;

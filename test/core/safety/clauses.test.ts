@@ -5,14 +5,12 @@ import { withFacts } from '../../../src/core/facts/compute.ts';
 import { quorumThatDropped } from '../../../src/core/facts/dropped-member.ts';
 import type { MemberFacts } from '../../../src/core/facts/facts.ts';
 import { isAllGone } from '../../../src/core/failover/verify.ts';
-import type { HostRecord, Outage } from '../../../src/core/host-record.ts';
 import type { CommandStatus } from '../../../src/core/observation.ts';
 import { blocksDestruction } from '../../../src/core/safety/gate.ts';
 import { lastCopyRisk } from '../../../src/core/safety/last-copy.ts';
 import { symptomOf, withRemedy } from '../../../src/core/safety/remedy.ts';
 import { blocksDuringRestart } from '../../../src/core/safety/restart-grace.ts';
 import { blocksDroppedMember } from '../../../src/core/safety/stale-member.ts';
-import type { FailureDebt, MemberState, Streak } from '../../../src/core/side.ts';
 import {
   activeGroupState,
   type Diagnosis,
@@ -21,6 +19,8 @@ import {
   type State,
   withNode,
 } from '../../../src/core/state.ts';
+import type { HostRecord, Outage } from '../../../src/core/stored/host-record.ts';
+import type { FailureDebt, MemberState, Streak } from '../../../src/core/stored/side.ts';
 import { addressOf, idOf, instance, inventoryOf, result, T0, withHere } from '../world.ts';
 import { PARTLY_STALLED, play, STALLED, type Story } from './cluster.ts';
 

@@ -4,8 +4,8 @@
  */
 import * as v from 'valibot';
 import type { Act } from '../../../core/acts.ts';
-import { CLUSTER_CONDITIONS, NODE_CONDITIONS, namesOf } from '../../../core/side.ts';
 import { FAILOVER_PHASES } from '../../../core/state.ts';
+import { CLUSTER_CONDITIONS, NODE_CONDITIONS, namesOf } from '../../../core/stored/side.ts';
 
 const ACTS: readonly Act['kind'][] = [
   'deregister',

@@ -3,7 +3,7 @@
  * action depends on it. Every type is inferred from the schema that parses it.
  */
 import * as v from 'valibot';
-import { type DataOf, InstanceId } from './observation.ts';
+import { type DataOf, InstanceId } from '../observation.ts';
 
 const Ms = v.number();
 const MsOrNull = v.nullable(Ms);
@@ -15,10 +15,10 @@ const StoredBlock = v.looseObject({
   untilMs: MsOrNull,
 });
 
-/** The processes that held the data when backups were last in sync (data-loss.ts). */
+/** The processes that held the data when backups were last in sync (incidents/data-loss.ts). */
 const Holders = v.array(v.looseObject({ instanceId: InstanceId, uuid: v.string() }));
 
-/** Something that hurts users or endangers their data (impact.ts). */
+/** Something that hurts users or endangers their data (incidents/impact.ts). */
 const Impact = v.looseObject({
   /** An `ImpactKind`. A later version may write other kinds. */
   kind: v.string(),
@@ -95,7 +95,7 @@ const Affected = v.looseObject({
 });
 export type Affected = DataOf<typeof Affected>;
 
-/** The sessions that an incident cost (data-loss.ts). */
+/** The sessions that an incident cost (incidents/data-loss.ts). */
 const DataLoss = v.looseObject({
   /** `all`, `some` or `unknown`. */
   extent: v.string(),

@@ -2,7 +2,7 @@
  * Decides which prober reads a member's metrics in a round, if any. A metrics page is expensive: read in every round by
  * two probers, that of the JMX exporter cost 12 % of a core (measured).
  */
-import type { MemberState } from '../side.ts';
+import type { MemberState } from '../stored/side.ts';
 import { MIN_MEMORY_GROWTH } from './memory.ts';
 
 const STEADY_INTERVAL_MS = 60_000;

@@ -5,7 +5,7 @@
  * Times are milliseconds since the epoch on the controller's clock. The probers' clocks are never used.
  */
 import * as v from 'valibot';
-import { Address, Answered, Count, type DataOf, InstanceId } from './observation.ts';
+import { Address, Answered, Count, type DataOf, InstanceId } from '../observation.ts';
 
 const Ms = v.number();
 const MsOrNull = v.nullable(Ms);

@@ -8,7 +8,6 @@
  * that a burst of class loading does not trigger one.
  */
 
-import type { HostRecord } from '../host-record.ts';
 import {
   type CommandResult,
   type InstanceId,
@@ -16,8 +15,9 @@ import {
   passedSelfTest,
   type Round,
 } from '../observation.ts';
-import type { MemberState, MemorySample, MemoryTrend } from '../side.ts';
 import type { Shortage } from '../state.ts';
+import type { HostRecord } from '../stored/host-record.ts';
+import type { MemberState, MemorySample, MemoryTrend } from '../stored/side.ts';
 
 /** The level at which a pool counts as full, in basis points (1/10,000) of its limit. */
 const FULL_LEVEL = {

@@ -3,12 +3,12 @@
  * survived and, in a failover, on the report of session replication. It assumes one synchronous backup, which is
  * Hazelcast's default.
  */
-import type { Situation } from './acts.ts';
-import { doubtAboutCopy } from './failover/copy-problems.ts';
-import { isRestoring, reportOf } from './failover/sessions.ts';
-import type { DataLoss, Incident } from './history.ts';
-import type { GroupState } from './side.ts';
-import { activeGroupState, clusterHasQuorum, type Failover, type State } from './state.ts';
+import type { Situation } from '../acts.ts';
+import { doubtAboutCopy } from '../failover/copy-problems.ts';
+import { isRestoring, reportOf } from '../failover/sessions.ts';
+import { activeGroupState, clusterHasQuorum, type Failover, type State } from '../state.ts';
+import type { DataLoss, Incident } from '../stored/history.ts';
+import type { GroupState } from '../stored/side.ts';
 
 type Holders = NonNullable<Incident['holders']>;
 type Estimate = Omit<DataLoss, 'atMs'>;

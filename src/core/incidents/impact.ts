@@ -3,15 +3,13 @@
  * list does not depend on the mode, on the plan or on whether a culprit was found, so an outage that Quorate cannot
  * explain or remediate is still reported. No action depends on it.
  */
-import type { Situation } from './acts.ts';
-import { holdersOf } from './data-loss.ts';
-import { hasTrafficLeft } from './following.ts';
-import type { Impact, Summary } from './history.ts';
-import { graceOf } from './judge/grace.ts';
-import { majorityPartitionOf } from './judge/membership.ts';
-import { peerVerdict } from './judge/peers.ts';
-import { isFailureUserVisible } from './judge/request-failures.ts';
-import { findingsOf } from './judge/round.ts';
+import type { Situation } from '../acts.ts';
+import { hasTrafficLeft } from '../following.ts';
+import { graceOf } from '../judge/grace.ts';
+import { majorityPartitionOf } from '../judge/membership.ts';
+import { peerVerdict } from '../judge/peers.ts';
+import { isFailureUserVisible } from '../judge/request-failures.ts';
+import { findingsOf } from '../judge/round.ts';
 import {
   type Address,
   failingApplications,
@@ -22,9 +20,8 @@ import {
   isLeaving,
   type Observation,
   oppositeGroup,
-} from './observation.ts';
-import type { Policy } from './policy.ts';
-import type { GroupState, MemberState } from './side.ts';
+} from '../observation.ts';
+import type { Policy } from '../policy.ts';
 import {
   activeGroupState,
   type Diagnosis,
@@ -32,7 +29,10 @@ import {
   quorumOf,
   type State,
   toleratedSuspicion,
-} from './state.ts';
+} from '../state.ts';
+import type { Impact, Summary } from '../stored/history.ts';
+import type { GroupState, MemberState } from '../stored/side.ts';
+import { holdersOf } from './data-loss.ts';
 
 /** The time in ms from the first observation of an impact until its notification and its page; `null`: no page. */
 interface Delays {

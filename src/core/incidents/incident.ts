@@ -1,17 +1,14 @@
 /** Updates the record of the current incident in each tick. The record is for reporting; no action depends on it. */
-import type { Diagnosed, Situation } from './acts.ts';
-import { dataLossAfter, unseenLoss } from './data-loss.ts';
-import type { Affected, Impact, Incident } from './history.ts';
-import { confirmedImpacts, isScaledToZero } from './impact.ts';
-import { isFailureUserVisible, requestsFailingSince } from './judge/request-failures.ts';
+import type { Diagnosed, Situation } from '../acts.ts';
+import { isFailureUserVisible, requestsFailingSince } from '../judge/request-failures.ts';
 import {
   failingApplications,
   type InstanceId,
   instanceIn,
   isLeaving,
   isSame,
-} from './observation.ts';
-import { planNext } from './plan.ts';
+} from '../observation.ts';
+import { planNext } from '../plan.ts';
 import {
   activeGroupState,
   BLOCKING_CONDITIONS,
@@ -22,7 +19,10 @@ import {
   isSlotFilledFrom,
   reasonToUndo,
   type State,
-} from './state.ts';
+} from '../state.ts';
+import type { Affected, Impact, Incident } from '../stored/history.ts';
+import { dataLossAfter, unseenLoss } from './data-loss.ts';
+import { confirmedImpacts, isScaledToZero } from './impact.ts';
 
 /** One tick, with the previous state (`before`) and the state after diagnosis but before planning (`learnt`). */
 interface TickRecord extends Situation {
