@@ -5,13 +5,16 @@ import { judgedRound } from '../src/adapters/hazelcast/judge/findings.ts';
 import type { SightedRound } from '../src/adapters/hazelcast/judge/sight.ts';
 import * as core from '../src/core/judge/final-check.ts';
 import { knownOf } from '../src/core/judge/process.ts';
-import * as seen from '../src/core/observation.ts';
+import type * as seen from '../src/core/observation.ts';
+import { oppositeGroup } from '../src/core/observed/identity.ts';
+import type { Round as JudgedRound } from '../src/core/observed/probes.ts';
 import type { Policy } from '../src/core/policy.ts';
-import { activeGroupState, type Eviction, type State } from '../src/core/state.ts';
+import { activeGroupState, type State } from '../src/core/state.ts';
 import * as steps from '../src/core/step.ts';
+import type { Eviction } from '../src/core/stored/eviction.ts';
 import type { GroupState } from '../src/core/stored/side.ts';
 
-export type Round = SightedRound | seen.Round;
+export type Round = SightedRound | JudgedRound;
 type Move = NonNullable<seen.Observation['move']>;
 type Other = NonNullable<Move['other']>;
 export interface Observation extends Omit<seen.Observation, 'rounds' | 'move'> {
@@ -27,11 +30,11 @@ const judgedRounds = (
   rounds: readonly Round[],
   side: Pick<GroupState, 'nodes'>,
   nowMs: number,
-): readonly seen.Round[] => rounds.map((round) => judgedRound(round, knownOf(side, nowMs)));
+): readonly JudgedRound[] => rounds.map((round) => judgedRound(round, knownOf(side, nowMs)));
 
 export const judged = (state: State, observation: Observation): seen.Observation => {
   const { rounds, move, nowMs } = observation;
-  const there = state.sides[seen.oppositeGroup(state.active)];
+  const there = state.sides[oppositeGroup(state.active)];
   const other = move?.other ?? null;
   return {
     ...observation,

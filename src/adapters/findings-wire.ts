@@ -3,7 +3,9 @@
  * each finding tells which one is its own.
  */
 import * as v from 'valibot';
-import type { Finding, InstanceId, Reading, ViewMember } from '../core/observation.ts';
+import type { InstanceId } from '../core/observed/identity.ts';
+import type { Finding, ViewMember } from '../core/observed/probes.ts';
+import type { Reading } from '../core/observed/reading.ts';
 import {
   Address,
   Count,

@@ -3,7 +3,10 @@
  * other: the prober reads bytes of sick nodes, and other callers could invoke the prober.
  */
 import * as v from 'valibot';
-import type { InstanceId, PeerCheck, Preview, Reading } from '../core/observation.ts';
+import type { Preview } from '../core/observed/failover.ts';
+import type { InstanceId } from '../core/observed/identity.ts';
+import type { PeerCheck } from '../core/observed/probes.ts';
+import type { Reading } from '../core/observed/reading.ts';
 import type { LookRequest, PreviewRequest } from '../loop/ports.ts';
 import {
   Address,

@@ -4,8 +4,12 @@
 
 import * as v from 'valibot';
 import { asInFlight, evictionsFrom, finishingOf, inFlightOf } from '../core/evictions.ts';
-import { type DataOf, OperatorCommand, oppositeGroup, Pause } from '../core/observation.ts';
-import { Eviction, Failover, type State, StoredFleetState, toForwardPhase } from '../core/state.ts';
+import { OperatorCommand, Pause } from '../core/observed/commands.ts';
+import { oppositeGroup } from '../core/observed/identity.ts';
+import { type State, StoredFleetState } from '../core/state.ts';
+import { Eviction } from '../core/stored/eviction.ts';
+import { Failover, toForwardPhase } from '../core/stored/failover.ts';
+import type { DataOf } from '../core/stored/fields.ts';
 import { EMPTY_GROUP_STATE, GroupState } from '../core/stored/side.ts';
 import { StateUnreadable } from '../loop/errors.ts';
 import type { Row } from '../loop/ports.ts';

@@ -1,7 +1,8 @@
 /** What was read of a fleet. Each part stands alone: one that could not be read says why, and the rest goes on. */
 import type { AwsClients } from '../adapters/aws/sdk/clients.ts';
 import type { Fleet } from '../config/fleet.ts';
-import type { InstanceId, Reading } from '../core/observation.ts';
+import type { InstanceId } from '../core/observed/identity.ts';
+import type { Reading } from '../core/observed/reading.ts';
 import type { StateStore } from '../loop/ports.ts';
 import type { Check } from './chain.ts';
 

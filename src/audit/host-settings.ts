@@ -1,6 +1,6 @@
 /** The settings of hosts, JVMs and members, as infra/documents/read-member.sh prints them. */
 import type { Fleet } from '../config/fleet.ts';
-import type { InstanceId } from '../core/observation.ts';
+import type { InstanceId } from '../core/observed/identity.ts';
 import type { HostFacts, MapFacts } from './facts.ts';
 import { flag, listed, type Names, NOTHING, type Part, together, type Unread } from './part.ts';
 

@@ -5,7 +5,7 @@ import { createOutputReader } from '../adapters/aws/recording/command-output.ts'
 import { slicesOf } from '../adapters/aws/sdk/call.ts';
 import { orderByHand, outputOf } from '../adapters/aws/ssm/hand-order.ts';
 import type { Fleet } from '../config/fleet.ts';
-import type { InstanceId } from '../core/observation.ts';
+import type { InstanceId } from '../core/observed/identity.ts';
 import type { HostFacts } from './facts.ts';
 import { isComplete, readHostText } from './host-text.ts';
 

@@ -20,7 +20,8 @@ import { withNamedGroup } from '../adapters/aws/inventory/traffic-group.ts';
 import { call, pagesOf, within } from '../adapters/aws/sdk/call.ts';
 import { byHand } from '../adapters/aws/sdk/failure.ts';
 import type { Fleet } from '../config/fleet.ts';
-import type { InstanceId, Reading } from '../core/observation.ts';
+import type { InstanceId } from '../core/observed/identity.ts';
+import type { Reading } from '../core/observed/reading.ts';
 import { QuorateError } from '../loop/errors.ts';
 import { readController } from './controller.ts';
 import {

@@ -1,5 +1,5 @@
 /** From what was read to the settings that count, each as the worst host or target group has it, with words for what was read. */
-import type { Reading } from '../core/observation.ts';
+import type { Reading } from '../core/observed/reading.ts';
 import { seconds } from '../core/seconds.ts';
 import { type Chain, WELL_SET } from './chain.ts';
 import {

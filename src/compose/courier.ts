@@ -7,7 +7,7 @@ import { endpointsOf } from '../adapters/hazelcast/courier/endpoints.ts';
 import { systemClock } from '../adapters/system/clock.ts';
 import type { Fleet } from '../config/fleet.ts';
 import { readTable } from '../config/settings.ts';
-import type { SnapshotReport } from '../core/observation.ts';
+import type { SnapshotReport } from '../core/observed/failover.ts';
 import type { ReplicationCheck } from '../core/replication-check.ts';
 import { type Carried, type CourierParts, carry } from '../courier/courier.ts';
 import type { CourierRequest, End } from '../courier/event.ts';

@@ -3,7 +3,7 @@ import { type CourierTable, createCourierRow } from '../adapters/aws/store/couri
 import { checkSide } from '../adapters/hazelcast/courier/connect.ts';
 import { sideOf } from '../adapters/hazelcast/courier/endpoints.ts';
 import type { Fleet } from '../config/fleet.ts';
-import type { Reading } from '../core/observation.ts';
+import type { Reading } from '../core/observed/reading.ts';
 import type { ReplicationCheck } from '../core/replication-check.ts';
 import type { End } from '../courier/event.ts';
 import type { ComposedVault } from './vault.ts';

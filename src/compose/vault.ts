@@ -6,7 +6,8 @@ import { connectKept, connectRestored } from '../adapters/hazelcast/courier/conn
 import { vaultEndpointOf } from '../adapters/hazelcast/courier/endpoints.ts';
 import { systemClock } from '../adapters/system/clock.ts';
 import type { Fleet } from '../config/fleet.ts';
-import type { Reading, SnapshotReport } from '../core/observation.ts';
+import type { SnapshotReport } from '../core/observed/failover.ts';
+import type { Reading } from '../core/observed/reading.ts';
 import type { CourierParts } from '../courier/courier.ts';
 import type { End } from '../courier/event.ts';
 import type { CourierJob } from '../courier/job.ts';

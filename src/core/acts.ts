@@ -1,8 +1,11 @@
 /** The types for actions, plans and their outcomes. All values are plain data and survive a JSON round trip. */
+
+import type { ClusterDiagnosis, Diagnosis } from './diagnosis.ts';
 import type { Facts, MemberFacts } from './facts/facts.ts';
-import type { Address, GroupColor, InstanceId, Observation, Target } from './observation.ts';
+import type { Observation } from './observation.ts';
+import type { Address, GroupColor, InstanceId, Target } from './observed/identity.ts';
 import type { Policy } from './policy.ts';
-import type { ClusterDiagnosis, Diagnosis, State } from './state.ts';
+import type { State } from './state.ts';
 
 /** One call to AWS or to a host. Ids come from AWS or the fleets file, never from a member (I12). */
 export type Act = MemberAction | GroupAction | HostQuery;

@@ -21,28 +21,16 @@ import {
   type Planned,
   type Tick,
 } from './acts.ts';
+import type { Diagnosis } from './diagnosis.ts';
 import { hasTrafficLeft } from './following.ts';
-import {
-  failingApplications,
-  type GroupColor,
-  type Instance,
-  type Inventory,
-  inventoryOf,
-  isLeaving,
-  isSame,
-  oppositeGroup,
-  targetOf,
-} from './observation.ts';
+import { inventoryOf } from './observation.ts';
+import { type GroupColor, isSame, oppositeGroup, targetOf } from './observed/identity.ts';
+import { type Instance, type Inventory, isLeaving } from './observed/inventory.ts';
+import { failingApplications } from './observed/probes.ts';
 import { blocksDestruction } from './safety/gate.ts';
-import {
-  activeGroupState,
-  type Diagnosis,
-  evictionsOf,
-  type FailoverChange,
-  type FailoverPhase,
-  type HealthCheckSuspension,
-  type State,
-} from './state.ts';
+import { activeGroupState, evictionsOf, type State } from './state.ts';
+import type { FailoverChange, FailoverPhase } from './stored/failover.ts';
+import type { HealthCheckSuspension } from './stored/reversible-changes.ts';
 
 /** The time from a suspension, or its last renewal, until the schedule resumes the processes. */
 export const SUSPENDED_MS = 600_000;

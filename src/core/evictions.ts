@@ -2,7 +2,9 @@
  * The list of evictions. Each is begun, confirmed by the final check, carried out and removed. It is in flight at
  * first, and is marked as finishing once the next one need not wait for it.
  */
-import { asUnconfirmed, type Eviction, type State } from './state.ts';
+
+import type { State } from './state.ts';
+import { asUnconfirmed, type Eviction } from './stored/eviction.ts';
 
 type Evictions = Pick<State, 'evictions'>;
 

@@ -3,8 +3,11 @@
  * names the one group that is monitored and acted on. That group changes only between actions, or when it has been deleted.
  */
 import { blockedBy, type SafetyBlock } from './acts.ts';
-import { type Inventory, isSame, type Reading } from './observation.ts';
-import { type Eviction, evictionStepOf, type State } from './state.ts';
+import { isSame } from './observed/identity.ts';
+import type { Inventory } from './observed/inventory.ts';
+import type { Reading } from './observed/reading.ts';
+import type { State } from './state.ts';
+import { type Eviction, evictionStepOf } from './stored/eviction.ts';
 import { EMPTY_GROUP_STATE } from './stored/side.ts';
 
 /** What the inventory reader needs to know in order to choose the group. */

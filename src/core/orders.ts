@@ -5,6 +5,7 @@
  */
 
 import { blockedBy, idlePlan, type Planned, type SafetyBlock, type Tick } from './acts.ts';
+import type { Diagnosis } from './diagnosis.ts';
 import { beginEviction } from './evict/eviction.ts';
 import { beginGracefulReplacement, blocksGracefulReplacement } from './evict/replacement.ts';
 import { inFlightOf } from './evictions.ts';
@@ -12,25 +13,15 @@ import { begin, chooseRecoveryPath, type RecoveryPath } from './failover/begin.t
 import { abort } from './failover/failover.ts';
 import { beginRetiringGroup, blocksRetiringGroup } from './failover/retained.ts';
 import { hasTrafficLeft } from './following.ts';
-import {
-  type InstanceId,
-  instanceIn,
-  isDetached,
-  isSame,
-  type OperatorCommand,
-  RETAINED_GROUP,
-} from './observation.ts';
+import { instanceIn } from './observation.ts';
+import { type OperatorCommand, RETAINED_GROUP } from './observed/commands.ts';
+import { type InstanceId, isSame } from './observed/identity.ts';
+import { isDetached } from './observed/inventory.ts';
 import { blocksDestruction } from './safety/gate.ts';
 import { describeBlock, ruleName } from './safety/names.ts';
 import { refusalsOf } from './safety/permit.ts';
-import {
-  activeGroupState,
-  type Diagnosis,
-  type Eviction,
-  evictionsOf,
-  type OperatorCommandRecord,
-  type State,
-} from './state.ts';
+import { activeGroupState, evictionsOf, type OperatorCommandRecord, type State } from './state.ts';
+import type { Eviction } from './stored/eviction.ts';
 import type { Summary } from './stored/history.ts';
 
 /** How many results are kept to answer repeated requests. */

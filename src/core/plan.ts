@@ -2,7 +2,7 @@
  * Chooses the next actions from the diagnosis. `planMember` decides whether a member is killed. An automatic eviction
  * starts only if all of the following hold:
  *
- * 1. The member's condition is evictable and its tolerance has ended (`isEvictable` in state.ts).
+ * 1. The member's condition is evictable and its tolerance has ended (`isEvictable` in diagnosis.ts).
  * 2. No other eviction is in flight (I1), and no failover or rebuild is still preparing or switching.
  * 3. The permit allows it: see the row `kill` in safety/permit.ts.
  *
@@ -26,6 +26,7 @@ import {
   withBlocks,
 } from './acts.ts';
 import { planHealthCheckSuspension, withSuspensionTakenOver } from './auto-scaling.ts';
+import { type Diagnosis, isEvictable } from './diagnosis.ts';
 import { beginEviction, planEviction } from './evict/eviction.ts';
 import { maintainFences } from './evict/fence.ts';
 import { advanceFinishingEvictions, isFinishing, releaseInFlightSlot } from './evict/finishing.ts';
@@ -48,15 +49,8 @@ import {
 import { refusalsOf, withPermit } from './safety/permit.ts';
 import { withJoins } from './safety/rate-limit.ts';
 import { blocksAnyAction } from './safety/rules.ts';
-import {
-  activeGroupState,
-  type Diagnosis,
-  evictionsOf,
-  type Failover,
-  isEvictable,
-  isUnderWay,
-  PHASES_ALLOWING_EVICTION,
-} from './state.ts';
+import { activeGroupState, evictionsOf, isUnderWay } from './state.ts';
+import { type Failover, PHASES_ALLOWING_EVICTION } from './stored/failover.ts';
 import { hasRecentFailures } from './stored/side.ts';
 
 /** Every plan must pass the permit. */

@@ -1,7 +1,7 @@
 /** The result of a read-only check that session replication (the courier function) reaches everything that a failover needs. */
 import * as v from 'valibot';
 import { MapSize } from './map-sizes.ts';
-import type { DataOf } from './observation.ts';
+import type { DataOf } from './stored/fields.ts';
 
 const Failed = v.looseObject({ ok: v.literal(false), error: v.string() });
 const Reached = v.variant('ok', [v.looseObject({ ok: v.literal(true) }), Failed]);

@@ -11,17 +11,12 @@ import { withRoutingOutcome } from './failover/balancer-check.ts';
 import { withRegistrationOutcome } from './failover/deregistration.ts';
 import { withReplicationOutcome } from './failover/sessions.ts';
 import { runTimers, STOPPED_TIMERS } from './judge/timers.ts';
-import { isSame } from './observation.ts';
+import { isSame } from './observed/identity.ts';
 import type { Policy } from './policy.ts';
 import { withKill } from './safety/rate-limit.ts';
-import {
-  activeGroupState,
-  asUnconfirmed,
-  type Eviction,
-  type Failover,
-  type State,
-  withNode,
-} from './state.ts';
+import { activeGroupState, type State, withNode } from './state.ts';
+import { asUnconfirmed, type Eviction } from './stored/eviction.ts';
+import type { Failover } from './stored/failover.ts';
 
 /** @param policy sets how long the kill history is kept for the rate limit */
 export const settle = (policy: Policy, state: State, outcome: Outcome, nowMs: number): State => {

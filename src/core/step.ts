@@ -17,6 +17,7 @@ import {
   type Planned,
   type Situation,
 } from './acts.ts';
+import { type ClusterDiagnosis, type Diagnosis, toleratedSuspicion } from './diagnosis.ts';
 import { planHostQueries } from './evict/host-queries.ts';
 import { withFacts } from './facts/compute.ts';
 import { withFollowedGroup } from './following.ts';
@@ -24,25 +25,17 @@ import { impactSummaryOf } from './incidents/impact.ts';
 import { incidentAfter } from './incidents/incident.ts';
 import { diagnose } from './judge/diagnose.ts';
 import { withHostReports } from './judge/host-reports.ts';
-import {
-  failingApplications,
-  type InstanceId,
-  type Observation,
-  withOwnStandby,
-} from './observation.ts';
+import type { Observation } from './observation.ts';
+import type { InstanceId } from './observed/identity.ts';
+import { withOwnStandby } from './observed/inventory.ts';
+import { failingApplications } from './observed/probes.ts';
 import { acceptedCommands } from './orders.ts';
 import { planNext, tickOf } from './plan.ts';
 import type { Policy } from './policy.ts';
 import { blocksKept } from './safety/operator-intent.ts';
 import { withRemedy } from './safety/remedy.ts';
 import { withRechecksDue } from './safety/silent-member.ts';
-import {
-  activeGroupState,
-  type ClusterDiagnosis,
-  type Diagnosis,
-  type State,
-  toleratedSuspicion,
-} from './state.ts';
+import { activeGroupState, type State } from './state.ts';
 import type { Summary } from './stored/history.ts';
 
 export interface StepResult {

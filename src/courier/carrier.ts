@@ -12,7 +12,7 @@
  *
  * Each key is worked on by one task at a time: see `key-locks.ts`.
  */
-import type { Reading } from '../core/observation.ts';
+import type { Reading } from '../core/observed/reading.ts';
 import { type Digest, digestOf, isSame } from './digest.ts';
 import { endsThereInMs } from './expiry.ts';
 import { type Fate, isOurWrite, type Ledger, type Written } from './ledger.ts';

@@ -4,7 +4,9 @@
  *
  *   listen for changes -> take the row -> read the journal -> passes, changes and reports, in parallel -> end
  */
-import type { Reading, ReplicationReport } from '../core/observation.ts';
+
+import type { ReplicationReport } from '../core/observed/failover.ts';
+import type { Reading } from '../core/observed/reading.ts';
 import type { Clock } from '../loop/ports.ts';
 import { type Carrier, createCarrier, type Tally } from './carrier.ts';
 import { type Changes, createChanges } from './changes.ts';

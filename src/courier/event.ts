@@ -1,6 +1,8 @@
 /** The courier's request. It is checked here, because other callers could invoke the function too. */
 import * as v from 'valibot';
-import { type DataOf, GroupColor, type Reading } from '../core/observation.ts';
+import { GroupColor } from '../core/observed/identity.ts';
+import type { Reading } from '../core/observed/reading.ts';
+import type { DataOf } from '../core/stored/fields.ts';
 
 /** A larger cluster is read through the first 100 of its members. */
 const NODES_MAX = 100;

@@ -1,6 +1,6 @@
 /** One invocation's job, and its progress. */
 import type { MapSize } from '../core/map-sizes.ts';
-import type { ReadBack, ReplicationReport } from '../core/observation.ts';
+import type { ReadBack, ReplicationReport } from '../core/observed/failover.ts';
 
 export interface CourierJob {
   readonly job: number;

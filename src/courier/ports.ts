@@ -1,13 +1,9 @@
 /** What a courier needs: two clusters, a row for its reports, and a journal. All bytes are raw: nothing is deserialised. */
 import * as v from 'valibot';
 import type { MapSize } from '../core/map-sizes.ts';
-import {
-  Count,
-  type DataOf,
-  type Reading,
-  ReplicationReport,
-  type SnapshotReport,
-} from '../core/observation.ts';
+import { ReplicationReport, type SnapshotReport } from '../core/observed/failover.ts';
+import type { Reading } from '../core/observed/reading.ts';
+import { Count, type DataOf } from '../core/stored/fields.ts';
 
 export type Bytes = Buffer;
 

@@ -3,7 +3,7 @@
  * a second. A successor reads the lines back. Changes in the last second before a crash have an outdated line: see
  * `docs/adr/0008`.
  */
-import type { Reading } from '../core/observation.ts';
+import type { Reading } from '../core/observed/reading.ts';
 import type { Digest } from './digest.ts';
 import { type Ledger, LINE_BYTES, replay, type Written, writeLine } from './ledger.ts';
 import type { Journal, Segment } from './ports.ts';

@@ -1,5 +1,5 @@
 /** Writes the courier's report about once a second, and reads the answer from the row: go on, end, or another courier holds it. */
-import type { ReplicationReport } from '../core/observation.ts';
+import type { ReplicationReport } from '../core/observed/failover.ts';
 import type { Clock } from '../loop/ports.ts';
 import type { Tally } from './carrier.ts';
 import type { Changes } from './changes.ts';

@@ -1,5 +1,5 @@
 /** Some of what was carried is read back, and compared with what we wrote. */
-import type { ReadBack } from '../core/observation.ts';
+import type { ReadBack } from '../core/observed/failover.ts';
 import { ENDED_MARGIN_MS } from './carrier.ts';
 import { idOf } from './changes.ts';
 import { digestOf } from './digest.ts';

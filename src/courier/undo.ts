@@ -4,7 +4,7 @@
  * sessions that users ended are removed. Sessions from the vault were never read on the other side: they are written where they
  * are missing, and replaced or removed only where the other side still has the exact bytes of the generation.
  */
-import type { Reading } from '../core/observation.ts';
+import type { Reading } from '../core/observed/reading.ts';
 import type { CourierJob } from './job.ts';
 import type { Ledger, Written } from './ledger.ts';
 import type { EarlierJob, Journal, Standing } from './ports.ts';

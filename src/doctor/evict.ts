@@ -1,7 +1,7 @@
 /** Evict: every host would carry out a kill and a fence in time, and the controller may send them and deregister targets. */
 import { checkHosts } from '../adapters/aws/doctor/host-check.ts';
 import { listed } from '../audit/part.ts';
-import type { InstanceId } from '../core/observation.ts';
+import type { InstanceId } from '../core/observed/identity.ts';
 import { seconds } from '../core/seconds.ts';
 import { pausesInForce } from '../requests/pause-list.ts';
 import { attemptAll, count, type Examination } from './examination.ts';

@@ -10,7 +10,7 @@ import type { Result } from '../adapters/aws/sdk/act-result.ts';
 import { within } from '../adapters/aws/sdk/call.ts';
 import { byHand } from '../adapters/aws/sdk/failure.ts';
 import { followedIn } from '../core/following.ts';
-import type { Inventory } from '../core/observation.ts';
+import type { Inventory } from '../core/observed/inventory.ts';
 import { fleetIn, type Refusal, wrongRequest } from '../requests/reply.ts';
 import { attempt, membersOf, type Patient } from './examination.ts';
 import { incidentIn } from './incident.ts';

@@ -3,7 +3,7 @@ import { type GroupSetup, readGroupSetup } from '../adapters/aws/doctor/group-se
 import { GroupGone } from '../adapters/aws/inventory/group.ts';
 import { byHand } from '../adapters/aws/sdk/failure.ts';
 import { type Fleet, fleetOn } from '../config/fleet.ts';
-import { oppositeGroup } from '../core/observation.ts';
+import { oppositeGroup } from '../core/observed/identity.ts';
 import { attemptAll, type Examination } from './examination.ts';
 import { aws, missingRules, quorate, quoted, REDEPLOY, tagBalancing } from './fixes.ts';
 import {

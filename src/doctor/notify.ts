@@ -10,7 +10,7 @@ import {
 import { readingOf } from '../adapters/aws/sdk/call.ts';
 import { byHand } from '../adapters/aws/sdk/failure.ts';
 import { listed } from '../audit/part.ts';
-import type { Reading } from '../core/observation.ts';
+import type { Reading } from '../core/observed/reading.ts';
 import { attemptAll, count, type Doctor } from './examination.ts';
 import { aws, quorate } from './fixes.ts';
 import { type Check, failed, notChecked, passed } from './report.ts';

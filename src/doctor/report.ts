@@ -1,6 +1,6 @@
 /** The result of `quorate doctor`: single checks, grouped by the capability that depends on them. */
 import * as v from 'valibot';
-import type { DataOf } from '../core/observation.ts';
+import type { DataOf } from '../core/stored/fields.ts';
 import { Verdict, worstOf } from '../report/verdict.ts';
 
 export const CAPABILITIES = [

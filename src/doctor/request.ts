@@ -1,6 +1,6 @@
 /** The requests of the doctor function, and the one that it sends to the command function. */
 import * as v from 'valibot';
-import type { DataOf } from '../core/observation.ts';
+import type { DataOf } from '../core/stored/fields.ts';
 import { FleetName } from '../requests/words.ts';
 
 export const DoctorRequest = v.strictObject({

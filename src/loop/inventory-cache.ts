@@ -5,18 +5,12 @@ import { type Followed, hasTrafficLeft } from '../core/following.ts';
 import { metricsTurnOf } from '../core/forecast/metrics-schedule.ts';
 import { knownOf } from '../core/judge/process.ts';
 import type { RequiredFailoverReads } from '../core/judge/questions.ts';
-import type {
-  Address,
-  ExtraProbes,
-  GroupColor,
-  InstanceId,
-  Inventory,
-  Observation,
-  OperatorCommand,
-  Reading,
-  Round,
-  Target,
-} from '../core/observation.ts';
+import type { Observation } from '../core/observation.ts';
+import type { OperatorCommand } from '../core/observed/commands.ts';
+import type { Address, GroupColor, InstanceId, Target } from '../core/observed/identity.ts';
+import type { Inventory } from '../core/observed/inventory.ts';
+import type { ExtraProbes, Round } from '../core/observed/probes.ts';
+import type { Reading } from '../core/observed/reading.ts';
 import type { Policy } from '../core/policy.ts';
 import type { GroupState } from '../core/stored/side.ts';
 import type { Deps } from './ports.ts';

@@ -4,8 +4,9 @@
  */
 import * as v from 'valibot';
 import { MEMORY_POOLS, MIN_MEMORY_GROWTH } from '../core/forecast/memory.ts';
-import { type DataOf, InstanceId } from '../core/observation.ts';
+import { InstanceId } from '../core/observed/identity.ts';
 import type { State } from '../core/state.ts';
+import type { DataOf } from '../core/stored/fields.ts';
 import { type GroupState, type MemberState, MemoryTrend } from '../core/stored/side.ts';
 import { parseJson } from '../text/parse-json.ts';
 import { StoreUnavailable } from './errors.ts';

@@ -11,18 +11,15 @@ import {
   questionsFor,
   type RequiredFailoverReads,
 } from '../core/judge/questions.ts';
-import {
-  type CommandResult,
-  type FailoverObservation,
-  type GroupColor,
-  type Inventory,
-  type Observation,
-  oppositeGroup,
-  type Preview,
-  type Reading,
-  type Round,
-} from '../core/observation.ts';
-import { activeGroupState, evictionsOf, type FailoverPhase, type State } from '../core/state.ts';
+import type { FailoverObservation, Observation } from '../core/observation.ts';
+import type { CommandResult } from '../core/observed/commands.ts';
+import type { Preview } from '../core/observed/failover.ts';
+import { type GroupColor, oppositeGroup } from '../core/observed/identity.ts';
+import type { Inventory } from '../core/observed/inventory.ts';
+import type { Round } from '../core/observed/probes.ts';
+import type { Reading } from '../core/observed/reading.ts';
+import { activeGroupState, evictionsOf, type State } from '../core/state.ts';
+import type { FailoverPhase } from '../core/stored/failover.ts';
 import { GONE_AFTER_MS, type GroupState } from '../core/stored/side.ts';
 import { type ObserveContext, targetsOf } from './inventory-cache.ts';
 import type { MoveReader } from './ports.ts';

@@ -1,5 +1,5 @@
 /** The list of operator commands as the stores keep it: bounded, oldest first, with each id at most once. */
-import type { OperatorCommand } from '../core/observation.ts';
+import type { OperatorCommand } from '../core/observed/commands.ts';
 
 /** A command is dropped after this long. The decision about it is kept in the state. */
 const RETENTION_MS = 3_600_000;

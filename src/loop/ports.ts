@@ -10,36 +10,25 @@ import type {
   Plan,
   SafetyBlock,
 } from '../core/acts.ts';
+import type { ClusterDiagnosis, Diagnosis } from '../core/diagnosis.ts';
 import type { Followed } from '../core/following.ts';
+import type { Observation } from '../core/observation.ts';
+import type { CommandResult, OperatorCommand, Pause } from '../core/observed/commands.ts';
 import type {
-  Address,
-  CommandResult,
-  ExtraProbes,
-  GroupColor,
-  InstanceId,
-  Inventory,
-  MemberProbeHistory,
-  Observation,
-  OperatorCommand,
-  Pause,
   Preview,
-  Reading,
   ReplicationReport,
-  Round,
   Routing,
   SnapshotReport,
-  Target,
-} from '../core/observation.ts';
+} from '../core/observed/failover.ts';
+import type { Address, GroupColor, InstanceId, Target } from '../core/observed/identity.ts';
+import type { Inventory } from '../core/observed/inventory.ts';
+import type { ExtraProbes, MemberProbeHistory, Round } from '../core/observed/probes.ts';
+import type { Reading } from '../core/observed/reading.ts';
 import type { Policy } from '../core/policy.ts';
 import type { ReplicationCheck } from '../core/replication-check.ts';
-import type {
-  ClusterDiagnosis,
-  Diagnosis,
-  Eviction,
-  Failover,
-  SnapshotState,
-  State,
-} from '../core/state.ts';
+import type { State } from '../core/state.ts';
+import type { Eviction } from '../core/stored/eviction.ts';
+import type { Failover, SnapshotState } from '../core/stored/failover.ts';
 import type { Incident, Summary } from '../core/stored/history.ts';
 
 export interface Clock {

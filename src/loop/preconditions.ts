@@ -11,17 +11,15 @@ import {
 } from '../core/acts.ts';
 import { reassignedAddresses } from '../core/evict/fence.ts';
 import { followedIn, followingOf } from '../core/following.ts';
+import type { Routing } from '../core/observed/failover.ts';
+import { type GroupColor, oppositeGroup, type Target } from '../core/observed/identity.ts';
 import {
-  type GroupColor,
   type Inventory,
   isDraining,
   isLeaving,
-  oppositeGroup,
-  type Reading,
-  type Routing,
-  type Target,
   withOwnStandby,
-} from '../core/observation.ts';
+} from '../core/observed/inventory.ts';
+import type { Reading } from '../core/observed/reading.ts';
 import { blocksKept } from '../core/safety/operator-intent.ts';
 import { ghostProblems, notOptedIn, ownershipProblems } from '../core/safety/ownership.ts';
 import { activeGroupState, type State } from '../core/state.ts';

@@ -1,6 +1,7 @@
 /** Asks silent members again with a long deadline (core/judge/late-answers.ts). No tick waits for the answers; a later one collects them. */
 import { RECHECK_DEADLINE_MS, RECHECK_EVERY_MS } from '../core/judge/late-answers.ts';
-import { GroupColor, type Round } from '../core/observation.ts';
+import { GroupColor } from '../core/observed/identity.ts';
+import type { Round } from '../core/observed/probes.ts';
 import type { State } from '../core/state.ts';
 import type { ObserveContext } from './inventory-cache.ts';
 

@@ -1,5 +1,7 @@
 /** Fetches the output of kill commands in the background. The loop stops asking for it as soon as the member has left the cluster. */
-import { evictionStepOf, evictionsOf } from '../core/state.ts';
+
+import { evictionsOf } from '../core/state.ts';
+import { evictionStepOf } from '../core/stored/eviction.ts';
 import type { Clock, TickRecord } from '../loop/ports.ts';
 import { parseEvidence } from './evidence.ts';
 import type { Evidence } from './format.ts';

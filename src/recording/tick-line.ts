@@ -1,6 +1,6 @@
 /** Turns a tick of the loop into its line in a recording. This is the recorder's only dependency on the shape of the state. */
 import { blocksOf } from '../core/acts.ts';
-import { oppositeGroup } from '../core/observation.ts';
+import { oppositeGroup } from '../core/observed/identity.ts';
 import { activeGroupState, type State } from '../core/state.ts';
 import type { TickRecord } from '../loop/ports.ts';
 import type { Tick, Verdict } from './format.ts';

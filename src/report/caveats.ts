@@ -1,7 +1,7 @@
 /** What a single look cannot know. Said with every report that rests on one, instead of being left out. */
 
 import { EMPTY_MEMORY_HISTORY } from '../core/forecast/memory.ts';
-import { passedSelfTest } from '../core/observation.ts';
+import { passedSelfTest } from '../core/observed/probes.ts';
 import { seconds } from '../core/seconds.ts';
 import { activeGroupState } from '../core/state.ts';
 import type { Summary } from '../core/stored/history.ts';

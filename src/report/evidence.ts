@@ -1,7 +1,8 @@
 /** One observer's sight of a node in words: the same for `probe` and `explain`. */
 import * as v from 'valibot';
 import { verdictOf } from '../core/judge/round.ts';
-import { type InstanceId, passedSelfTest, type Round } from '../core/observation.ts';
+import type { InstanceId } from '../core/observed/identity.ts';
+import { passedSelfTest, type Round } from '../core/observed/probes.ts';
 import { list } from './list.ts';
 
 export const Evidence = v.object({

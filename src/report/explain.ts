@@ -3,14 +3,17 @@
  * the tolerance of each streak, the members' lists, AWS's data, and every rail.
  */
 import * as v from 'valibot';
+import type { Diagnosis } from '../core/diagnosis.ts';
 import { withFacts } from '../core/facts/compute.ts';
 import { describeImpairment } from '../core/judge/node.ts';
 import { answeredOf, judgementFor } from '../core/judge/process.ts';
 import { suspicionOf } from '../core/judge/timers.ts';
-import { type Instance, type InstanceId, instanceIn } from '../core/observation.ts';
+import { instanceIn } from '../core/observation.ts';
+import type { InstanceId } from '../core/observed/identity.ts';
+import type { Instance } from '../core/observed/inventory.ts';
 import type { Policy } from '../core/policy.ts';
 import { evictionLoss } from '../core/safety/expected-loss.ts';
-import { activeGroupState, type Diagnosis, evictionsOf } from '../core/state.ts';
+import { activeGroupState, evictionsOf } from '../core/state.ts';
 import { CLUSTER_CONDITIONS, type MemberState, NODE_CONDITIONS } from '../core/stored/side.ts';
 import type { FleetEvaluation } from '../loop/evaluate-once.ts';
 import { caveatsOf } from './caveats.ts';

@@ -1,8 +1,10 @@
 /** What happens to a node next, and when. Derived from the plan, so that it cannot disagree with what is done. */
 import type { Plan, SafetyBlock } from '../core/acts.ts';
-import type { InstanceId } from '../core/observation.ts';
+import { type Diagnosis, EVICTABLE } from '../core/diagnosis.ts';
+import type { InstanceId } from '../core/observed/identity.ts';
 import { seconds } from '../core/seconds.ts';
-import { type Diagnosis, EVICTABLE, type Eviction, evictionsOf } from '../core/state.ts';
+import { evictionsOf } from '../core/state.ts';
+import type { Eviction } from '../core/stored/eviction.ts';
 import type { FleetEvaluation } from '../loop/evaluate-once.ts';
 import { describeAside, describeFailover, heldWords, PHASES } from './tick-words.ts';
 

@@ -1,13 +1,9 @@
 /** Orders by people, and their results. */
 import * as v from 'valibot';
 import { expectedLossOf } from '../core/failover/copy-problems.ts';
-import {
-  activeGroupState,
-  type Eviction,
-  evictionsOf,
-  type Failover,
-  reasonToUndo,
-} from '../core/state.ts';
+import { activeGroupState, evictionsOf } from '../core/state.ts';
+import type { Eviction } from '../core/stored/eviction.ts';
+import { type Failover, reasonToUndo } from '../core/stored/failover.ts';
 import type { Row } from '../loop/ports.ts';
 import { list } from './list.ts';
 import { FAILOVER_WORDS, PHASES } from './tick-words.ts';

@@ -1,9 +1,10 @@
 /** `plan`: what the next tick would do, and which rails hold what. One look, of which nothing is kept. */
 import * as v from 'valibot';
 import { blocksOf, type Plan } from '../core/acts.ts';
-import { targetOf } from '../core/observation.ts';
+import { type Diagnosis, EVICTABLE } from '../core/diagnosis.ts';
+import { targetOf } from '../core/observed/identity.ts';
 import { isPaused } from '../core/safety/operator-intent.ts';
-import { type Diagnosis, EVICTABLE, evictionsOf, type State } from '../core/state.ts';
+import { evictionsOf, type State } from '../core/state.ts';
 import { step } from '../core/step.ts';
 import { CLUSTER_CONDITIONS } from '../core/stored/side.ts';
 import type { FleetEvaluation } from '../loop/evaluate-once.ts';

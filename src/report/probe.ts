@@ -1,12 +1,10 @@
 /** `probe`: what the observers see right now. Needs no store and judges nothing beyond the one round. */
 import * as v from 'valibot';
 import { verdictOf as roundVerdict } from '../core/judge/round.ts';
-import {
-  type InstanceId,
-  type Inventory,
-  type Observation,
-  passedSelfTest,
-} from '../core/observation.ts';
+import type { Observation } from '../core/observation.ts';
+import type { InstanceId } from '../core/observed/identity.ts';
+import type { Inventory } from '../core/observed/inventory.ts';
+import { passedSelfTest } from '../core/observed/probes.ts';
 import { Evidence, evidenceOf } from './evidence.ts';
 import { list } from './list.ts';
 import { Verdict, worstOf } from './verdict.ts';

@@ -5,7 +5,7 @@ import * as v from 'valibot';
 import { blocksOf, type SafetyBlock } from '../core/acts.ts';
 import { inFlightOf } from '../core/evictions.ts';
 import { withFacts } from '../core/facts/compute.ts';
-import type { InstanceId } from '../core/observation.ts';
+import type { InstanceId } from '../core/observed/identity.ts';
 import { blocksReplacement } from '../core/safety/operator-intent.ts';
 import { blocksRemoval, refusalsOf } from '../core/safety/permit.ts';
 import type { FleetEvaluation } from '../loop/evaluate-once.ts';

@@ -1,6 +1,6 @@
 /** Reminders of states that are harmless for a while and easy to forget. They belong to no incident and page nobody. */
 import { impactOf } from '../core/incidents/impact.ts';
-import type { Pause } from '../core/observation.ts';
+import type { Pause } from '../core/observed/commands.ts';
 import type { Policy } from '../core/policy.ts';
 import type { State } from '../core/state.ts';
 import type { Message } from '../loop/ports.ts';

@@ -1,7 +1,7 @@
 /** What the dry run of a failover says about sessions, from the read-only check of session replication. */
 import { EMPTY_MAPS_REMEDY } from '../core/failover/copy-problems.ts';
 import { describeWrongMapNames, type MapSize } from '../core/map-sizes.ts';
-import type { Reading } from '../core/observation.ts';
+import type { Reading } from '../core/observed/reading.ts';
 import type { ReplicationCheck } from '../core/replication-check.ts';
 
 export interface SessionForecast {

@@ -1,18 +1,14 @@
 /** What a paged person wants to know first: what Quorate does, or what keeps it from acting, and what is left to do by hand. */
 
 import { isLeftToAutoScaling } from '../core/auto-scaling.ts';
+import { EVICTABLE } from '../core/diagnosis.ts';
 import { inFlightOf } from '../core/evictions.ts';
 import { confirmedImpacts, impactOf } from '../core/incidents/impact.ts';
 import { isPartlyServed, requestsFailingSince } from '../core/judge/request-failures.ts';
 import { ruleName } from '../core/safety/names.ts';
 import { seconds } from '../core/seconds.ts';
-import {
-  activeGroupState,
-  EVICTABLE,
-  evictionsOf,
-  type Failover,
-  type State,
-} from '../core/state.ts';
+import { activeGroupState, evictionsOf, type State } from '../core/state.ts';
+import type { Failover } from '../core/stored/failover.ts';
 import type { Summary } from '../core/stored/history.ts';
 import type { ClusterCondition, GroupState } from '../core/stored/side.ts';
 import { protectsData } from './alerts.ts';

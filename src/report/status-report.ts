@@ -1,7 +1,9 @@
 /** `status` for machines, and what it amounts to. */
+
+import { clusterHasQuorum } from '../core/diagnosis.ts';
 import { confirmedImpacts, impactOf } from '../core/incidents/impact.ts';
-import { oppositeGroup } from '../core/observation.ts';
-import { activeGroupState, clusterHasQuorum, evictionsOf, type State } from '../core/state.ts';
+import { oppositeGroup } from '../core/observed/identity.ts';
+import { activeGroupState, evictionsOf, type State } from '../core/state.ts';
 import type { ClusterCondition } from '../core/stored/side.ts';
 import { canaryCaveat, keptWords } from './caveats.ts';
 import { isStale, type Status } from './status.ts';

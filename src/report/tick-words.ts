@@ -7,33 +7,31 @@ import {
   type Plan,
   type SafetyBlock,
 } from '../core/acts.ts';
+import {
+  type ClusterDiagnosis,
+  type Diagnosis,
+  type Suspicion,
+  toleratedSuspicion,
+} from '../core/diagnosis.ts';
 import { finishingOf, inFlightOf } from '../core/evictions.ts';
 import { latestSnapshotAgeMs } from '../core/failover/sessions.ts';
 import { impactOf, outsidersOf } from '../core/incidents/impact.ts';
-import {
-  type InstanceId,
-  type Observation,
-  type ReplicationReport,
-  SILENT,
-} from '../core/observation.ts';
+import type { Observation } from '../core/observation.ts';
+import type { ReplicationReport } from '../core/observed/failover.ts';
+import type { InstanceId } from '../core/observed/identity.ts';
+import { SILENT } from '../core/observed/probes.ts';
 import { describeBlock, ruleName } from '../core/safety/names.ts';
 import { notOptedIn } from '../core/safety/ownership.ts';
 import { seconds } from '../core/seconds.ts';
+import { activeGroupState, type State } from '../core/state.ts';
+import type { Eviction, GracefulReplacement } from '../core/stored/eviction.ts';
 import {
-  activeGroupState,
-  type ClusterDiagnosis,
-  type DeregisteredMember,
-  type Diagnosis,
-  type Eviction,
   type Failover,
   type FailoverPhase,
-  type GracefulReplacement,
   reasonToUndo,
   type SnapshotState,
-  type State,
-  type Suspicion,
-  toleratedSuspicion,
-} from '../core/state.ts';
+} from '../core/stored/failover.ts';
+import type { DeregisteredMember } from '../core/stored/reversible-changes.ts';
 import type { GroupState } from '../core/stored/side.ts';
 import { IMPACT_WORDS } from './impact-words.ts';
 

@@ -7,7 +7,8 @@
 
 import * as v from 'valibot';
 import { followedIn } from '../core/following.ts';
-import { type InstanceId, type OperatorCommand, RETAINED_GROUP } from '../core/observation.ts';
+import { type OperatorCommand, RETAINED_GROUP } from '../core/observed/commands.ts';
+import type { InstanceId } from '../core/observed/identity.ts';
 import { activeGroupState, INITIAL_STATE, type State } from '../core/state.ts';
 import { QuorateError } from '../loop/errors.ts';
 import { loadRow, type Watchable } from '../loop/evaluate-once.ts';

@@ -5,7 +5,7 @@
  */
 
 import { inFlightOf } from '../core/evictions.ts';
-import type { OperatorCommand } from '../core/observation.ts';
+import type { OperatorCommand } from '../core/observed/commands.ts';
 import type { OperatorCommandRecord } from '../core/state.ts';
 import { StoreUnavailable } from '../loop/errors.ts';
 import { loadRow, type Watchable } from '../loop/evaluate-once.ts';

@@ -1,5 +1,5 @@
 /** Several people may pause a fleet at once: nothing acts until the last of their pauses is over or lifted. */
-import type { Pause } from '../core/observation.ts';
+import type { Pause } from '../core/observed/commands.ts';
 
 /** More of them at once are a script that never resumes. Each is below 1.5 KB of the row. */
 const PAUSES_MAX = 8;

@@ -5,7 +5,8 @@
  * All of it may be repeated: a pause is the same pause, and a resume that says which one it means does not lift another.
  */
 import * as v from 'valibot';
-import type { GroupColor, Pause } from '../core/observation.ts';
+import type { Pause } from '../core/observed/commands.ts';
+import type { GroupColor } from '../core/observed/identity.ts';
 import { StoreUnavailable } from '../loop/errors.ts';
 import type { Clock, Row, StateStore } from '../loop/ports.ts';
 import { pauseOf, pausesInForce, withPause } from './pause-list.ts';

@@ -1,7 +1,7 @@
 /** Read-only requests, answered from the row, from one look, or from both. Nothing is written. */
 import * as v from 'valibot';
 import { readableMembersOf } from '../core/failover/sessions.ts';
-import type { InstanceId } from '../core/observation.ts';
+import type { InstanceId } from '../core/observed/identity.ts';
 import { evaluateOnce, loadRow, observeOnce, type Watchable } from '../loop/evaluate-once.ts';
 import { type ExplainReport, explain } from '../report/explain.ts';
 import { type FailoverReport, failoverReport } from '../report/failover.ts';

@@ -3,7 +3,7 @@
  * alarms that a composite one is made of. The forms differ with the way an alarm comes, so they are looked for.
  */
 import * as v from 'valibot';
-import type { InstanceId } from '../core/observation.ts';
+import type { InstanceId } from '../core/observed/identity.ts';
 import { parseJson } from '../text/parse-json.ts';
 
 export interface Dimensions {

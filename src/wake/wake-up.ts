@@ -4,7 +4,8 @@
  * left out, because AWS adds fields and contributor alarms have a form that is documented nowhere.
  */
 import * as v from 'valibot';
-import type { InstanceId, Reading } from '../core/observation.ts';
+import type { InstanceId } from '../core/observed/identity.ts';
+import type { Reading } from '../core/observed/reading.ts';
 import { parseJson } from '../text/parse-json.ts';
 import { quoted } from '../text/printable.ts';
 import { alarmsIn, dimensionsIn } from './alarm-signs.ts';

@@ -2,7 +2,7 @@
  * An alarm wakes the loop and has no other effect: a fresh observation decides what is done, as in any minute. It does not replace
  * an invocation that already watches, so a repeated or forged alarm can at most make the loop look.
  */
-import type { Reading } from '../core/observation.ts';
+import type { Reading } from '../core/observed/reading.ts';
 import { activeGroupState, type State } from '../core/state.ts';
 import { StateUnreadable, StoreUnavailable } from '../loop/errors.ts';
 import { loadRow, type Watchable } from '../loop/evaluate-once.ts';

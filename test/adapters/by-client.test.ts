@@ -8,7 +8,7 @@ import { look } from '../../src/adapters/hazelcast/look.ts';
 import { witnessesOf } from '../../src/adapters/hazelcast/witnesses.ts';
 import { readReply } from '../../src/adapters/observation-wire.ts';
 import type { Fleet } from '../../src/config/fleet.ts';
-import type { ExtraProbes } from '../../src/core/observation.ts';
+import type { ExtraProbes } from '../../src/core/observed/probes.ts';
 import type { LookRequest } from '../../src/loop/ports.ts';
 import { NO_QUESTIONS } from '../questions.ts';
 import { makeCertificate } from './certificate.ts';

@@ -3,7 +3,7 @@ import { afterEach, describe, expect, it } from 'vitest';
 import { createActuator } from '../../src/adapters/aws/actions/actuator.ts';
 import { createMoveReader } from '../../src/adapters/aws/actions/move-reader.ts';
 import type { GroupAction } from '../../src/core/acts.ts';
-import type { ReplicationReport } from '../../src/core/observation.ts';
+import type { ReplicationReport } from '../../src/core/observed/failover.ts';
 import { readCourierRequest } from '../../src/courier/event.ts';
 import { type LambdaEndpoint, lambdaEndpoint, refuse } from './lambda-endpoint.ts';
 import { useWire } from './use-wire.ts';

@@ -3,7 +3,7 @@ import * as v from 'valibot';
 import { describe, expect, it } from 'vitest';
 import { EVENT_SCHEMAS } from '../../src/adapters/aws/telemetry/event-schemas.ts';
 import { eventsOf } from '../../src/adapters/aws/telemetry/report-events.ts';
-import type { Failover } from '../../src/core/state.ts';
+import type { Failover } from '../../src/core/stored/failover.ts';
 import type { Report } from '../../src/loop/ports.ts';
 import { FAILOVER, QUIET } from './reports.ts';
 

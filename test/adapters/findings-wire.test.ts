@@ -6,7 +6,7 @@ import { findingsOf, judgedRound } from '../../src/adapters/hazelcast/judge/find
 import type { Sights } from '../../src/adapters/hazelcast/judge/sight.ts';
 import { judgedLook } from '../../src/adapters/hazelcast/judged-look.ts';
 import { REFUSED, readReply, readRequest } from '../../src/adapters/observation-wire.ts';
-import type { MemberProbeHistory } from '../../src/core/observation.ts';
+import type { MemberProbeHistory } from '../../src/core/observed/probes.ts';
 import type { LookRequest } from '../../src/loop/ports.ts';
 import * as w from '../core/world.ts';
 import { hasFirstVersion, wireOfFirstVersion } from '../failover/first-version.ts';

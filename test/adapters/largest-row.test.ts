@@ -9,7 +9,7 @@ import { describe, expect, it } from 'vitest';
 import { packed } from '../../src/adapters/aws/store/packed-text.ts';
 import { EMPTY_ROW, rowOf, textOfState } from '../../src/adapters/state-row.ts';
 import { inFlightOf } from '../../src/core/evictions.ts';
-import type { OperatorCommand, Pause } from '../../src/core/observation.ts';
+import type { OperatorCommand, Pause } from '../../src/core/observed/commands.ts';
 import {
   activeGroupState,
   type OperatorCommandRecord,

@@ -3,7 +3,7 @@ import { afterEach, describe, expect, it } from 'vitest';
 import { findingsOf } from '../../src/adapters/hazelcast/judge/findings.ts';
 import type { Sights } from '../../src/adapters/hazelcast/judge/sight.ts';
 import { look } from '../../src/adapters/hazelcast/look.ts';
-import type { MemberProbeHistory } from '../../src/core/observation.ts';
+import type { MemberProbeHistory } from '../../src/core/observed/probes.ts';
 import type { LookRequest } from '../../src/loop/ports.ts';
 import { NO_QUESTIONS } from '../questions.ts';
 import { fleetAt, healthy, type Manners, Nodes } from './nodes.ts';

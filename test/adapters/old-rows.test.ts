@@ -5,7 +5,7 @@ import { isDeepStrictEqual } from 'node:util';
 import * as v from 'valibot';
 import { describe, expect, it } from 'vitest';
 import { rowOf, textOfState } from '../../src/adapters/state-row.ts';
-import { FAILOVER_PHASES } from '../../src/core/state.ts';
+import { FAILOVER_PHASES } from '../../src/core/stored/failover.ts';
 import { stateWith } from '../contract/states.ts';
 import { T0 } from '../core/world.ts';
 import type { Script } from '../failover/drive.ts';

@@ -3,7 +3,7 @@ import { readGauge } from '../../src/adapters/hazelcast/memory/actuator.ts';
 import { readJolokia } from '../../src/adapters/hazelcast/memory/jolokia.ts';
 import { askMemory } from '../../src/adapters/hazelcast/memory/memory.ts';
 import { readPrometheus } from '../../src/adapters/hazelcast/memory/prometheus.ts';
-import type { Memory, Probe } from '../../src/core/observation.ts';
+import type { Memory, Probe } from '../../src/core/observed/probes.ts';
 import { drips, type Manners, Nodes, says } from './nodes.ts';
 
 const nodes = new Nodes();

@@ -3,7 +3,7 @@ import { afterEach, describe, expect, it } from 'vitest';
 import { failureOf } from '../../src/adapters/hazelcast/failure.ts';
 import type { Sight } from '../../src/adapters/hazelcast/judge/sight.ts';
 import { sightOf } from '../../src/adapters/hazelcast/sight.ts';
-import type { Probe } from '../../src/core/observation.ts';
+import type { Probe } from '../../src/core/observed/probes.ts';
 import { makeCertificate } from './certificate.ts';
 import { listen } from './listen.ts';
 import {

@@ -1,6 +1,7 @@
 /** Reports of ticks, as the cycle makes them. */
 
-import type { Eviction, Failover } from '../../src/core/state.ts';
+import type { Eviction } from '../../src/core/stored/eviction.ts';
+import type { Failover } from '../../src/core/stored/failover.ts';
 import type { Report } from '../../src/loop/ports.ts';
 
 export const QUIET: Report = {

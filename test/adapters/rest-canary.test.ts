@@ -6,7 +6,7 @@ import {
   createRestCanary,
   type RestCanary,
 } from '../../src/adapters/hazelcast/rest-canary.ts';
-import type { Target } from '../../src/core/observation.ts';
+import type { Target } from '../../src/core/observed/identity.ts';
 import { type Node, Nodes } from './nodes.ts';
 
 const nodes = new Nodes();

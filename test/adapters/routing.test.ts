@@ -4,7 +4,7 @@ import { createActuator } from '../../src/adapters/aws/actions/actuator.ts';
 import { createMoveReader } from '../../src/adapters/aws/actions/move-reader.ts';
 import type { Fleet } from '../../src/config/fleet.ts';
 import type { GroupAction } from '../../src/core/acts.ts';
-import type { Routing } from '../../src/core/observation.ts';
+import type { Routing } from '../../src/core/observed/failover.ts';
 import { useWire } from './use-wire.ts';
 import { BLUE, GREEN, SETTINGS } from './wire-fleet.ts';
 import { type WireAnswer, xml, xmlError } from './wire-server.ts';

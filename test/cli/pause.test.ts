@@ -2,7 +2,7 @@ import { hostname, userInfo } from 'node:os';
 import { DatabaseSync } from 'node:sqlite';
 import { describe, expect, it } from 'vitest';
 import { createFileStore } from '../../src/adapters/system/file-store.ts';
-import type { Pause } from '../../src/core/observation.ts';
+import type { Pause } from '../../src/core/observed/commands.ts';
 import {
   NOW_MS,
   newFile,

@@ -1,7 +1,7 @@
 /** What every state store promises, run against each of them. */
 import { beforeEach, describe, expect, it } from 'vitest';
 import { textOfState } from '../../src/adapters/state-row.ts';
-import type { OperatorCommand, Pause } from '../../src/core/observation.ts';
+import type { OperatorCommand, Pause } from '../../src/core/observed/commands.ts';
 import type { Incident } from '../../src/core/stored/history.ts';
 import { StateUnreadable } from '../../src/loop/errors.ts';
 import type { StateStore } from '../../src/loop/ports.ts';

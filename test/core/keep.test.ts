@@ -2,7 +2,7 @@
 
 import { describe, expect, it } from 'vitest';
 import { finishingOf, inFlightOf } from '../../src/core/evictions.ts';
-import type { KeepProtection } from '../../src/core/observation.ts';
+import type { KeepProtection } from '../../src/core/observed/inventory.ts';
 import { settle } from '../../src/core/settle.ts';
 
 import { keptWords } from '../../src/report/caveats.ts';

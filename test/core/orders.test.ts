@@ -1,6 +1,6 @@
 /** What people ask for by hand. */
 import { describe, expect, it } from 'vitest';
-import type { OperatorCommand } from '../../src/core/observation.ts';
+import type { OperatorCommand } from '../../src/core/observed/commands.ts';
 import type { Policy } from '../../src/core/policy.ts';
 import type { State } from '../../src/core/state.ts';
 import { step } from '../judged.ts';

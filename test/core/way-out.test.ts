@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { withFacts } from '../../src/core/facts/compute.ts';
 import { chooseRecoveryPath } from '../../src/core/failover/begin.ts';
 import { diagnose } from '../../src/core/judge/diagnose.ts';
-import type { Routing } from '../../src/core/observation.ts';
+import type { Routing } from '../../src/core/observed/failover.ts';
 import { judged } from '../judged.ts';
 import * as w from './world.ts';
 

@@ -2,15 +2,10 @@
 
 import type { MemberHealth, Sight, View } from '../../src/adapters/hazelcast/judge/sight.ts';
 import type { Act, Plan } from '../../src/core/acts.ts';
-import type {
-  CommandResult,
-  CommandStatus,
-  Instance,
-  InstanceId,
-  Inventory,
-  PeerCheck,
-  Probe,
-} from '../../src/core/observation.ts';
+import type { CommandResult, CommandStatus } from '../../src/core/observed/commands.ts';
+import type { InstanceId } from '../../src/core/observed/identity.ts';
+import type { Instance, Inventory } from '../../src/core/observed/inventory.ts';
+import type { PeerCheck, Probe } from '../../src/core/observed/probes.ts';
 import { DEFAULT_POLICY, type Policy } from '../../src/core/policy.ts';
 import {
   activeGroupState,

@@ -1,5 +1,5 @@
 /** A courier and all that it needs, in memory, on a clock that jumps. */
-import type { ReplicationReport } from '../../src/core/observation.ts';
+import type { ReplicationReport } from '../../src/core/observed/failover.ts';
 import { carry } from '../../src/courier/courier.ts';
 import type { CourierJob } from '../../src/courier/job.ts';
 import { createMemoryRow, type MemoryRow } from '../fakes/memory-row.ts';

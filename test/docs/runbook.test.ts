@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { RULES } from '../../src/audit/findings.ts';
 import { ruleName } from '../../src/core/safety/names.ts';
-import { FAILOVER_PHASES } from '../../src/core/state.ts';
+import { FAILOVER_PHASES } from '../../src/core/stored/failover.ts';
 import { CLUSTER_CONDITIONS, NODE_CONDITIONS, namesOf } from '../../src/core/stored/side.ts';
 import { headingsOf, read, rowNamesIn, sectionOf } from './manual.ts';
 

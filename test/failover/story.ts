@@ -1,5 +1,7 @@
 /** What is unusual about a small world of two sides. */
-import type { GroupColor, ReplicationReport } from '../../src/core/observation.ts';
+
+import type { ReplicationReport } from '../../src/core/observed/failover.ts';
+import type { GroupColor } from '../../src/core/observed/identity.ts';
 
 export interface Story {
   /** Session replication reaches no member: each worker reports its failure and ends. */

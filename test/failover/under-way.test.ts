@@ -2,7 +2,7 @@
 
 import { describe, expect, it } from 'vitest';
 import { inFlightOf } from '../../src/core/evictions.ts';
-import type { GracefulReplacement } from '../../src/core/state.ts';
+import type { GracefulReplacement } from '../../src/core/stored/eviction.ts';
 import { addressOf, idOf, T0 } from '../core/world.ts';
 import type { Script } from './drive.ts';
 import { asks, FAULT_MS, play } from './play.ts';

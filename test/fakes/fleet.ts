@@ -2,8 +2,8 @@
 
 import type { Act, ActionOutcome } from '../../src/core/acts.ts';
 import { RECHECK_DEADLINE_MS } from '../../src/core/judge/late-answers.ts';
-import type { CommandStatus } from '../../src/core/observation.ts';
-import { isSame } from '../../src/core/observation.ts';
+import type { CommandStatus } from '../../src/core/observed/commands.ts';
+import { isSame } from '../../src/core/observed/identity.ts';
 import type { Clock, Deps, Report } from '../../src/loop/ports.ts';
 import { instance, inventoryOf, round, type Scene } from '../core/world.ts';
 import { MemoryStore } from './memory-store.ts';

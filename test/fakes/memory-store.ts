@@ -1,5 +1,5 @@
 /** The store in memory, with the semantics that the contract suite asks of every store. */
-import type { OperatorCommand } from '../../src/core/observation.ts';
+import type { OperatorCommand } from '../../src/core/observed/commands.ts';
 import { StoreUnavailable } from '../../src/loop/errors.ts';
 import { withOrder } from '../../src/loop/order-list.ts';
 import type { Notes, Row, StateStore, StateWrite, Watcher } from '../../src/loop/ports.ts';

@@ -5,7 +5,7 @@ import {
   metricsOf,
   tallied,
 } from '../../src/adapters/aws/telemetry/report-metrics.ts';
-import type { Instance } from '../../src/core/observation.ts';
+import type { Instance } from '../../src/core/observed/inventory.ts';
 import type { Report } from '../../src/loop/ports.ts';
 import { situationOf } from '../../src/report/situation.ts';
 import { statusVerdict } from '../../src/report/status-report.ts';

@@ -1,7 +1,7 @@
 /** What a tick reads of the other side: nothing while all is well, and everything once it matters. */
 import { describe, expect, it } from 'vitest';
 import type { RequiredFailoverReads } from '../../src/core/judge/questions.ts';
-import type { GroupColor } from '../../src/core/observation.ts';
+import type { GroupColor } from '../../src/core/observed/identity.ts';
 import { INITIAL_STATE, type State, withGroupState } from '../../src/core/state.ts';
 import { InventoryCache } from '../../src/loop/inventory-cache.ts';
 import { observe } from '../../src/loop/observe.ts';

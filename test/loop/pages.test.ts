@@ -1,6 +1,6 @@
 /** Pages for faults that Quorate must not remediate, and the commands that pages advise. The whole loop runs. */
 import { describe, expect, it } from 'vitest';
-import type { OperatorCommand } from '../../src/core/observation.ts';
+import type { OperatorCommand } from '../../src/core/observed/commands.ts';
 import { activeGroupState } from '../../src/core/state.ts';
 import { writeMessage } from '../../src/report/message.ts';
 import { remind } from '../../src/report/reminders.ts';

@@ -1,7 +1,9 @@
 /** What a fresh reading says against the acts of a move, and which acts need no reading. */
 import { describe, expect, it } from 'vitest';
 import type { GroupAction } from '../../src/core/acts.ts';
-import type { GroupColor, Inventory, Reading, Target } from '../../src/core/observation.ts';
+import type { GroupColor, Target } from '../../src/core/observed/identity.ts';
+import type { Inventory } from '../../src/core/observed/inventory.ts';
+import type { Reading } from '../../src/core/observed/reading.ts';
 import { INITIAL_STATE } from '../../src/core/state.ts';
 import { InventoryCache } from '../../src/loop/inventory-cache.ts';
 import { type FreshReadings, readAgain, refusalFor } from '../../src/loop/preconditions.ts';

@@ -1,12 +1,8 @@
 /** What EC2, Auto Scaling and the load balancer do by themselves, and what they report. */
 import type { GroupAction } from '../../src/core/acts.ts';
-import type {
-  GroupColor,
-  Instance,
-  Inventory,
-  Reading,
-  TargetState,
-} from '../../src/core/observation.ts';
+import type { GroupColor } from '../../src/core/observed/identity.ts';
+import type { Instance, Inventory, TargetState } from '../../src/core/observed/inventory.ts';
+import type { Reading } from '../../src/core/observed/reading.ts';
 import * as w from '../core/world.ts';
 import { delaysOf } from './canaries.ts';
 import {

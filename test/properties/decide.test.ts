@@ -6,7 +6,7 @@ import { describe, expect, it } from 'vitest';
 import type { Sight } from '../../src/adapters/hazelcast/judge/sight.ts';
 import type { ActionOutcome, Outcome, Plan } from '../../src/core/acts.ts';
 import { inFlightOf } from '../../src/core/evictions.ts';
-import type { Instance } from '../../src/core/observation.ts';
+import type { Instance } from '../../src/core/observed/inventory.ts';
 import { settle } from '../../src/core/settle.ts';
 import { activeGroupState, evictionsOf, INITIAL_STATE, type State } from '../../src/core/state.ts';
 import type { StepResult } from '../../src/core/step.ts';

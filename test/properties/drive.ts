@@ -5,7 +5,7 @@
 import { judgeUserView } from '../../lab/user-judge/judge.ts';
 import type { Breach, SeenMessage } from '../../lab/user-judge/view.ts';
 import type { Act, Performed } from '../../src/core/acts.ts';
-import { RETAINED_GROUP } from '../../src/core/observation.ts';
+import { RETAINED_GROUP } from '../../src/core/observed/commands.ts';
 import type { State } from '../../src/core/state.ts';
 import type { Deps, Report } from '../../src/loop/ports.ts';
 import { watch } from '../../src/loop/watch.ts';

@@ -7,13 +7,9 @@
 
 import type { Sight } from '../../src/adapters/hazelcast/judge/sight.ts';
 import type { Act, GroupAction, Performed } from '../../src/core/acts.ts';
-import {
-  type ExtraProbes,
-  type GroupColor,
-  oppositeGroup,
-  type PeerCheck,
-  type ReplicationReport,
-} from '../../src/core/observation.ts';
+import type { ReplicationReport } from '../../src/core/observed/failover.ts';
+import { type GroupColor, oppositeGroup } from '../../src/core/observed/identity.ts';
+import type { ExtraProbes, PeerCheck } from '../../src/core/observed/probes.ts';
 import type { Policy } from '../../src/core/policy.ts';
 import * as w from '../core/world.ts';
 import { Balancer } from '../failover/balancer.ts';

@@ -2,11 +2,13 @@
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { Diagnosis } from '../../src/core/diagnosis.ts';
 import { knownOf } from '../../src/core/judge/process.ts';
 import { questionsFor } from '../../src/core/judge/questions.ts';
-import type { Instance, Target } from '../../src/core/observation.ts';
+import type { Target } from '../../src/core/observed/identity.ts';
+import type { Instance } from '../../src/core/observed/inventory.ts';
 import type { Policy } from '../../src/core/policy.ts';
-import { activeGroupState, type Diagnosis, INITIAL_STATE } from '../../src/core/state.ts';
+import { activeGroupState, INITIAL_STATE } from '../../src/core/state.ts';
 import type { StepResult } from '../../src/core/step.ts';
 import * as w from '../core/world.ts';
 import type { Round } from '../judged.ts';

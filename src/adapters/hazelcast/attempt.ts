@@ -3,7 +3,8 @@
  * with a closed socket and a result as data.
  */
 import { connect, type Socket } from 'node:net';
-import type { Address, Probe } from '../../core/observation.ts';
+import type { Address } from '../../core/observed/identity.ts';
+import type { Probe } from '../../core/observed/probes.ts';
 import { type Failure, failureOf } from './failure.ts';
 
 export interface Endpoint {

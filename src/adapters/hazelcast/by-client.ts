@@ -1,5 +1,5 @@
 /** What a member tells a client of Hazelcast: its list and state, where its REST API, which is off by default, does not tell them. */
-import type { Probe } from '../../core/observation.ts';
+import type { Probe } from '../../core/observed/probes.ts';
 import type { Endpoint } from './attempt.ts';
 import { isLine, type Line, type NoLine, type Word } from './client/line.ts';
 import type { Lines } from './client/lines.ts';

@@ -6,7 +6,8 @@
  * to the threads that still run, and a member never holds more than one read per partition and connection.
  */
 
-import type { ExtraProbes, Target } from '../../core/observation.ts';
+import type { Target } from '../../core/observed/identity.ts';
+import type { ExtraProbes } from '../../core/observed/probes.ts';
 import { isLine, type Line, PATIENCE_MS } from './client/line.ts';
 import type { Lines, Place } from './client/lines.ts';
 import { createPartitionReads, type PartitionReads } from './client/partition-reads.ts';

@@ -1,5 +1,7 @@
 /** The peer witness: can a healthy member reach the suspect? Asked through one connection to it, for a key of the other. */
-import type { PeerCheck, Target } from '../../core/observation.ts';
+
+import type { Target } from '../../core/observed/identity.ts';
+import type { PeerCheck } from '../../core/observed/probes.ts';
 import type { OpenQuestions, Told } from './client/open-questions.ts';
 
 /** Never rejects, and takes no longer than the deadline. */

@@ -1,5 +1,5 @@
 /** Why a probe failed, as evidence: what came back was wrong, or nothing usable came back. */
-import type { SilentCause, WrongCause } from '../../core/observation.ts';
+import type { SilentCause, WrongCause } from '../../core/observed/probes.ts';
 
 export type Failure =
   | { readonly answer: 'wrong'; readonly cause: WrongCause; readonly detail: string }

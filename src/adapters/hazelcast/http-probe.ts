@@ -1,7 +1,7 @@
 /** One HTTP exchange as a probe: no keep-alive, no redirects, bounded in time and size, and nothing in the answer is followed. */
 import { type IncomingHttpHeaders, type IncomingMessage, request } from 'node:http';
 import { connect as secure } from 'node:tls';
-import type { Probe } from '../../core/observation.ts';
+import type { Probe } from '../../core/observed/probes.ts';
 import { attempt, type Bounds, type Endpoint, type Settle, type Verdict } from './attempt.ts';
 import { failureOf, wrong } from './failure.ts';
 

@@ -2,7 +2,7 @@
  * Backs off from a path that asks for a login. Spring Security and its like create a session for each such request, so a
  * probe every few seconds fills the session map (measured: 96 sessions in 8 rounds).
  */
-import type { Probe } from '../../core/observation.ts';
+import type { Probe } from '../../core/observed/probes.ts';
 import { attempt, type Bounds, type Endpoint } from './attempt.ts';
 import { wrong } from './failure.ts';
 import { type Answer, ask, type Question } from './http-probe.ts';

@@ -4,13 +4,8 @@ import { monitorEventLoopDelay } from 'node:perf_hooks';
 import { setImmediate } from 'node:timers/promises';
 import type { Fleet } from '../../config/fleet.ts';
 import { RECHECK_DEADLINE_MS } from '../../core/judge/late-answers.ts';
-import type {
-  Address,
-  ExtraProbes,
-  InstanceId,
-  PeerCheck,
-  Target,
-} from '../../core/observation.ts';
+import type { Address, InstanceId, Target } from '../../core/observed/identity.ts';
+import type { ExtraProbes, PeerCheck } from '../../core/observed/probes.ts';
 import type { LookRequest } from '../../loop/ports.ts';
 import type { LookReply } from '../observation-wire.ts';
 import { attempt, type Bounds } from './attempt.ts';

@@ -5,7 +5,8 @@
  * part `cluster-safe` is asked only for, and is no verdict.
  */
 import type { Fleet, HazelcastLine } from '../../config/fleet.ts';
-import type { Address, Probe } from '../../core/observation.ts';
+import type { Address } from '../../core/observed/identity.ts';
+import type { Probe } from '../../core/observed/probes.ts';
 import type { Bounds, Endpoint } from './attempt.ts';
 import type { Heard } from './by-client.ts';
 import type { CanaryBounds } from './canary.ts';

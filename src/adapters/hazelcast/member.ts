@@ -1,6 +1,6 @@
 /** The two questions that a member answers from its own memory, in the words of its line of Hazelcast. */
 import type { HazelcastLine } from '../../config/fleet.ts';
-import type { Probe } from '../../core/observation.ts';
+import type { Probe } from '../../core/observed/probes.ts';
 import { parseJson } from '../../text/parse-json.ts';
 import type { Bounds, Endpoint } from './attempt.ts';
 import { wrong } from './failure.ts';

@@ -1,7 +1,7 @@
 /** Where we may connect to, whatever address a member reports. */
 import { BlockList, isIPv4 } from 'node:net';
 import type { Fleet } from '../../config/fleet.ts';
-import type { Address } from '../../core/observation.ts';
+import type { Address } from '../../core/observed/identity.ts';
 
 type MayReach = (address: Address) => boolean;
 

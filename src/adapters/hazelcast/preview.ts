@@ -1,6 +1,6 @@
 /** The last proof before users are sent to another side: one call as theirs, through the load balancer, led there by a header. */
 import type { Fleet } from '../../config/fleet.ts';
-import type { Probe } from '../../core/observation.ts';
+import type { Probe } from '../../core/observed/probes.ts';
 import type { PreviewReply, TokenRequest } from '../observation-wire.ts';
 import { verificationRequestOf } from '../verification-request.ts';
 import { type Answer, ask } from './http-probe.ts';

@@ -18,7 +18,8 @@
  * all keys looks like a stuck member.
  */
 import { connect } from 'node:net';
-import type { ExtraProbes, Target } from '../../core/observation.ts';
+import type { Target } from '../../core/observed/identity.ts';
+import type { ExtraProbes } from '../../core/observed/probes.ts';
 import type { Endpoint } from './attempt.ts';
 import type { CanaryBounds } from './canary.ts';
 import { startStopwatch } from './client/stopwatch.ts';

@@ -7,7 +7,7 @@
  * most, which outlasts its round, and a late answer is reported by the next round.
  */
 import type { HazelcastLine } from '../../config/fleet.ts';
-import type { Probe } from '../../core/observation.ts';
+import type { Probe } from '../../core/observed/probes.ts';
 import type { Bounds, Endpoint, Verdict } from './attempt.ts';
 import { wrong } from './failure.ts';
 import { type Answer, ask, type Question } from './http-probe.ts';

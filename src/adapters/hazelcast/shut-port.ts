@@ -6,7 +6,8 @@
  * Where lists have other addresses than EC2 gives, a node is looked for by the one at which its last process listed itself.
  */
 import type { Fleet } from '../../config/fleet.ts';
-import type { InstanceId, MemberProbeHistory, Target } from '../../core/observation.ts';
+import type { InstanceId, Target } from '../../core/observed/identity.ts';
+import type { MemberProbeHistory } from '../../core/observed/probes.ts';
 import type { Sight, Sights } from './judge/sight.ts';
 import { healthOf, namesOf, viewOf } from './judge/ways.ts';
 

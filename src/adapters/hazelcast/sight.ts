@@ -1,6 +1,6 @@
 /** All probes of one node, within one deadline. */
 import type { Fleet } from '../../config/fleet.ts';
-import type { Address } from '../../core/observation.ts';
+import type { Address } from '../../core/observed/identity.ts';
 import type { Bounds } from './attempt.ts';
 import type { Question } from './http-probe.ts';
 import type { Sight } from './judge/sight.ts';

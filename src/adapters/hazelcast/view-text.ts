@@ -5,7 +5,7 @@
  * `Member [10.0.0.1]:5701 - 5a0b... this`; between them `Members [2] {`.
  */
 import { isIPv4 } from 'node:net';
-import type { ViewMember } from '../../core/observation.ts';
+import type { ViewMember } from '../../core/observed/probes.ts';
 import type { Endpoint, Verdict } from './attempt.ts';
 import { wrong } from './failure.ts';
 import { MEMBERS_MAX, type Names, type View } from './judge/sight.ts';

@@ -4,7 +4,7 @@
  */
 import { isIPv4 } from 'node:net';
 import * as v from 'valibot';
-import type { ViewMember } from '../../core/observation.ts';
+import type { ViewMember } from '../../core/observed/probes.ts';
 import type { Endpoint, Verdict } from './attempt.ts';
 import { wrong } from './failure.ts';
 import { Host, MEMBERS_MAX, type Names, type View } from './judge/sight.ts';

@@ -1,6 +1,7 @@
 /** Connections and open questions of one fleet: what a process keeps between its looks. */
 import type { Fleet } from '../../config/fleet.ts';
-import type { ExtraProbes, PeerCheck, Target } from '../../core/observation.ts';
+import type { Target } from '../../core/observed/identity.ts';
+import type { ExtraProbes, PeerCheck } from '../../core/observed/probes.ts';
 import { askClient, askCopies } from './by-client.ts';
 import { type CanaryBounds, createCanary } from './canary.ts';
 import { createAsker, openLines } from './client/asker.ts';

@@ -2,18 +2,15 @@
 
 import { expectedLossOf } from '../../core/failover/copy-problems.ts';
 import { impactOf } from '../../core/incidents/impact.ts';
-import type { Pause } from '../../core/observation.ts';
-import {
-  activeGroupState,
-  type Eviction,
-  type EvictionStep,
-  evictionsOf,
-  type Failover,
-  type Fence,
-  type GracefulReplacement,
-  reasonToUndo,
-  type State,
-} from '../../core/state.ts';
+import type { Pause } from '../../core/observed/commands.ts';
+import { activeGroupState, evictionsOf, type State } from '../../core/state.ts';
+import type {
+  Eviction,
+  EvictionStep,
+  Fence,
+  GracefulReplacement,
+} from '../../core/stored/eviction.ts';
+import { type Failover, reasonToUndo } from '../../core/stored/failover.ts';
 import type { NodeCondition } from '../../core/stored/side.ts';
 import type { OrderStory } from '../../report/orders.ts';
 import { adviceWords, RETIRE, situationOf } from '../../report/situation.ts';

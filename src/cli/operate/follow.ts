@@ -1,6 +1,6 @@
 /** Watches an accepted order from outside until it is over. Progress goes to stderr, one line for each thing that changed. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { RETAINED_GROUP } from '../../core/observation.ts';
+import { RETAINED_GROUP } from '../../core/observed/commands.ts';
 import {
   type FailoverStory,
   type Flight,

@@ -5,7 +5,8 @@
 import { randomUUID } from 'node:crypto';
 import * as v from 'valibot';
 import { isAbsent } from '../../adapters/aws/sdk/call.ts';
-import { GroupColor, Pause } from '../../core/observation.ts';
+import { Pause } from '../../core/observed/commands.ts';
+import { GroupColor } from '../../core/observed/identity.ts';
 import { QuorateError } from '../../loop/errors.ts';
 import {
   answerPause,

@@ -1,6 +1,6 @@
 /** A pause stops Quorate, not Auto Scaling. An operator who then stops a service would lose its instance without this warning. */
 import { BY_TAG } from '../../config/fleet.ts';
-import type { GroupColor } from '../../core/observation.ts';
+import type { GroupColor } from '../../core/observed/identity.ts';
 import { ConfigInvalid } from '../../loop/errors.ts';
 import { wrapped } from '../shared/layout.ts';
 import { chooseFleet, type GlobalOptions, WrongUsage } from '../shared/options.ts';

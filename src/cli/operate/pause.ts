@@ -1,6 +1,6 @@
 /** `quorate pause`: a person stops every act. */
 import { parseDuration } from '../../config/duration.ts';
-import type { Pause } from '../../core/observation.ts';
+import type { Pause } from '../../core/observed/commands.ts';
 import { ConfigInvalid } from '../../loop/errors.ts';
 import { pausesInForce } from '../../requests/pause-list.ts';
 import type { Paused } from '../../requests/pauses.ts';

@@ -1,6 +1,6 @@
 /** What `pause` and `resume` have in common: which fleets are meant, and a pause in a line. */
 import * as v from 'valibot';
-import type { Pause } from '../../core/observation.ts';
+import type { Pause } from '../../core/observed/commands.ts';
 import { NO_REASON } from '../../requests/pause-list.ts';
 import type { Fleets } from '../../requests/pauses.ts';
 import { type Refusal, refusal } from '../../requests/reply.ts';

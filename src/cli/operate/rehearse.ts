@@ -6,7 +6,7 @@ import { createClients } from '../../adapters/aws/sdk/clients.ts';
 import { holdMemberStill } from '../../adapters/aws/ssm/hang-order.ts';
 import { parseDuration } from '../../config/duration.ts';
 import { type Fleet, fleetOn, withFollowed } from '../../config/fleet.ts';
-import type { InstanceId } from '../../core/observation.ts';
+import type { InstanceId } from '../../core/observed/identity.ts';
 import { activeGroupState } from '../../core/state.ts';
 import { QuorateError, StoreUnavailable } from '../../loop/errors.ts';
 import type { StateStore } from '../../loop/ports.ts';

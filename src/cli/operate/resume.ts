@@ -1,5 +1,5 @@
 /** `quorate resume`: lifts the caller's pause, and others once the caller has read whose they are. */
-import type { Pause } from '../../core/observation.ts';
+import type { Pause } from '../../core/observed/commands.ts';
 import { pausesInForce } from '../../requests/pause-list.ts';
 import type { Paused } from '../../requests/pauses.ts';
 import { type Refusal, refusal } from '../../requests/reply.ts';

@@ -1,7 +1,7 @@
 /** What a fleet's state means for `quorate remove`: an action to wait for, or changes that nobody will undo afterwards. */
 import { type Fleet, fleetOn, withFollowed } from '../../config/fleet.ts';
 import { confirmedImpacts } from '../../core/incidents/impact.ts';
-import type { GroupColor } from '../../core/observation.ts';
+import type { GroupColor } from '../../core/observed/identity.ts';
 import { evictionsOf, isUnderWay, type State } from '../../core/state.ts';
 import { quoted } from '../../doctor/fixes.ts';
 import { isStale, type Status } from '../../report/status.ts';

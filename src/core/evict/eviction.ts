@@ -9,42 +9,28 @@ import {
   type Planned,
   type Tick,
 } from '../acts.ts';
+import { clusterHasQuorum, type Diagnosis, isEvictable, quorumOf } from '../diagnosis.ts';
 import { withEviction, withoutEviction } from '../evictions.ts';
 import { NEWER_PROCESS } from '../judge/host-reports.ts';
 import { NO_ANSWERS } from '../judge/process.ts';
 import { STOPPED_TIMERS } from '../judge/timers.ts';
-import {
-  type InstanceId,
-  instanceIn,
-  isDetached,
-  isInOwnStandby,
-  isLeaving,
-  isReused,
-  isSame,
-  type Observation,
-  targetOf,
-} from '../observation.ts';
+import { instanceIn, type Observation } from '../observation.ts';
+import { type InstanceId, isSame, targetOf } from '../observed/identity.ts';
+import { isDetached, isInOwnStandby, isLeaving, isReused } from '../observed/inventory.ts';
 import { withAttemptsOf, withBackOff, withoutAttempts } from '../safety/back-off.ts';
 import { destructionOf } from '../safety/destruction.ts';
 import { blocksDestruction } from '../safety/gate.ts';
 import { blocksEvictionUnderWay, refusalsOf } from '../safety/permit.ts';
 import { symptomOf } from '../safety/remedy.ts';
 import { blocksDroppedMember } from '../safety/stale-member.ts';
+import { activeGroupState, type State, withCommandResult, withNode } from '../state.ts';
 import {
-  activeGroupState,
   asUnconfirmed,
-  clusterHasQuorum,
   commandInFlight,
-  type Diagnosis,
   type Eviction,
   evictionStepOf,
   type Fence,
-  isEvictable,
-  quorumOf,
-  type State,
-  withCommandResult,
-  withNode,
-} from '../state.ts';
+} from '../stored/eviction.ts';
 import { isPartialMasterFence, peerIds, peersOf } from './fence.ts';
 import { isUnlisted, restartRecordOf } from './restarts.ts';
 import {

@@ -17,23 +17,11 @@
  */
 import type { Act, ActionOutcome, Situation, Tick } from '../acts.ts';
 import { mayBeSplit } from '../facts/membership.ts';
-import {
-  type Address,
-  type CommandResult,
-  type Instance,
-  type InstanceId,
-  type Inventory,
-  type Target,
-  targetOf,
-} from '../observation.ts';
-import {
-  activeGroupState,
-  type Eviction,
-  evictionStepOf,
-  evictionsOf,
-  type Fence,
-  type FencedHost,
-} from '../state.ts';
+import type { CommandResult } from '../observed/commands.ts';
+import { type Address, type InstanceId, type Target, targetOf } from '../observed/identity.ts';
+import type { Instance, Inventory } from '../observed/inventory.ts';
+import { activeGroupState, evictionsOf } from '../state.ts';
+import { type Eviction, evictionStepOf, type Fence, type FencedHost } from '../stored/eviction.ts';
 
 /** The members that could fence the victim, and which of them is the master. */
 export interface Peers {

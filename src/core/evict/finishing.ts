@@ -14,6 +14,7 @@ import {
   type SafetyBlock,
   type Tick,
 } from '../acts.ts';
+import { type Diagnosis, isEvictable } from '../diagnosis.ts';
 import {
   asFinishing,
   asInFlight,
@@ -24,16 +25,11 @@ import {
 } from '../evictions.ts';
 import { isRefusal } from '../judge/process.ts';
 import { findingsOf } from '../judge/round.ts';
-import { isSame } from '../observation.ts';
+import { isSame } from '../observed/identity.ts';
 import { isBackingOff } from '../safety/back-off.ts';
 import { blocksKept } from '../safety/operator-intent.ts';
-import {
-  type Diagnosis,
-  type Eviction,
-  evictionStepOf,
-  isEvictable,
-  type State,
-} from '../state.ts';
+import type { State } from '../state.ts';
+import { type Eviction, evictionStepOf } from '../stored/eviction.ts';
 import { DETACHED_REASON, planEviction } from './eviction.ts';
 import { stateOfFence } from './fence.ts';
 import { isInStartupGrace } from './restarts.ts';

@@ -8,27 +8,16 @@
  * judge/host-reports.ts records the answers.
  */
 import type { HostQuery, Member, Planned, Situation } from '../acts.ts';
+import type { Diagnosis } from '../diagnosis.ts';
 import { EMPTY_MEMORY_HISTORY, isMetered } from '../forecast/memory.ts';
 import { HOST_ANSWER_MS, reportCountsFromMs } from '../judge/host-reports.ts';
-import {
-  type InstanceId,
-  instanceIn,
-  isLeaving,
-  isSame,
-  type Observation,
-  targetOf,
-} from '../observation.ts';
+import { instanceIn, type Observation } from '../observation.ts';
+import { type InstanceId, isSame, targetOf } from '../observed/identity.ts';
+import { isLeaving } from '../observed/inventory.ts';
 import { ownershipProblems } from '../safety/ownership.ts';
 import { blocksDuringRestart } from '../safety/restart-grace.ts';
 import { blocksAnyAction } from '../safety/rules.ts';
-import {
-  activeGroupState,
-  type Diagnosis,
-  evictionsOf,
-  hostOf,
-  type State,
-  withNode,
-} from '../state.ts';
+import { activeGroupState, evictionsOf, hostOf, type State, withNode } from '../state.ts';
 import type { HostRecord } from '../stored/host-record.ts';
 
 /** The shortest interval between two queries. A query is repeated because the JVM's memory may have filled since. */

@@ -20,29 +20,22 @@ import {
   type SafetyBlock,
   type Tick,
 } from '../acts.ts';
+import type { Diagnosis } from '../diagnosis.ts';
 import { mayBeLoad } from '../forecast/memory.ts';
+import { instanceIn } from '../observation.ts';
+import { type InstanceId, isSame, targetOf } from '../observed/identity.ts';
 import {
   type Instance,
-  type InstanceId,
   type Inventory,
-  instanceIn,
   isDrained,
   isInOwnStandby,
   isLeaving,
-  isSame,
-  targetOf,
-} from '../observation.ts';
+} from '../observed/inventory.ts';
 import { blocksReplacement, blocksSharedInstance } from '../safety/operator-intent.ts';
 import { blocksRemoval, refusalsOf } from '../safety/permit.ts';
 import { blocksQuorumLoss } from '../safety/quorum.ts';
-import {
-  activeGroupState,
-  type Diagnosis,
-  type GracefulReplacement,
-  type State,
-  withCommandResult,
-  withGroupState,
-} from '../state.ts';
+import { activeGroupState, type State, withCommandResult, withGroupState } from '../state.ts';
+import type { GracefulReplacement } from '../stored/eviction.ts';
 import { beginEviction, beginEvictionAfterStop } from './eviction.ts';
 import { isFinishing } from './finishing.ts';
 

@@ -11,21 +11,16 @@ import {
   NOT_REGISTERED,
   type Tick,
 } from '../acts.ts';
+import { clusterHasQuorum, type Diagnosis, isEvictable } from '../diagnosis.ts';
 import { isNewProcess } from '../judge/host-reports.ts';
-import { instanceIn, isLeaving, isSame, targetOf } from '../observation.ts';
+import { instanceIn } from '../observation.ts';
+import { isSame, targetOf } from '../observed/identity.ts';
+import { isLeaving } from '../observed/inventory.ts';
 import { blocksDestruction } from '../safety/gate.ts';
 import { blocksQuorumLoss } from '../safety/quorum.ts';
 import { blocksDeregistration } from '../safety/rules.ts';
-import {
-  activeGroupState,
-  clusterHasQuorum,
-  type DeregisteredMember,
-  type Diagnosis,
-  evictionsOf,
-  hostOf,
-  isEvictable,
-  type State,
-} from '../state.ts';
+import { activeGroupState, evictionsOf, hostOf, type State } from '../state.ts';
+import type { DeregisteredMember } from '../stored/reversible-changes.ts';
 
 /** Adds a record for each member that is newly outside the cluster, and updates the records from the host reports. */
 export const trackRestarts = (tick: Tick): Tick => {

@@ -18,14 +18,16 @@
  */
 
 import type { Act, ActionOutcome, Situation } from '../acts.ts';
-import { type CommandStatus, type Instance, targetOf } from '../observation.ts';
+import type { CommandStatus } from '../observed/commands.ts';
+import { targetOf } from '../observed/identity.ts';
+import type { Instance } from '../observed/inventory.ts';
 import {
   type Eviction,
   type EvictionStep,
   type EvictionStepName,
   evictionStepOf,
   type Fence,
-} from '../state.ts';
+} from '../stored/eviction.ts';
 import {
   beginFence,
   commandBatchesOf,

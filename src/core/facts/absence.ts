@@ -1,8 +1,11 @@
 /** Whether a member whose process is gone is expected back, by what its host and its port show. */
 import type { Diagnosed } from '../acts.ts';
+import type { Diagnosis } from '../diagnosis.ts';
 import { isNewProcess, reportCountsFromMs, restartGraceOf } from '../judge/host-reports.ts';
-import { type InstanceId, instanceIn, isLeaving } from '../observation.ts';
-import { activeGroupState, type Diagnosis, hostOf } from '../state.ts';
+import { instanceIn } from '../observation.ts';
+import type { InstanceId } from '../observed/identity.ts';
+import { isLeaving } from '../observed/inventory.ts';
+import { activeGroupState, hostOf } from '../state.ts';
 import type { Outage } from '../stored/host-record.ts';
 import type { MemberState } from '../stored/side.ts';
 import type { MemberFacts } from './facts.ts';

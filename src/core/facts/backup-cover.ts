@@ -1,7 +1,8 @@
 /** Whose data had a second copy when backups were last in sync, and which members of that time are left. */
 import type { Diagnosed } from '../acts.ts';
 import { backupsOf, nodeAt } from '../judge/backups.ts';
-import { type InstanceId, instanceIn } from '../observation.ts';
+import { instanceIn } from '../observation.ts';
+import type { InstanceId } from '../observed/identity.ts';
 import { activeGroupState } from '../state.ts';
 import type { MemberState } from '../stored/side.ts';
 import type { BackupCover, Facts, SyncedMember } from './facts.ts';

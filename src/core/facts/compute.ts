@@ -1,11 +1,14 @@
 /** Computes the facts of a tick (facts.ts) from the diagnosis, the observation and the hosts' reports. */
 import type { Diagnosed, Situation } from '../acts.ts';
+import type { Diagnosis } from '../diagnosis.ts';
 import { backupsOf } from '../judge/backups.ts';
 import { severeLatencySuspicionOf } from '../judge/latency.ts';
 import { canServeWithoutMember, isRepairable } from '../judge/quorum-loss.ts';
 import { findingsOf } from '../judge/round.ts';
-import { type InstanceId, instanceIn, isLeaving } from '../observation.ts';
-import { activeGroupState, type Diagnosis, hostOf } from '../state.ts';
+import { instanceIn } from '../observation.ts';
+import type { InstanceId } from '../observed/identity.ts';
+import { isLeaving } from '../observed/inventory.ts';
+import { activeGroupState, hostOf } from '../state.ts';
 import type { MemberState } from '../stored/side.ts';
 import { absenceOf, graceEndOf, mayBeRunning } from './absence.ts';
 import { backupCoverOf, syncedMembers } from './backup-cover.ts';

@@ -1,9 +1,11 @@
 /** What sources other than Quorate's own probers say about a member. */
 import type { Diagnosed } from '../acts.ts';
+import type { Diagnosis } from '../diagnosis.ts';
 import { isExhausted } from '../forecast/memory.ts';
 import { peerVerdict } from '../judge/peers.ts';
-import { type InstanceId, instanceIn } from '../observation.ts';
-import { activeGroupState, type Diagnosis } from '../state.ts';
+import { instanceIn } from '../observation.ts';
+import type { InstanceId } from '../observed/identity.ts';
+import { activeGroupState } from '../state.ts';
 
 /**
  * The member's peers get no answer from it, its JVM is out of memory, or its instance is down. Such a member can

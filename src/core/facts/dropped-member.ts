@@ -4,16 +4,17 @@
  * hung member stops sending on some of its other connections until that member answers or is killed (docs/adr/0019).
  */
 import type { Diagnosed } from '../acts.ts';
-import { isMemberListConfirmed } from '../judge/membership.ts';
-import { type InstanceId, instanceIn, isSame, passedSelfTest } from '../observation.ts';
 import {
-  activeGroupState,
   type Diagnosis,
-  hostOf,
   MIN_MEMBERS_FOR_QUORUM,
   quorumOf,
   toleratedSuspicion,
-} from '../state.ts';
+} from '../diagnosis.ts';
+import { isMemberListConfirmed } from '../judge/membership.ts';
+import { instanceIn } from '../observation.ts';
+import { type InstanceId, isSame } from '../observed/identity.ts';
+import { passedSelfTest } from '../observed/probes.ts';
+import { activeGroupState, hostOf } from '../state.ts';
 
 /** The process that was a member still runs, answers nothing, and is no longer listed. */
 export const hangsOutsideCluster = (

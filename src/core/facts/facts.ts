@@ -2,8 +2,9 @@
  * What is true of each member and of the cluster in this tick. The facts are computed once (compute.ts) and never stored. The safety
  * rules read these and Quorate's own records, and nothing else about the members.
  */
-import type { InstanceId } from '../observation.ts';
-import type { ClusterDiagnosis, Diagnosis } from '../state.ts';
+
+import type { ClusterDiagnosis, Diagnosis } from '../diagnosis.ts';
+import type { InstanceId } from '../observed/identity.ts';
 
 export interface MemberFacts
   extends Pick<Diagnosis, 'instanceId' | 'address' | 'condition' | 'suspicion'> {

@@ -1,9 +1,11 @@
 /** A member's place in the cluster. */
 import type { Diagnosed } from '../acts.ts';
+import { type ClusterDiagnosis, quorumOf } from '../diagnosis.ts';
 import { backupsOf } from '../judge/backups.ts';
 import { onlyZoneSeen } from '../judge/quorum-loss.ts';
-import { type InstanceId, instanceIn, isSame } from '../observation.ts';
-import { activeGroupState, type ClusterDiagnosis, hostOf, quorumOf } from '../state.ts';
+import { instanceIn } from '../observation.ts';
+import { type InstanceId, isSame } from '../observed/identity.ts';
+import { activeGroupState, hostOf } from '../state.ts';
 import type { MemberState } from '../stored/side.ts';
 
 /** In doubt the member has joined: one that works without giving its uuid leaves no trace of having been in the majority partition. */

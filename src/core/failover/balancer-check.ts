@@ -5,8 +5,8 @@
  * response, may come from the new group, so neither leads to that fallback.
  */
 import type { ActionOutcome, GroupAction, Tick } from '../acts.ts';
-import type { Preview, Routing } from '../observation.ts';
-import type { Failover } from '../state.ts';
+import type { Preview, Routing } from '../observed/failover.ts';
+import type { Failover } from '../stored/failover.ts';
 
 /** `direct`: the requests say nothing about the group, so its nodes are verified directly. */
 export type BalancerCheck =

@@ -11,37 +11,33 @@ import {
   type Tick,
 } from '../acts.ts';
 import { processesToSuspend } from '../auto-scaling.ts';
+import {
+  BLOCKING_CONDITIONS,
+  type Diagnosis,
+  isSlotFilledFrom,
+  MIN_MEMBERS_FOR_QUORUM,
+  quorumOf,
+} from '../diagnosis.ts';
 import { inFlightOf, interrupted } from '../evictions.ts';
 import { HOST_ANSWER_MS, isNewProcess, reportCountsFromMs } from '../judge/host-reports.ts';
 import { lostSinceMs, onlyZoneSeen } from '../judge/quorum-loss.ts';
 import { isOtherProcess } from '../judge/timers.ts';
-import {
-  type Instance,
-  inventoryOf,
-  isInOwnStandby,
-  isSame,
-  type Observation,
-  oppositeGroup,
-  type TargetState,
-} from '../observation.ts';
+import { inventoryOf, type Observation } from '../observation.ts';
+import { isSame, oppositeGroup } from '../observed/identity.ts';
+import { type Instance, isInOwnStandby, type TargetState } from '../observed/inventory.ts';
 import { lastCopyRisk } from '../safety/last-copy.ts';
 import { untagged } from '../safety/ownership.ts';
 import { failedRemedy } from '../safety/remedy.ts';
 import { blocksDuringRestart } from '../safety/restart-grace.ts';
 import {
   activeGroupState,
-  BLOCKING_CONDITIONS,
-  type Diagnosis,
   evictionsOf,
-  type Failover,
   hostOf,
-  isSlotFilledFrom,
-  MIN_MEMBERS_FOR_QUORUM,
-  quorumOf,
   type State,
   withCommandResult,
   withGroupState,
 } from '../state.ts';
+import type { Failover } from '../stored/failover.ts';
 import { EVERY_SESSION, totalLoss } from './sessions.ts';
 import { withChange } from './undo.ts';
 

@@ -5,9 +5,9 @@
  */
 import type { Tick } from '../acts.ts';
 import { describeWrongMapNames } from '../map-sizes.ts';
-import type { ReplicationReport } from '../observation.ts';
+import type { ReplicationReport } from '../observed/failover.ts';
 import { seconds } from '../seconds.ts';
-import { type Failover, type FailoverPhase, PREPARING_PHASES } from '../state.ts';
+import { type Failover, type FailoverPhase, PREPARING_PHASES } from '../stored/failover.ts';
 import { isReplicationRequested, isRestoring, reportOf } from './sessions.ts';
 
 const JUDGED_PHASES: readonly FailoverPhase[] = PREPARING_PHASES;

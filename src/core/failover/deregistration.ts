@@ -7,9 +7,13 @@
  */
 import type { Act, ActionOutcome, Member, Tick } from '../acts.ts';
 import { isRegisterSettled, restartRecordOf } from '../evict/restarts.ts';
-import { inventoryOf, isLeaving, isSame, targetOf } from '../observation.ts';
+import { inventoryOf } from '../observation.ts';
+import { isSame, targetOf } from '../observed/identity.ts';
+import { isLeaving } from '../observed/inventory.ts';
 import { ownershipProblems } from '../safety/ownership.ts';
-import type { DeregisteredMember, Failover, State } from '../state.ts';
+import type { State } from '../state.ts';
+import type { Failover } from '../stored/failover.ts';
+import type { DeregisteredMember } from '../stored/reversible-changes.ts';
 
 /** @returns the actions, and the tick whose state records them */
 export const deregisterVictims = (

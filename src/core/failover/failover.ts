@@ -8,20 +8,17 @@ import {
   type SafetyBlock,
   type Tick,
 } from '../acts.ts';
+import type { Diagnosis } from '../diagnosis.ts';
 import { interrupted } from '../evictions.ts';
-import { oppositeGroup, targetOf } from '../observation.ts';
+import { oppositeGroup, targetOf } from '../observed/identity.ts';
 import { refusalsOf } from '../safety/permit.ts';
+import { INITIAL_STATE, type State, withCommandResult, withGroupState } from '../state.ts';
 import {
-  type Diagnosis,
   type Failover,
   type ForwardPhase,
-  INITIAL_STATE,
   reasonToUndo,
-  type State,
   toForwardPhase,
-  withCommandResult,
-  withGroupState,
-} from '../state.ts';
+} from '../stored/failover.ts';
 import { isReplicationRequested, isRestoring, jobToUndo, reportOf } from './sessions.ts';
 import { restore, shrinkOneByOne, withRetainedGroup, withStale } from './undo.ts';
 

@@ -17,28 +17,16 @@ import {
   type Planned,
   type Tick,
 } from '../acts.ts';
+import { BLOCKING_CONDITIONS, type GroupDiagnosis, quorumOf } from '../diagnosis.ts';
 import { diagnoseOtherSide } from '../judge/diagnose.ts';
-import {
-  type Instance,
-  inventoryOf,
-  isDetached,
-  isLeaving,
-  oppositeGroup,
-  passedSelfTest,
-  type ReplicationReport,
-  targetOf,
-} from '../observation.ts';
+import { inventoryOf } from '../observation.ts';
+import type { ReplicationReport } from '../observed/failover.ts';
+import { oppositeGroup, targetOf } from '../observed/identity.ts';
+import { type Instance, isDetached, isLeaving } from '../observed/inventory.ts';
+import { passedSelfTest } from '../observed/probes.ts';
 import { seconds } from '../seconds.ts';
-import {
-  BLOCKING_CONDITIONS,
-  type Failover,
-  type FailoverPhase,
-  type ForwardPhase,
-  type GroupDiagnosis,
-  quorumOf,
-  type State,
-  withGroupState,
-} from '../state.ts';
+import { type State, withGroupState } from '../state.ts';
+import type { Failover, FailoverPhase, ForwardPhase } from '../stored/failover.ts';
 import { addPreviewRule, fatalRefusal } from './balancer-check.ts';
 import {
   isReplicationAbandoned,

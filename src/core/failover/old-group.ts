@@ -12,29 +12,21 @@ import {
   type Situation,
   type Tick,
 } from '../acts.ts';
+import { clusterHasQuorum, type GroupDiagnosis, quorumOf } from '../diagnosis.ts';
 import { unprobedMembers } from '../judge/gone.ts';
+import { inventoryOf, type Observation } from '../observation.ts';
+import { type GroupColor, type InstanceId, isSame, targetOf } from '../observed/identity.ts';
 import {
-  type GroupColor,
   type Instance,
-  type InstanceId,
   type Inventory,
-  inventoryOf,
   isLeaving,
-  isSame,
-  type Observation,
   type TargetState,
-  targetOf,
-} from '../observation.ts';
+} from '../observed/inventory.ts';
 import { blocksGroupWithTraffic } from '../safety/group.ts';
 import { blocksKept } from '../safety/operator-intent.ts';
 import { harmProblems } from '../safety/ownership.ts';
-import {
-  activeGroupState,
-  clusterHasQuorum,
-  type Failover,
-  type GroupDiagnosis,
-  quorumOf,
-} from '../state.ts';
+import { activeGroupState } from '../state.ts';
+import type { Failover } from '../stored/failover.ts';
 import { isLate, nextPhase, planFailoverActions, planUndo } from './failover.ts';
 import {
   ensureReplication,

@@ -6,10 +6,14 @@
  *                                             | timeout: undo, and retry after a backoff
  */
 import { type Act, blockedBy, blockedPlan, type Planned, type Tick } from '../acts.ts';
+import { clusterHasQuorum, type Diagnosis } from '../diagnosis.ts';
 import { hasTrafficLeft } from '../following.ts';
 import { graceOf } from '../judge/grace.ts';
-import { instanceIn, isLeaving, targetOf } from '../observation.ts';
-import { activeGroupState, clusterHasQuorum, type Diagnosis, type Failover } from '../state.ts';
+import { instanceIn } from '../observation.ts';
+import { targetOf } from '../observed/identity.ts';
+import { isLeaving } from '../observed/inventory.ts';
+import { activeGroupState } from '../state.ts';
+import type { Failover } from '../stored/failover.ts';
 import {
   beginUndo,
   blocksInFailover,

@@ -12,20 +12,12 @@ import {
   type Tick,
 } from '../acts.ts';
 import { SUSPENDED_MS } from '../auto-scaling.ts';
-import {
-  type Inventory,
-  inventoryOf,
-  isDetached,
-  isInForeignStandby,
-  isSame,
-} from '../observation.ts';
+import { inventoryOf } from '../observation.ts';
+import { isSame } from '../observed/identity.ts';
+import { type Inventory, isDetached, isInForeignStandby } from '../observed/inventory.ts';
 import { refusalsOf } from '../safety/permit.ts';
-import {
-  type OperatorCommandRecord,
-  type Retained,
-  type State,
-  withCommandResult,
-} from '../state.ts';
+import { type OperatorCommandRecord, type State, withCommandResult } from '../state.ts';
+import type { Retained } from '../stored/failover.ts';
 import { isEnded, SCALE_IN_WAIT_MS, terminateLeftoverInstances } from './old-group.ts';
 
 type RetainedUpkeep = MaintenanceActions & Pick<Planned, 'state'>;

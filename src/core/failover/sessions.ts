@@ -14,9 +14,12 @@ import {
   type Situation,
   type Tick,
 } from '../acts.ts';
-import type { GroupColor, Observation, ReplicationReport, Target } from '../observation.ts';
+import type { Observation } from '../observation.ts';
+import type { ReplicationReport } from '../observed/failover.ts';
+import type { GroupColor, Target } from '../observed/identity.ts';
 import { seconds } from '../seconds.ts';
-import { type Failover, isUnderWay, type SnapshotState, type State } from '../state.ts';
+import { isUnderWay, type State } from '../state.ts';
+import type { Failover, SnapshotState } from '../stored/failover.ts';
 
 export const reportOf = ({ move }: Observation, { fence }: Failover): ReplicationReport | null => {
   const report = move?.courier.ok === true ? move.courier.value : null;

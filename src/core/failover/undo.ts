@@ -4,24 +4,13 @@
  */
 import type { GroupAction, Tick } from '../acts.ts';
 import { actionsToResume, membersAtRiskOnResume, type Processes } from '../auto-scaling.ts';
-import {
-  type GroupColor,
-  type Inventory,
-  inventoryOf,
-  isDetached,
-  isInForeignStandby,
-  type Observation,
-} from '../observation.ts';
+import { inventoryOf, type Observation } from '../observation.ts';
+import type { GroupColor } from '../observed/identity.ts';
+import { type Inventory, isDetached, isInForeignStandby } from '../observed/inventory.ts';
 import { destructionOf } from '../safety/destruction.ts';
 import { blocksGroupWithTraffic } from '../safety/group.ts';
-import {
-  activeGroupState,
-  type Failover,
-  type FailoverChange,
-  listedOn,
-  type State,
-  withGroupState,
-} from '../state.ts';
+import { activeGroupState, listedOn, type State, withGroupState } from '../state.ts';
+import type { Failover, FailoverChange } from '../stored/failover.ts';
 
 /** Suspends the recorded Auto Scaling processes, on every tick until AWS shows them as suspended. */
 export const suspendAgain = (tick: Tick, { changed }: Failover): readonly GroupAction[] =>

@@ -1,28 +1,15 @@
 /** Verifies the new group before traffic is switched to it (I10): it serves requests, and its sessions are up to date. */
 
 import type { Act, GroupAction, Situation, Tick } from '../acts.ts';
+import { clusterHasQuorum, type GroupDiagnosis, isEvictable, quorumOf } from '../diagnosis.ts';
 import { lostSinceMs } from '../judge/quorum-loss.ts';
-import {
-  failingApplications,
-  inventoryOf,
-  isLeaving,
-  type Probe,
-  type Round,
-  type TargetState,
-  targetOf,
-} from '../observation.ts';
+import { inventoryOf } from '../observation.ts';
+import { targetOf } from '../observed/identity.ts';
+import { isLeaving, type TargetState } from '../observed/inventory.ts';
+import { failingApplications, type Probe, type Round } from '../observed/probes.ts';
 import { ownershipProblems } from '../safety/ownership.ts';
-import {
-  activeGroupState,
-  clusterHasQuorum,
-  type Failover,
-  type FailoverPhase,
-  type GroupDiagnosis,
-  isEvictable,
-  listedOn,
-  PREPARING_PHASES,
-  quorumOf,
-} from '../state.ts';
+import { activeGroupState, listedOn } from '../state.ts';
+import { type Failover, type FailoverPhase, PREPARING_PHASES } from '../stored/failover.ts';
 import {
   addPreviewRule,
   checkThroughBalancer,

@@ -8,14 +8,10 @@
  * that a burst of class loading does not trigger one.
  */
 
-import {
-  type CommandResult,
-  type InstanceId,
-  type Pool,
-  passedSelfTest,
-  type Round,
-} from '../observation.ts';
-import type { Shortage } from '../state.ts';
+import type { Shortage } from '../diagnosis.ts';
+import type { CommandResult } from '../observed/commands.ts';
+import type { InstanceId } from '../observed/identity.ts';
+import { type Pool, passedSelfTest, type Round } from '../observed/probes.ts';
 import type { HostRecord } from '../stored/host-record.ts';
 import type { MemberState, MemorySample, MemoryTrend } from '../stored/side.ts';
 

@@ -4,9 +4,11 @@
  * Hazelcast's default.
  */
 import type { Situation } from '../acts.ts';
+import { clusterHasQuorum } from '../diagnosis.ts';
 import { doubtAboutCopy } from '../failover/copy-problems.ts';
 import { isRestoring, reportOf } from '../failover/sessions.ts';
-import { activeGroupState, clusterHasQuorum, type Failover, type State } from '../state.ts';
+import { activeGroupState, type State } from '../state.ts';
+import type { Failover } from '../stored/failover.ts';
 import type { DataLoss, Incident } from '../stored/history.ts';
 import type { GroupState } from '../stored/side.ts';
 

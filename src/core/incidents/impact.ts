@@ -4,32 +4,19 @@
  * explain or remediate is still reported. No action depends on it.
  */
 import type { Situation } from '../acts.ts';
+import { type Diagnosis, isSlotFilledFrom, quorumOf, toleratedSuspicion } from '../diagnosis.ts';
 import { hasTrafficLeft } from '../following.ts';
 import { graceOf } from '../judge/grace.ts';
 import { majorityPartitionOf } from '../judge/membership.ts';
 import { peerVerdict } from '../judge/peers.ts';
 import { isFailureUserVisible } from '../judge/request-failures.ts';
 import { findingsOf } from '../judge/round.ts';
-import {
-  type Address,
-  failingApplications,
-  type Instance,
-  type InstanceId,
-  type Inventory,
-  instanceIn,
-  isLeaving,
-  type Observation,
-  oppositeGroup,
-} from '../observation.ts';
+import { instanceIn, type Observation } from '../observation.ts';
+import { type Address, type InstanceId, oppositeGroup } from '../observed/identity.ts';
+import { type Instance, type Inventory, isLeaving } from '../observed/inventory.ts';
+import { failingApplications } from '../observed/probes.ts';
 import type { Policy } from '../policy.ts';
-import {
-  activeGroupState,
-  type Diagnosis,
-  isSlotFilledFrom,
-  quorumOf,
-  type State,
-  toleratedSuspicion,
-} from '../state.ts';
+import { activeGroupState, type State } from '../state.ts';
 import type { Impact, Summary } from '../stored/history.ts';
 import type { GroupState, MemberState } from '../stored/side.ts';
 import { holdersOf } from './data-loss.ts';

@@ -1,25 +1,19 @@
 /** Updates the record of the current incident in each tick. The record is for reporting; no action depends on it. */
 import type { Diagnosed, Situation } from '../acts.ts';
-import { isFailureUserVisible, requestsFailingSince } from '../judge/request-failures.ts';
 import {
-  failingApplications,
-  type InstanceId,
-  instanceIn,
-  isLeaving,
-  isSame,
-} from '../observation.ts';
-import { planNext } from '../plan.ts';
-import {
-  activeGroupState,
   BLOCKING_CONDITIONS,
   type ClusterDiagnosis,
-  evictionsOf,
-  type Failover,
   isEvictable,
   isSlotFilledFrom,
-  reasonToUndo,
-  type State,
-} from '../state.ts';
+} from '../diagnosis.ts';
+import { isFailureUserVisible, requestsFailingSince } from '../judge/request-failures.ts';
+import { instanceIn } from '../observation.ts';
+import { type InstanceId, isSame } from '../observed/identity.ts';
+import { isLeaving } from '../observed/inventory.ts';
+import { failingApplications } from '../observed/probes.ts';
+import { planNext } from '../plan.ts';
+import { activeGroupState, evictionsOf, type State } from '../state.ts';
+import { type Failover, reasonToUndo } from '../stored/failover.ts';
 import type { Affected, Impact, Incident } from '../stored/history.ts';
 import { dataLossAfter, unseenLoss } from './data-loss.ts';
 import { confirmedImpacts, isScaledToZero } from './impact.ts';

@@ -5,7 +5,10 @@
  * member check all its partitions. Two records result. `backups` tells the gate whose data has a second copy (I13). `resync` makes the
  * next kill wait after a loss (I4).
  */
-import type { Address, InstanceId, Observation, Round } from '../observation.ts';
+
+import type { Observation } from '../observation.ts';
+import type { Address, InstanceId } from '../observed/identity.ts';
+import type { Round } from '../observed/probes.ts';
 import type { Policy } from '../policy.ts';
 import type { Backups, GroupState, MemberState, Resync } from '../stored/side.ts';
 import { findingsOf } from './round.ts';

@@ -8,27 +8,24 @@
  */
 
 import {
-  type Address,
-  type Instance,
-  type InstanceId,
-  type Inventory,
-  isDetached,
-  isInOwnStandby,
-  isLeaving,
-  isSame,
-  type Observation,
-  passedSelfTest,
-  type Round,
-} from '../observation.ts';
-import {
   type ClusterDiagnosis,
   type Diagnosis,
   EVICTABLE,
   isSlotFilledFrom,
   quorumOf,
-  type State,
   toleratedSuspicion,
-} from '../state.ts';
+} from '../diagnosis.ts';
+import type { Observation } from '../observation.ts';
+import { type Address, type InstanceId, isSame } from '../observed/identity.ts';
+import {
+  type Instance,
+  type Inventory,
+  isDetached,
+  isInOwnStandby,
+  isLeaving,
+} from '../observed/inventory.ts';
+import { passedSelfTest, type Round } from '../observed/probes.ts';
+import type { State } from '../state.ts';
 import {
   GONE_AFTER_MS,
   type GroupState,

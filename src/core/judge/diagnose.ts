@@ -4,6 +4,7 @@
  */
 
 import type { Diagnosed } from '../acts.ts';
+import type { GroupDiagnosis } from '../diagnosis.ts';
 import {
   answerOf,
   areMostRunningOutOfMemory,
@@ -12,18 +13,11 @@ import {
   memoryLevelsFromHost,
   memoryLevelsFromMetrics,
 } from '../forecast/memory.ts';
-import {
-  type Address,
-  type Instance,
-  type InstanceId,
-  type Inventory,
-  isDetached,
-  isSame,
-  type Observation,
-  oppositeGroup,
-} from '../observation.ts';
+import type { Observation } from '../observation.ts';
+import { type Address, type InstanceId, isSame, oppositeGroup } from '../observed/identity.ts';
+import { type Instance, type Inventory, isDetached } from '../observed/inventory.ts';
 import type { Policy } from '../policy.ts';
-import { activeGroupState, type GroupDiagnosis, type State, withGroupState } from '../state.ts';
+import { activeGroupState, type State, withGroupState } from '../state.ts';
 import type { GroupState, MemberState, NodeCondition } from '../stored/side.ts';
 import { backupsAfter } from './backups.ts';
 import { clusterOf, memberSlotsAfter, quorumLossAfter, withOutsiders } from './cluster.ts';

@@ -1,7 +1,8 @@
 /** The final check: evaluates one more probe of a member immediately before an action against it. */
 
-import { failingApplications, type InstanceId, type Round } from '../observation.ts';
-import type { Eviction } from '../state.ts';
+import type { InstanceId } from '../observed/identity.ts';
+import { failingApplications, type Round } from '../observed/probes.ts';
+import type { Eviction } from '../stored/eviction.ts';
 import type { GroupState } from '../stored/side.ts';
 import { withEc2Addresses } from './membership.ts';
 import { peerVerdict } from './peers.ts';

@@ -1,8 +1,9 @@
 /** Tracks members whose instance EC2 has terminated, or that are missing from the inventory. */
 
-import { type Address, type InstanceId, type Inventory, isReused } from '../observation.ts';
+import type { Diagnosis } from '../diagnosis.ts';
+import type { Address, InstanceId } from '../observed/identity.ts';
+import { type Inventory, isReused } from '../observed/inventory.ts';
 import type { Policy } from '../policy.ts';
-import type { Diagnosis } from '../state.ts';
 import { GONE_AFTER_MS, type GroupState, type MemberState } from '../stored/side.ts';
 import { STOPPED_TIMERS } from './timers.ts';
 

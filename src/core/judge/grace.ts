@@ -3,7 +3,9 @@
  * instances that would have started, which is how Auto Scaling can fail to bring a cluster back. A grace period that is
  * too long waits for dead instances.
  */
-import { type Instance, type InstanceId, isLeaving } from '../observation.ts';
+
+import type { InstanceId } from '../observed/identity.ts';
+import { type Instance, isLeaving } from '../observed/inventory.ts';
 import type { Policy } from '../policy.ts';
 import { evictionsOf, type State } from '../state.ts';
 import type { GroupState, MemberState } from '../stored/side.ts';

@@ -3,15 +3,12 @@
  * is older than the last start, reboot or pause says nothing about now. evict/host-queries.ts asks; safety/restart-grace.ts decides by it.
  */
 import type { Diagnosed } from '../acts.ts';
-import { type CommandResult, isSame, targetOf } from '../observation.ts';
+import type { Diagnosis } from '../diagnosis.ts';
+import type { CommandResult } from '../observed/commands.ts';
+import { isSame, targetOf } from '../observed/identity.ts';
 import { isPaused } from '../safety/operator-intent.ts';
-import {
-  activeGroupState,
-  commandInFlight,
-  type Diagnosis,
-  evictionsOf,
-  hostOf,
-} from '../state.ts';
+import { activeGroupState, evictionsOf, hostOf } from '../state.ts';
+import { commandInFlight } from '../stored/eviction.ts';
 import type { HostRecord, HostReport, Outage } from '../stored/host-record.ts';
 import { operatorClusterState } from './cluster.ts';
 import { graceOf } from './grace.ts';

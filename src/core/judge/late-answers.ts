@@ -2,7 +2,10 @@
  * Late is not silent. A member that is starved of CPU misses every probe deadline and still holds its data. So before a silent member's
  * last copy is destroyed, the loop asks it again in the background with a deadline of several seconds (loop/rechecks.ts).
  */
-import type { Finding, InstanceId, Observation } from '../observation.ts';
+
+import type { Observation } from '../observation.ts';
+import type { InstanceId } from '../observed/identity.ts';
+import type { Finding } from '../observed/probes.ts';
 import type { Policy } from '../policy.ts';
 import type { MemberState } from '../stored/side.ts';
 import { findingsOf } from './round.ts';

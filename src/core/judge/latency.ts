@@ -3,10 +3,12 @@
  * key, and both would follow the data to the next member. The exception is a single member that is very slow on all
  * sampled partitions (`crawlingSinceMs`).
  */
-import type { InstanceId, Observation } from '../observation.ts';
+
+import type { Diagnosis, Suspicion } from '../diagnosis.ts';
+import type { Observation } from '../observation.ts';
+import type { InstanceId } from '../observed/identity.ts';
 import type { Policy } from '../policy.ts';
 import { seconds } from '../seconds.ts';
-import type { Diagnosis, Suspicion } from '../state.ts';
 import type { MemberState } from '../stored/side.ts';
 import { findingsOf, LATE_MS, REPLY_MAX_MS } from './round.ts';
 

@@ -7,17 +7,16 @@
  * component to a clique by dropping its least connected member. The result is exact for equal lists and for clean
  * splits, and may be too small otherwise.
  */
+
+import type { Observation } from '../observation.ts';
+import type { Address, InstanceId } from '../observed/identity.ts';
+import type { Instance, Inventory } from '../observed/inventory.ts';
 import {
-  type Address,
   type Finding,
   failingApplications,
-  type Instance,
-  type InstanceId,
-  type Inventory,
-  type Observation,
   passedSelfTest,
   type Round,
-} from '../observation.ts';
+} from '../observed/probes.ts';
 import type { GroupState, MemberState } from '../stored/side.ts';
 import { sharedAddresses } from './neighbour.ts';
 import type { Core, ProbedNode } from './node.ts';

@@ -7,8 +7,11 @@
  * usual afterwards. If two members were listed together for longer, the instance stays protected, because the member
  * that remains listed may not be the one that fails.
  */
-import type { Address, Instance, InstanceId, Round } from '../observation.ts';
-import { type Diagnosis, EVICTABLE } from '../state.ts';
+
+import { type Diagnosis, EVICTABLE } from '../diagnosis.ts';
+import type { Address, InstanceId } from '../observed/identity.ts';
+import type { Instance } from '../observed/inventory.ts';
+import type { Round } from '../observed/probes.ts';
 import type { MemberState } from '../stored/side.ts';
 import { findingsOf } from './round.ts';
 

@@ -7,23 +7,22 @@
  * disagree. A member that passes its probes can still be `Island`, `Severed` or `Impaired`.
  */
 
+import type { Diagnosis, Suspicion } from '../diagnosis.ts';
 import { isExhausted, shortageOf } from '../forecast/memory.ts';
+import type { Observation } from '../observation.ts';
+import type { Address, InstanceId } from '../observed/identity.ts';
 import {
-  type Address,
-  failingApplications,
   type Impairment,
   type Instance,
-  type InstanceId,
   isDetached,
   isDraining,
   isInForeignStandby,
   isLeaving,
-  type Observation,
-  type Round,
-} from '../observation.ts';
+} from '../observed/inventory.ts';
+import { failingApplications, type Round } from '../observed/probes.ts';
 import type { Policy } from '../policy.ts';
 import { seconds } from '../seconds.ts';
-import type { Diagnosis, State, Suspicion } from '../state.ts';
+import type { State } from '../state.ts';
 import type { BrokenLink, MemberState } from '../stored/side.ts';
 import { answersLate } from './late-answers.ts';
 import { severeLatencySuspicionOf, slownessOf } from './latency.ts';

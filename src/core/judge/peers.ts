@@ -3,7 +3,8 @@
  * prober reaches, and the only source for a broken link between two members that are otherwise reachable.
  */
 
-import { type InstanceId, passedSelfTest, type Round } from '../observation.ts';
+import type { InstanceId } from '../observed/identity.ts';
+import { passedSelfTest, type Round } from '../observed/probes.ts';
 import type { BrokenLink, GroupState } from '../stored/side.ts';
 
 /** One direction of the link between two members, combined over all probers in this round. */

@@ -7,17 +7,18 @@
  *   a refused connection   nothing was listening, so whatever answers afterwards is a new process, whatever its UUID
  *   the member lists       without UUIDs: a member that its peers have dropped was restarted, or no longer affects them
  */
+
+import type { Observation } from '../observation.ts';
+import type { InstanceId } from '../observed/identity.ts';
+import type { Instance } from '../observed/inventory.ts';
 import {
   type Answered,
   type Finding,
-  type Instance,
-  type InstanceId,
   type MemberProbeHistory,
-  type Observation,
   passedSelfTest,
   type Round,
   type ViewMember,
-} from '../observation.ts';
+} from '../observed/probes.ts';
 import type { GroupState, MemberState } from '../stored/side.ts';
 import { findingsOf, roundList } from './round.ts';
 

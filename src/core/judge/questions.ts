@@ -3,22 +3,14 @@
  * a replay asks the same questions.
  */
 
-import type {
-  ExtraProbes,
-  InstanceId,
-  Inventory,
-  OperatorCommand,
-  Reading,
-  Target,
-} from '../observation.ts';
-import {
-  activeGroupState,
-  commandInFlight,
-  evictionsOf,
-  type FailoverPhase,
-  PREPARING_PHASES,
-  type State,
-} from '../state.ts';
+import type { OperatorCommand } from '../observed/commands.ts';
+import type { InstanceId, Target } from '../observed/identity.ts';
+import type { Inventory } from '../observed/inventory.ts';
+import type { ExtraProbes } from '../observed/probes.ts';
+import type { Reading } from '../observed/reading.ts';
+import { activeGroupState, evictionsOf, type State } from '../state.ts';
+import { commandInFlight } from '../stored/eviction.ts';
+import { type FailoverPhase, PREPARING_PHASES } from '../stored/failover.ts';
 import type { GroupState } from '../stored/side.ts';
 import { isAskingForBackups } from './backups.ts';
 

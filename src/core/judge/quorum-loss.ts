@@ -1,20 +1,10 @@
 /** Whether a loss of quorum is certain, and whether evictions alone can repair it. */
 import type { Diagnosed } from '../acts.ts';
-import {
-  failingApplications,
-  type Instance,
-  instanceIn,
-  isLeaving,
-  type Observation,
-  passedSelfTest,
-} from '../observation.ts';
-import {
-  activeGroupState,
-  BLOCKING_CONDITIONS,
-  clusterHasQuorum,
-  MIN_MEMBERS_FOR_QUORUM,
-  type State,
-} from '../state.ts';
+import { BLOCKING_CONDITIONS, clusterHasQuorum, MIN_MEMBERS_FOR_QUORUM } from '../diagnosis.ts';
+import { instanceIn, type Observation } from '../observation.ts';
+import { type Instance, isLeaving } from '../observed/inventory.ts';
+import { failingApplications, passedSelfTest } from '../observed/probes.ts';
+import { activeGroupState, type State } from '../state.ts';
 import { graceOf } from './grace.ts';
 import { findingsOf } from './round.ts';
 

@@ -4,16 +4,12 @@
  *
  * Failures count only after requests have been seen to succeed, so a wrong path in the fleets file is not an outage.
  */
-import {
-  type Address,
-  failingApplications,
-  type Instance,
-  type InstanceId,
-  type Inventory,
-  type Observation,
-  passedSelfTest,
-} from '../observation.ts';
-import type { ClusterDiagnosis, Diagnosis } from '../state.ts';
+
+import type { ClusterDiagnosis, Diagnosis } from '../diagnosis.ts';
+import type { Observation } from '../observation.ts';
+import type { Address, InstanceId } from '../observed/identity.ts';
+import type { Instance, Inventory } from '../observed/inventory.ts';
+import { failingApplications, passedSelfTest } from '../observed/probes.ts';
 import type { GroupState, MemberState } from '../stored/side.ts';
 
 /** Single requests fail occasionally, so even a failure on all members must last this long. */

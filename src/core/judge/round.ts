@@ -5,18 +5,17 @@
  * second: a JVM in back-to-back full collections still answers occasionally. If one prober cannot reach the host while
  * another can, that is evidence about the network, not about the member, and the probers disagree.
  */
+import type { Address, InstanceId } from '../observed/identity.ts';
+import type { Instance } from '../observed/inventory.ts';
 import {
-  type Address,
   type Evidence,
   type Failure,
   type Finding,
-  type Instance,
-  type InstanceId,
   type Judgement,
   passedSelfTest,
   type Round,
   type ViewMember,
-} from '../observation.ts';
+} from '../observed/probes.ts';
 
 /** One prober's verdict on a member in one round. */
 export type ObserverVerdict = { readonly observer: string } & Judgement;

@@ -9,8 +9,9 @@
  * back-to-back full collections still answers occasionally. Recent failures are remembered across good rounds
  * (`recentFailuresAfter`).
  */
+
+import type { Suspicion } from '../diagnosis.ts';
 import type { Policy } from '../policy.ts';
-import type { Suspicion } from '../state.ts';
 import type { FailureDebt, MemberState, Streak } from '../stored/side.ts';
 import { type ObserverVerdict, observersOf, type Verdict } from './round.ts';
 

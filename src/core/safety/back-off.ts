@@ -16,7 +16,7 @@ import {
   type Tick,
   withBlocks,
 } from '../acts.ts';
-import type { InstanceId } from '../observation.ts';
+import type { InstanceId } from '../observed/identity.ts';
 import type { State } from '../state.ts';
 import type { Attempt } from '../stored/attempts.ts';
 

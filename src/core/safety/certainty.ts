@@ -1,9 +1,9 @@
 /** I2, certainty: Quorate takes no action on what it cannot see or judge. */
 import { blockedBy, type SafetyBlock, type Situation } from '../acts.ts';
+import type { ClusterDiagnosis } from '../diagnosis.ts';
 import type { MemberFacts } from '../facts/facts.ts';
 import { blocksUnclearGroup } from '../following.ts';
 import { seconds } from '../seconds.ts';
-import type { ClusterDiagnosis } from '../state.ts';
 
 export const blocksBlindAction = (situation: Situation): readonly SafetyBlock[] => {
   const { policy, observation, cluster } = situation;

@@ -1,7 +1,9 @@
 /** Says which actions destroy something, and which stored operation each one belongs to. permit.ts has their rules. */
 import type { Act, Situation } from '../acts.ts';
-import { type GroupColor, type InstanceId, inventoryOf, isSame } from '../observation.ts';
-import { PHASES_ALLOWING_EVICTION, type State } from '../state.ts';
+import { inventoryOf } from '../observation.ts';
+import { type GroupColor, type InstanceId, isSame } from '../observed/identity.ts';
+import type { State } from '../state.ts';
+import { PHASES_ALLOWING_EVICTION } from '../stored/failover.ts';
 import { isOverridden } from './gate.ts';
 
 export type MemberKind = 'kill' | 'fence' | 'stop' | 'replace' | 'terminate';

@@ -11,7 +11,7 @@
  */
 import { blockedBy, overrideFor, type SafetyBlock, type Situation } from '../acts.ts';
 import type { MemberFacts } from '../facts/facts.ts';
-import type { InstanceId } from '../observation.ts';
+import type { InstanceId } from '../observed/identity.ts';
 import { evictionsOf, type State } from '../state.ts';
 import { lastCopyRisk } from './last-copy.ts';
 import { failedRemedy } from './remedy.ts';

@@ -5,7 +5,7 @@
  */
 import type { Situation } from '../acts.ts';
 import type { BackupCover, MemberFacts } from '../facts/facts.ts';
-import { type InstanceId, isSame } from '../observation.ts';
+import { type InstanceId, isSame } from '../observed/identity.ts';
 
 const WITHOUT_BACKUP: Readonly<Record<Exclude<BackupCover, 'synced'>, string | null>> = {
   empty: null,

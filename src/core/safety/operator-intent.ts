@@ -5,7 +5,8 @@
 import { blockedBy, type SafetyBlock, type Situation } from '../acts.ts';
 import { operatorClusterState } from '../judge/cluster.ts';
 import { ONE_MEMBER_PER_INSTANCE } from '../judge/neighbour.ts';
-import { type InstanceId, instanceIn, type Observation } from '../observation.ts';
+import { instanceIn, type Observation } from '../observation.ts';
+import type { InstanceId } from '../observed/identity.ts';
 import { activeGroupState, type State } from '../state.ts';
 
 export const blocksPausedFleet = ({ policy, observation }: Situation): readonly SafetyBlock[] => {

@@ -3,7 +3,8 @@
  * their own.
  */
 import { blockedBy, type SafetyBlock, type Situation } from '../acts.ts';
-import { type InstanceId, type Inventory, isLeaving, isReused } from '../observation.ts';
+import type { InstanceId } from '../observed/identity.ts';
+import { type Inventory, isLeaving, isReused } from '../observed/inventory.ts';
 import { activeGroupState } from '../state.ts';
 import { blocksKept } from './operator-intent.ts';
 

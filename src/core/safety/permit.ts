@@ -13,7 +13,7 @@ import {
   type Tick,
 } from '../acts.ts';
 import type { MemberFacts } from '../facts/facts.ts';
-import { type InstanceId, isSame } from '../observation.ts';
+import { type InstanceId, isSame } from '../observed/identity.ts';
 import { blocksUnjudgedCluster } from './certainty.ts';
 import {
   type Destruction,

@@ -8,8 +8,8 @@
  * one partition has member slots (`seats`).
  */
 import { blockedBy, type SafetyBlock, type Situation } from '../acts.ts';
+import { MIN_MEMBERS_FOR_QUORUM, quorumOf } from '../diagnosis.ts';
 import type { MemberFacts } from '../facts/facts.ts';
-import { MIN_MEMBERS_FOR_QUORUM, quorumOf } from '../state.ts';
 import { twoMemberBlockReason } from './two-members.ts';
 
 /** The circumstances of a member's removal. */

@@ -15,13 +15,8 @@ import type { MemberFacts } from '../facts/facts.ts';
 import { hasJoined } from '../facts/membership.ts';
 import type { Policy } from '../policy.ts';
 import { seconds } from '../seconds.ts';
-import {
-  activeGroupState,
-  type Eviction,
-  evictionStepOf,
-  type Kill,
-  type State,
-} from '../state.ts';
+import { activeGroupState, type State } from '../state.ts';
+import { type Eviction, evictionStepOf, type Kill } from '../stored/eviction.ts';
 import type { Removal } from './quorum.ts';
 
 export const blocksOverRateLimit = (

@@ -4,9 +4,10 @@
  * example.
  */
 import type { Diagnosed, Situation } from '../acts.ts';
+import { type Diagnosis, isEvictable } from '../diagnosis.ts';
 import type { MemberFacts } from '../facts/facts.ts';
-import { isSame } from '../observation.ts';
-import { type Diagnosis, evictionsOf, isEvictable, type State } from '../state.ts';
+import { isSame } from '../observed/identity.ts';
+import { evictionsOf, type State } from '../state.ts';
 
 /** A symptom has gone when no member has had it for this long. It equals the quiet time that ends an incident. */
 const GONE_AFTER_MS = 300_000;

@@ -4,8 +4,9 @@
  * members last-copy.ts applies as well, and has no deadline.
  */
 import { blockedBy, type SafetyBlock, type Situation } from '../acts.ts';
+import type { Diagnosis } from '../diagnosis.ts';
 import type { MemberFacts } from '../facts/facts.ts';
-import { activeGroupState, type Diagnosis } from '../state.ts';
+import { activeGroupState } from '../state.ts';
 
 export const blocksDuringReplication = (
   { policy, state, observation }: Situation,

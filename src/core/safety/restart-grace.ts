@@ -5,8 +5,9 @@
  */
 import { blockedBy, overrideFor, type SafetyBlock, type Situation } from '../acts.ts';
 import type { MemberFacts } from '../facts/facts.ts';
-import { isSame } from '../observation.ts';
-import { evictionStepOf, evictionsOf, hostOf } from '../state.ts';
+import { isSame } from '../observed/identity.ts';
+import { evictionsOf, hostOf } from '../state.ts';
+import { evictionStepOf } from '../stored/eviction.ts';
 import { blocksReplacement } from './operator-intent.ts';
 
 export const blocksDuringRestart = (

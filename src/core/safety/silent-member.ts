@@ -1,7 +1,7 @@
 /** The rules for a silent member that may hold the last copy of some data. It cannot hand that data over, but it may come back. */
 import { blockedBy, overrideFor, type SafetyBlock, type Situation } from '../acts.ts';
 import type { MemberFacts } from '../facts/facts.ts';
-import type { InstanceId } from '../observation.ts';
+import type { InstanceId } from '../observed/identity.ts';
 import { evictionsOf, type State } from '../state.ts';
 import { lastCopyRisk, otherLoss } from './last-copy.ts';
 

@@ -1,6 +1,7 @@
 /** The stored records of what was tried and has not helped yet. The rules that read them are in safety/. */
 import * as v from 'valibot';
-import { type DataOf, InstanceId } from '../observation.ts';
+import { InstanceId } from '../observed/identity.ts';
+import type { DataOf } from './fields.ts';
 
 /** The attempts at one action (safety/back-off.ts). `kind`, `subject` and `variant` identify the action. */
 export const Attempt = v.looseObject({

@@ -3,7 +3,8 @@
  * action depends on it. Every type is inferred from the schema that parses it.
  */
 import * as v from 'valibot';
-import { type DataOf, InstanceId } from '../observation.ts';
+import { InstanceId } from '../observed/identity.ts';
+import type { DataOf } from './fields.ts';
 
 const Ms = v.number();
 const MsOrNull = v.nullable(Ms);

@@ -1,6 +1,7 @@
 /** The stored record of what a member's host has reported, and of the member's outage. It is part of the state row. */
 import * as v from 'valibot';
-import { Address, type DataOf, InstanceId } from '../observation.ts';
+import { Address, InstanceId } from '../observed/identity.ts';
+import type { DataOf } from './fields.ts';
 
 const Ms = v.number();
 

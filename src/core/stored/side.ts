@@ -5,7 +5,9 @@
  * Times are milliseconds since the epoch on the controller's clock. The probers' clocks are never used.
  */
 import * as v from 'valibot';
-import { Address, Answered, Count, type DataOf, InstanceId } from '../observation.ts';
+import { Address, InstanceId } from '../observed/identity.ts';
+import { Answered } from '../observed/probes.ts';
+import { Count, type DataOf } from './fields.ts';
 
 const Ms = v.number();
 const MsOrNull = v.nullable(Ms);

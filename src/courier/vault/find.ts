@@ -1,5 +1,5 @@
 /** Finds the newest usable generation: complete, undamaged, ours, and not too old. Each one that is skipped is named. */
-import type { Reading } from '../../core/observation.ts';
+import type { Reading } from '../../core/observed/reading.ts';
 import { seconds } from '../../core/seconds.ts';
 import { inParallel } from '../parallel.ts';
 import type { StoredObject, Vault } from '../ports.ts';

@@ -4,7 +4,9 @@
  *
  *   take the row -> read and store -> manifest -> delete old generations -> report
  */
-import type { Reading, SnapshotReport } from '../../core/observation.ts';
+
+import type { SnapshotReport } from '../../core/observed/failover.ts';
+import type { Reading } from '../../core/observed/reading.ts';
 import type { Clock } from '../../loop/ports.ts';
 import { inParallel } from '../parallel.ts';
 import type { Bytes, KeeperRow, KeptSource, PagePlace, Vault } from '../ports.ts';

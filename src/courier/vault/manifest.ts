@@ -4,7 +4,8 @@
  */
 import { hash } from 'node:crypto';
 import * as v from 'valibot';
-import { Count, type DataOf, type Reading } from '../../core/observation.ts';
+import type { Reading } from '../../core/observed/reading.ts';
+import { Count, type DataOf } from '../../core/stored/fields.ts';
 import { parseJson } from '../../text/parse-json.ts';
 import { type Bytes, SchemaText } from '../ports.ts';
 

@@ -1,5 +1,5 @@
 /** Collects entries of one map into parts and stores them. Memory is bounded: one part is filled while one or two are being sent. */
-import type { Reading } from '../../core/observation.ts';
+import type { Reading } from '../../core/observed/reading.ts';
 import type { Bytes, Entry, Vault } from '../ports.ts';
 import { type Part, partName, sha256Of } from './manifest.ts';
 import { recordBytes, writeRecord } from './record.ts';

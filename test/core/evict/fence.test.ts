@@ -5,9 +5,11 @@ import type { Sight } from '../../../src/adapters/hazelcast/judge/sight.ts';
 import type { ActionOutcome, Plan } from '../../../src/core/acts.ts';
 import { commandBatchesOf } from '../../../src/core/evict/fence.ts';
 import { finishingOf, inFlightOf } from '../../../src/core/evictions.ts';
-import type { CommandResult, CommandStatus, Instance } from '../../../src/core/observation.ts';
+import type { CommandResult, CommandStatus } from '../../../src/core/observed/commands.ts';
+import type { Instance } from '../../../src/core/observed/inventory.ts';
 import { settle } from '../../../src/core/settle.ts';
-import type { FencedHost, State } from '../../../src/core/state.ts';
+import type { State } from '../../../src/core/state.ts';
+import type { FencedHost } from '../../../src/core/stored/eviction.ts';
 import { step } from '../../judged.ts';
 import * as w from '../world.ts';
 

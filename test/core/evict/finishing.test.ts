@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import type { Sight } from '../../../src/adapters/hazelcast/judge/sight.ts';
 import type { ActionOutcome } from '../../../src/core/acts.ts';
 import { finishingOf, inFlightOf } from '../../../src/core/evictions.ts';
-import type { CommandResult } from '../../../src/core/observation.ts';
+import type { CommandResult } from '../../../src/core/observed/commands.ts';
 import { settle } from '../../../src/core/settle.ts';
 import type { State } from '../../../src/core/state.ts';
 import { step } from '../../judged.ts';

@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Sight } from '../../../src/adapters/hazelcast/judge/sight.ts';
 import { withQueryCommandIds } from '../../../src/core/evict/host-queries.ts';
-import type { CommandStatus } from '../../../src/core/observation.ts';
+import type { CommandStatus } from '../../../src/core/observed/commands.ts';
 import { activeGroupState } from '../../../src/core/state.ts';
 import { step } from '../../judged.ts';
 import * as w from '../world.ts';

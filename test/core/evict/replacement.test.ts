@@ -3,7 +3,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Sight } from '../../../src/adapters/hazelcast/judge/sight.ts';
 import { inFlightOf } from '../../../src/core/evictions.ts';
-import type { Impairment } from '../../../src/core/observation.ts';
+import type { Impairment } from '../../../src/core/observed/inventory.ts';
 import { activeGroupState } from '../../../src/core/state.ts';
 import { step } from '../../judged.ts';
 import { play } from '../orderly.ts';

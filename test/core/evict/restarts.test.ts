@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Sight } from '../../../src/adapters/hazelcast/judge/sight.ts';
 import { type ActionOutcome, NOT_REGISTERED } from '../../../src/core/acts.ts';
-import type { CommandResult } from '../../../src/core/observation.ts';
+import type { CommandResult } from '../../../src/core/observed/commands.ts';
 import { settle } from '../../../src/core/settle.ts';
 import { activeGroupState, type State } from '../../../src/core/state.ts';
 import { step } from '../../judged.ts';

@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Sight, View } from '../../../src/adapters/hazelcast/judge/sight.ts';
 import { questionsFor } from '../../../src/core/judge/questions.ts';
-import type { PeerCheck } from '../../../src/core/observation.ts';
+import type { PeerCheck } from '../../../src/core/observed/probes.ts';
 import { activeGroupState } from '../../../src/core/state.ts';
 import { lastLook, step } from '../../judged.ts';
 import { STALLED } from '../safety/cluster.ts';

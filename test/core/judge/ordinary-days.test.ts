@@ -1,7 +1,7 @@
 /** Several things at once, as on ordinary days: Auto Scaling, people, a zone that is cut off. None of them may cost a healthy member. */
 import { describe, expect, it } from 'vitest';
 import type { Sight } from '../../../src/adapters/hazelcast/judge/sight.ts';
-import type { PeerCheck } from '../../../src/core/observation.ts';
+import type { PeerCheck } from '../../../src/core/observed/probes.ts';
 import { activeGroupState, type State } from '../../../src/core/state.ts';
 import type { Round } from '../../judged.ts';
 import { play as playOrderly } from '../orderly.ts';

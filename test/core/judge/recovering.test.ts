@@ -3,7 +3,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Sight } from '../../../src/adapters/hazelcast/judge/sight.ts';
 import { inFlightOf } from '../../../src/core/evictions.ts';
-import type { PeerCheck } from '../../../src/core/observation.ts';
+import type { PeerCheck } from '../../../src/core/observed/probes.ts';
 import type { State } from '../../../src/core/state.ts';
 import type { StepResult } from '../../../src/core/step.ts';
 import type { Round } from '../../judged.ts';

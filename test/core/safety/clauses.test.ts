@@ -1,24 +1,19 @@
 /** The gate's remaining clauses, each on a played situation in which one fact is changed. */
 import { describe, expect, it } from 'vitest';
 import type { Situation } from '../../../src/core/acts.ts';
+import type { Diagnosis } from '../../../src/core/diagnosis.ts';
 import { withFacts } from '../../../src/core/facts/compute.ts';
 import { quorumThatDropped } from '../../../src/core/facts/dropped-member.ts';
 import type { MemberFacts } from '../../../src/core/facts/facts.ts';
 import { isAllGone } from '../../../src/core/failover/verify.ts';
-import type { CommandStatus } from '../../../src/core/observation.ts';
+import type { CommandStatus } from '../../../src/core/observed/commands.ts';
 import { blocksDestruction } from '../../../src/core/safety/gate.ts';
 import { lastCopyRisk } from '../../../src/core/safety/last-copy.ts';
 import { symptomOf, withRemedy } from '../../../src/core/safety/remedy.ts';
 import { blocksDuringRestart } from '../../../src/core/safety/restart-grace.ts';
 import { blocksDroppedMember } from '../../../src/core/safety/stale-member.ts';
-import {
-  activeGroupState,
-  type Diagnosis,
-  type Eviction,
-  type EvictionStep,
-  type State,
-  withNode,
-} from '../../../src/core/state.ts';
+import { activeGroupState, type State, withNode } from '../../../src/core/state.ts';
+import type { Eviction, EvictionStep } from '../../../src/core/stored/eviction.ts';
 import type { HostRecord, Outage } from '../../../src/core/stored/host-record.ts';
 import type { FailureDebt, MemberState, Streak } from '../../../src/core/stored/side.ts';
 import { addressOf, idOf, instance, inventoryOf, result, T0, withHere } from '../world.ts';

@@ -6,9 +6,9 @@ import { withFacts } from '../../../src/core/facts/compute.ts';
 import type {
   CommandResult,
   CommandStatus,
-  Instance,
   OperatorCommand,
-} from '../../../src/core/observation.ts';
+} from '../../../src/core/observed/commands.ts';
+import type { Instance } from '../../../src/core/observed/inventory.ts';
 import type { Policy } from '../../../src/core/policy.ts';
 import { settle } from '../../../src/core/settle.ts';
 import { INITIAL_STATE } from '../../../src/core/state.ts';

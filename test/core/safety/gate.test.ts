@@ -2,19 +2,12 @@
 import { describe, expect, it } from 'vitest';
 import { type Act, actionPlan, blocksOf, type Situation } from '../../../src/core/acts.ts';
 import { mayRetireGroup } from '../../../src/core/failover/old-group.ts';
-import type { ReplicationReport } from '../../../src/core/observation.ts';
+import type { ReplicationReport } from '../../../src/core/observed/failover.ts';
 import { tickOf } from '../../../src/core/plan.ts';
 import { withPermit } from '../../../src/core/safety/permit.ts';
-import {
-  activeGroupState,
-  type Eviction,
-  type Failover,
-  type Fence,
-  type GracefulReplacement,
-  type State,
-  toForwardPhase,
-  withNode,
-} from '../../../src/core/state.ts';
+import { activeGroupState, type State, withNode } from '../../../src/core/state.ts';
+import type { Eviction, Fence, GracefulReplacement } from '../../../src/core/stored/eviction.ts';
+import { type Failover, toForwardPhase } from '../../../src/core/stored/failover.ts';
 import { addressOf, idOf, T0 } from '../world.ts';
 import { play, STALLED, type Story } from './cluster.ts';
 import { failoverTo } from './failover.ts';

@@ -1,5 +1,5 @@
 /** A cluster, its vault and a new cluster, in memory, on a clock that jumps. */
-import type { SnapshotReport } from '../../../src/core/observation.ts';
+import type { SnapshotReport } from '../../../src/core/observed/failover.ts';
 import { carry } from '../../../src/courier/courier.ts';
 import type { KeptSource } from '../../../src/courier/ports.ts';
 import { findGeneration } from '../../../src/courier/vault/find.ts';

@@ -3,7 +3,7 @@ import { Client } from 'hazelcast-client';
 import { connectSides } from '../../../src/adapters/hazelcast/courier/connect.ts';
 import type { Side } from '../../../src/adapters/hazelcast/courier/members.ts';
 import { systemClock } from '../../../src/adapters/system/clock.ts';
-import type { ReplicationReport } from '../../../src/core/observation.ts';
+import type { ReplicationReport } from '../../../src/core/observed/failover.ts';
 import { type CourierParts, carry } from '../../../src/courier/courier.ts';
 import { createMemoryRow, type MemoryRow } from '../../fakes/memory-row.ts';
 import { type Cluster, eventually, startCluster } from '../cluster.ts';

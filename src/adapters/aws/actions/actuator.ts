@@ -17,7 +17,7 @@ import {
   type HostQuery,
   type MemberAction,
 } from '../../../core/acts.ts';
-import type { Target } from '../../../core/observation.ts';
+import type { Target } from '../../../core/observed/identity.ts';
 import type { Actuator, Clock } from '../../../loop/ports.ts';
 import { callCourier } from '../lambda/carry.ts';
 import { createRouter, type Router } from '../routing/router.ts';

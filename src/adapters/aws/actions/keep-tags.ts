@@ -6,7 +6,7 @@ import {
   type EC2Client,
   type Tag,
 } from '@aws-sdk/client-ec2';
-import type { InstanceId } from '../../../core/observation.ts';
+import type { InstanceId } from '../../../core/observed/identity.ts';
 import { FLEET_TAG } from '../inventory/group.ts';
 import { KEEP_REASON_TAG, KEEP_TAG } from '../inventory/kept-tag.ts';
 import { call, within } from '../sdk/call.ts';

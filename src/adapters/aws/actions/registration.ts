@@ -4,7 +4,7 @@ import {
   RegisterTargetsCommand,
 } from '@aws-sdk/client-elastic-load-balancing-v2';
 import { NOT_REGISTERED } from '../../../core/acts.ts';
-import type { InstanceId } from '../../../core/observation.ts';
+import type { InstanceId } from '../../../core/observed/identity.ts';
 import { readGroup } from '../inventory/group.ts';
 import { isGoneTargetGroup } from '../inventory/target-groups.ts';
 import { readTargetHealth, type TargetEntry } from '../inventory/target-health.ts';

@@ -11,7 +11,7 @@ import {
 } from '@aws-sdk/client-scheduler';
 import type { Fleet } from '../../../config/fleet.ts';
 import type { GroupAction } from '../../../core/acts.ts';
-import type { GroupColor } from '../../../core/observation.ts';
+import type { GroupColor } from '../../../core/observed/identity.ts';
 import { done, failed, gone, mutate, type Result } from '../sdk/act-result.ts';
 import { within } from '../sdk/call.ts';
 import type { FleetParts } from '../sdk/clients.ts';

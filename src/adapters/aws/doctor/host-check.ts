@@ -1,5 +1,5 @@
 /** Runs the read-only document `check-host`, and measures when it was sent and answered. */
-import type { InstanceId } from '../../../core/observation.ts';
+import type { InstanceId } from '../../../core/observed/identity.ts';
 import type { Clock } from '../../../loop/ports.ts';
 import { slicesOf } from '../sdk/call.ts';
 import type { FleetParts } from '../sdk/clients.ts';

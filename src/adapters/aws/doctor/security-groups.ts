@@ -8,7 +8,7 @@ import {
 import { DescribeLoadBalancersCommand } from '@aws-sdk/client-elastic-load-balancing-v2';
 import { GetFunctionConfigurationCommand } from '@aws-sdk/client-lambda';
 import { balancerOf } from '../../../config/balancer-arn.ts';
-import type { Target } from '../../../core/observation.ts';
+import type { Target } from '../../../core/observed/identity.ts';
 import { instancesById } from '../inventory/instances.ts';
 import { call, readingOf } from '../sdk/call.ts';
 import type { FleetParts } from '../sdk/clients.ts';

@@ -4,7 +4,7 @@ import {
   type EC2Client,
   TerminateInstancesCommand,
 } from '@aws-sdk/client-ec2';
-import type { InstanceId, Target } from '../../../core/observation.ts';
+import type { InstanceId, Target } from '../../../core/observed/identity.ts';
 import { done, meant, mutate, type Result } from '../sdk/act-result.ts';
 import { call, slicesOf } from '../sdk/call.ts';
 

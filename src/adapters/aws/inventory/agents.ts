@@ -1,6 +1,6 @@
 /** On which hosts an SSM agent reported lately. Not vital: an order to a host without one fails, and says so. */
 import { paginateDescribeInstanceInformation, type SSMClient } from '@aws-sdk/client-ssm';
-import type { InstanceId } from '../../../core/observation.ts';
+import type { InstanceId } from '../../../core/observed/identity.ts';
 import { pagesOf, readingOf, slicesOf } from '../sdk/call.ts';
 
 /** Most ids that one DescribeInstanceInformation may name, and the most that one page returns. */

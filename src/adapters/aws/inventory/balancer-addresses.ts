@@ -8,7 +8,7 @@
  */
 import { type EC2Client, paginateDescribeNetworkInterfaces } from '@aws-sdk/client-ec2';
 import type { ElasticLoadBalancingV2Client } from '@aws-sdk/client-elastic-load-balancing-v2';
-import type { Address } from '../../../core/observation.ts';
+import type { Address } from '../../../core/observed/identity.ts';
 import type { Clock } from '../../../loop/ports.ts';
 import { CallFailed, pagesOf } from '../sdk/call.ts';
 import { keepAnswers } from '../sdk/kept-answers.ts';

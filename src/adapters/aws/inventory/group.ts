@@ -6,7 +6,8 @@ import {
   type TagDescription,
 } from '@aws-sdk/client-auto-scaling';
 import type { Fleet } from '../../../config/fleet.ts';
-import type { InstanceId, OtherActor } from '../../../core/observation.ts';
+import type { InstanceId } from '../../../core/observed/identity.ts';
+import type { OtherActor } from '../../../core/observed/inventory.ts';
 import { QuorateError } from '../../../loop/errors.ts';
 import { pagesOf } from '../sdk/call.ts';
 import { suspendedProcesses } from './other-actors.ts';

@@ -12,7 +12,8 @@ import {
   paginateDescribeInstanceStatus,
   paginateDescribeSpotInstanceRequests,
 } from '@aws-sdk/client-ec2';
-import type { Impairment, InstanceId } from '../../../core/observation.ts';
+import type { InstanceId } from '../../../core/observed/identity.ts';
+import type { Impairment } from '../../../core/observed/inventory.ts';
 import { pagesOf, readingOf, slicesOf } from '../sdk/call.ts';
 
 /** Most ids that one DescribeInstanceStatus may name. */

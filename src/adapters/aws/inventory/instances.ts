@@ -5,7 +5,7 @@ import {
   type Instance,
   paginateDescribeInstances,
 } from '@aws-sdk/client-ec2';
-import type { InstanceId } from '../../../core/observation.ts';
+import type { InstanceId } from '../../../core/observed/identity.ts';
 import { pagesOf, slicesOf } from '../sdk/call.ts';
 
 export type Described = ReadonlyMap<InstanceId, Instance>;

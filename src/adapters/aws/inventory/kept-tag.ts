@@ -1,6 +1,6 @@
 /** Tags on an instance that is to be left alone: by `quorate keep`, or by any other program. */
 import type { Tag } from '@aws-sdk/client-ec2';
-import type { Instance } from '../../../core/observation.ts';
+import type { Instance } from '../../../core/observed/inventory.ts';
 import { quoted } from '../../../text/printable.ts';
 import { untilTag } from './until-tag.ts';
 

@@ -12,7 +12,7 @@ import {
   type TagDescription as Tag,
 } from '@aws-sdk/client-auto-scaling';
 import type { Fleet } from '../../../config/fleet.ts';
-import type { OtherActor } from '../../../core/observation.ts';
+import type { OtherActor } from '../../../core/observed/inventory.ts';
 import { quoted } from '../../../text/printable.ts';
 import { call, readingOf } from '../sdk/call.ts';
 import { untilTag } from './until-tag.ts';

@@ -3,7 +3,8 @@ import {
   DescribeTargetHealthCommand,
   type ElasticLoadBalancingV2Client,
 } from '@aws-sdk/client-elastic-load-balancing-v2';
-import type { InstanceId, TargetState } from '../../../core/observation.ts';
+import type { InstanceId } from '../../../core/observed/identity.ts';
+import type { TargetState } from '../../../core/observed/inventory.ts';
 import { CallFailed, call } from '../sdk/call.ts';
 import { isGoneTargetGroup } from './target-groups.ts';
 

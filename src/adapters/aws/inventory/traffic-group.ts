@@ -5,7 +5,8 @@ import {
 } from '@aws-sdk/client-auto-scaling';
 import { BY_TAG, type Fleet } from '../../../config/fleet.ts';
 import type { Followed } from '../../../core/following.ts';
-import type { Reading, TargetState } from '../../../core/observation.ts';
+import type { TargetState } from '../../../core/observed/inventory.ts';
+import type { Reading } from '../../../core/observed/reading.ts';
 import { pagesOf } from '../sdk/call.ts';
 import type { AwsClients } from '../sdk/clients.ts';
 import { AnswerUnusable, FLEET_TAG, targetGroupArnsOf } from './group.ts';

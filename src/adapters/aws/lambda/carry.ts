@@ -1,7 +1,7 @@
 /** Calls the courier. A second one of the same job finds the first one's row and leaves it alone, so this may come twice. */
 import { InvokeCommand } from '@aws-sdk/client-lambda';
 import type { GroupAction } from '../../../core/acts.ts';
-import { type GroupColor, oppositeGroup, type Target } from '../../../core/observation.ts';
+import { type GroupColor, oppositeGroup, type Target } from '../../../core/observed/identity.ts';
 import type { CourierRequest, End } from '../../../courier/event.ts';
 import { done, failed, mutate, type Result } from '../sdk/act-result.ts';
 import type { FleetParts } from '../sdk/clients.ts';

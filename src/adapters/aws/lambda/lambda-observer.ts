@@ -1,7 +1,9 @@
 /** An observer that is a Lambda function inside the VPC: asks it, waits no longer than a tick can, believes only what fits the question. */
 import { once } from 'node:events';
 import { InvokeCommand, type InvokeCommandOutput, type LambdaClient } from '@aws-sdk/client-lambda';
-import type { ExtraProbes, InstanceId, Reading, Round, Target } from '../../../core/observation.ts';
+import type { InstanceId, Target } from '../../../core/observed/identity.ts';
+import type { ExtraProbes, Round } from '../../../core/observed/probes.ts';
+import type { Reading } from '../../../core/observed/reading.ts';
 import type { LookRequest, Observer } from '../../../loop/ports.ts';
 import { parseJson } from '../../../text/parse-json.ts';
 import { quoted } from '../../../text/printable.ts';

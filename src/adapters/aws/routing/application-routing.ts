@@ -1,6 +1,7 @@
 /** All that a change of an Application Load Balancer rests on, and what of it a tick needs to know. */
 import type { Rule } from '@aws-sdk/client-elastic-load-balancing-v2';
-import type { GroupColor, Routing } from '../../../core/observation.ts';
+import type { Routing } from '../../../core/observed/failover.ts';
+import type { GroupColor } from '../../../core/observed/identity.ts';
 import { findObstacle } from './obstacles.ts';
 import { type OtherRule, readOtherRules } from './other-rules.ts';
 import {

@@ -12,7 +12,8 @@ import {
   paginateDescribeLoadBalancers,
 } from '@aws-sdk/client-auto-scaling';
 import { fleetOn, noSuchSide } from '../../../config/fleet.ts';
-import { type GroupColor, oppositeGroup, type Routing } from '../../../core/observation.ts';
+import type { Routing } from '../../../core/observed/failover.ts';
+import { type GroupColor, oppositeGroup } from '../../../core/observed/identity.ts';
 import { done, failed, knowing, mutate, type Result } from '../sdk/act-result.ts';
 import { pagesOf } from '../sdk/call.ts';
 import type { RoutedBy } from './routing.ts';

@@ -6,7 +6,8 @@ import {
   DescribeListenersCommand,
   ModifyListenerCommand,
 } from '@aws-sdk/client-elastic-load-balancing-v2';
-import type { GroupColor, Routing } from '../../../core/observation.ts';
+import type { Routing } from '../../../core/observed/failover.ts';
+import type { GroupColor } from '../../../core/observed/identity.ts';
 import { AnswerUnusable } from '../inventory/group.ts';
 import { done, failed, knowing, mutate, type Result } from '../sdk/act-result.ts';
 import { call } from '../sdk/call.ts';

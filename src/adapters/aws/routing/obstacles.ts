@@ -1,7 +1,7 @@
 /** Finds what keeps the verification request from passing an Application Load Balancer. Quorate changes none of it. */
 import type { Rule } from '@aws-sdk/client-elastic-load-balancing-v2';
 import { balancerOf } from '../../../config/balancer-arn.ts';
-import type { VerificationObstacle } from '../../../core/observation.ts';
+import type { VerificationObstacle } from '../../../core/observed/failover.ts';
 import { type VerificationRequest, verificationRequestOf } from '../../verification-request.ts';
 import { CallFailed } from '../sdk/call.ts';
 import { authenticates, type ByRules, forwardedTo, type KnownRules } from './routing.ts';

@@ -7,7 +7,8 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ResourceRecordSet, Route53Client } from '@aws-sdk/client-route-53';
-import type { GroupColor, Routing } from '../../../core/observation.ts';
+import type { Routing } from '../../../core/observed/failover.ts';
+import type { GroupColor } from '../../../core/observed/identity.ts';
 import { AnswerUnusable } from '../inventory/group.ts';
 import { done, knowing, mutate, type Result } from '../sdk/act-result.ts';
 import { call } from '../sdk/call.ts';

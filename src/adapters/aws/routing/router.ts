@@ -1,5 +1,7 @@
 /** One interface for everything that can route a fleet's users, with a file for each kind. */
-import type { GroupColor, Routing } from '../../../core/observation.ts';
+
+import type { Routing } from '../../../core/observed/failover.ts';
+import type { GroupColor } from '../../../core/observed/identity.ts';
 import type { Clock } from '../../../loop/ports.ts';
 import { done, failed, type Result } from '../sdk/act-result.ts';
 import { readRouting } from './application-routing.ts';

@@ -11,7 +11,7 @@ import {
 } from '@aws-sdk/client-elastic-load-balancing-v2';
 import { balancerOf, isNetworkListener } from '../../../config/balancer-arn.ts';
 import { type Fleet, noSuchSide } from '../../../config/fleet.ts';
-import type { GroupColor } from '../../../core/observation.ts';
+import type { GroupColor } from '../../../core/observed/identity.ts';
 import { PREVIEW_HEADER } from '../../preview-header.ts';
 import { verificationRequestOf } from '../../verification-request.ts';
 import { FLEET_TAG } from '../inventory/group.ts';

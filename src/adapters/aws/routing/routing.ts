@@ -10,7 +10,7 @@ import {
 } from '@aws-sdk/client-elastic-load-balancing-v2';
 import { listenerOf } from '../../../config/balancer-arn.ts';
 import { type Fleet, type FleetRouting, fleetOn } from '../../../config/fleet.ts';
-import type { GroupColor } from '../../../core/observation.ts';
+import type { GroupColor } from '../../../core/observed/identity.ts';
 import { PREVIEW_HEADER } from '../../preview-header.ts';
 import { AnswerUnusable, readGroup } from '../inventory/group.ts';
 import { pagesOf } from '../sdk/call.ts';

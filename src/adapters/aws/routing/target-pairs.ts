@@ -4,7 +4,7 @@
  */
 import type { TargetGroup } from '@aws-sdk/client-elastic-load-balancing-v2';
 import type { Fleet } from '../../../config/fleet.ts';
-import { type GroupColor, oppositeGroup } from '../../../core/observation.ts';
+import { type GroupColor, oppositeGroup } from '../../../core/observed/identity.ts';
 import { AnswerUnusable } from '../inventory/group.ts';
 import type { Layout } from './layout.ts';
 

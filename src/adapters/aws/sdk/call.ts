@@ -1,5 +1,5 @@
 /** One question to AWS: its answer, or a `CallFailed` that says which action, why, and what to do about it. */
-import type { Reading } from '../../../core/observation.ts';
+import type { Reading } from '../../../core/observed/reading.ts';
 import { QuorateError } from '../../../loop/errors.ts';
 import { type Failure, failureOf, keptOut, sentenceOf } from './failure.ts';
 

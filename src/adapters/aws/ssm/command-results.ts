@@ -4,7 +4,8 @@ import {
   paginateListCommandInvocations,
   type SSMClient,
 } from '@aws-sdk/client-ssm';
-import type { CommandResult, CommandStatus, InstanceId } from '../../../core/observation.ts';
+import type { CommandResult, CommandStatus } from '../../../core/observed/commands.ts';
+import type { InstanceId } from '../../../core/observed/identity.ts';
 import type { AskedHosts } from '../../../loop/ports.ts';
 import { EVIDENCE_MARK } from '../../../recording/evidence.ts';
 import { quoted } from '../../../text/printable.ts';

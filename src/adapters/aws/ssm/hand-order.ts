@@ -6,7 +6,7 @@ import {
   SendCommandCommand,
   type SSMClient,
 } from '@aws-sdk/client-ssm';
-import type { InstanceId } from '../../../core/observation.ts';
+import type { InstanceId } from '../../../core/observed/identity.ts';
 import { AnswerUnusable } from '../inventory/group.ts';
 import { CallFailed, call, pagesOf } from '../sdk/call.ts';
 

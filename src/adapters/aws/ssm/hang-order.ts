@@ -1,7 +1,7 @@
 /** Has a host hold its member still for a time, with the rights of the person who asks: no function has them. */
 import type { SSMClient } from '@aws-sdk/client-ssm';
 import type { Fleet } from '../../../config/fleet.ts';
-import type { InstanceId } from '../../../core/observation.ts';
+import type { InstanceId } from '../../../core/observed/identity.ts';
 import { AnswerUnusable } from '../inventory/group.ts';
 import { DELIVERY_S, orderByHand, outputOf } from './hand-order.ts';
 

@@ -5,7 +5,7 @@
 import { SendCommandCommand } from '@aws-sdk/client-ssm';
 import type { Fleet } from '../../../config/fleet.ts';
 import type { Act, HostQuery } from '../../../core/acts.ts';
-import type { InstanceId } from '../../../core/observation.ts';
+import type { InstanceId } from '../../../core/observed/identity.ts';
 import { done, explained, mutate, type Result } from '../sdk/act-result.ts';
 import type { FleetParts } from '../sdk/clients.ts';
 

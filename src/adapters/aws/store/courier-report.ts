@@ -2,7 +2,9 @@
  * The courier's own item in the state table, from the controller's side. It reads the courier's report, and writes one number: jobs up to
  * this one must end. The rest of the item belongs to the courier.
  */
-import { type Reading, ReplicationReport } from '../../../core/observation.ts';
+
+import { ReplicationReport } from '../../../core/observed/failover.ts';
+import type { Reading } from '../../../core/observed/reading.ts';
 import { done, mutate, type Result } from '../sdk/act-result.ts';
 import type { CourierTable } from './courier-row.ts';
 import { changeItem } from './items.ts';

@@ -3,7 +3,7 @@
  * writes `endJob`, which only grows.
  */
 import * as v from 'valibot';
-import type { Reading } from '../../../core/observation.ts';
+import type { Reading } from '../../../core/observed/reading.ts';
 import { type CourierRow, type Instruction, Standing } from '../../../courier/ports.ts';
 import { parseJson } from '../../../text/parse-json.ts';
 import { readingOf, within } from '../sdk/call.ts';

@@ -15,7 +15,7 @@
  * The row has no `ttl`: expiring it would forget evictions in flight and the fence number.
  */
 import type { AttributeValue } from '@aws-sdk/client-dynamodb';
-import type { OperatorCommand, Pause } from '../../../core/observation.ts';
+import type { OperatorCommand, Pause } from '../../../core/observed/commands.ts';
 import { StoreUnavailable } from '../../../loop/errors.ts';
 import { withOrder } from '../../../loop/order-list.ts';
 import type { StateStore, StateWrite } from '../../../loop/ports.ts';

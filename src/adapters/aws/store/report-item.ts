@@ -1,6 +1,6 @@
 /** What courier and vault report, each in an item of its own: JSON, in `word`. */
 import * as v from 'valibot';
-import type { Reading } from '../../../core/observation.ts';
+import type { Reading } from '../../../core/observed/reading.ts';
 import { parseJson } from '../../../text/parse-json.ts';
 import { readingOf } from '../sdk/call.ts';
 import type { CourierTable } from './courier-row.ts';

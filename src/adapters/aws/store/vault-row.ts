@@ -2,7 +2,9 @@
  * The item of the state table with the vault's report. Its key begins like the courier's, so that one condition in the courier's role
  * covers both.
  */
-import { type Reading, SnapshotReport } from '../../../core/observation.ts';
+
+import { SnapshotReport } from '../../../core/observed/failover.ts';
+import type { Reading } from '../../../core/observed/reading.ts';
 import type { KeeperRow } from '../../../courier/ports.ts';
 import { readingOf, within } from '../sdk/call.ts';
 import { type CourierTable, ROW_DEADLINE_MS } from './courier-row.ts';

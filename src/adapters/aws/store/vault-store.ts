@@ -9,7 +9,7 @@ import {
   paginateListObjectsV2,
   S3Client,
 } from '@aws-sdk/client-s3';
-import type { Reading } from '../../../core/observation.ts';
+import type { Reading } from '../../../core/observed/reading.ts';
 import type { StoredObject, Vault, VaultObject } from '../../../courier/ports.ts';
 import { CallFailed, call, pagesOf, readingOf, slicesOf, within } from '../sdk/call.ts';
 

@@ -2,8 +2,8 @@
 
 import { doubtAboutCopy } from '../../../core/failover/copy-problems.ts';
 import { isRestoring } from '../../../core/failover/sessions.ts';
-import type { ReplicationReport } from '../../../core/observation.ts';
-import type { Failover } from '../../../core/state.ts';
+import type { ReplicationReport } from '../../../core/observed/failover.ts';
+import type { Failover } from '../../../core/stored/failover.ts';
 import type { Report } from '../../../loop/ports.ts';
 import type { EventDetail, QuorateEvent } from './event-schemas.ts';
 

@@ -4,7 +4,7 @@
  */
 import * as v from 'valibot';
 import type { Act } from '../../../core/acts.ts';
-import { FAILOVER_PHASES } from '../../../core/state.ts';
+import { FAILOVER_PHASES } from '../../../core/stored/failover.ts';
 import { CLUSTER_CONDITIONS, NODE_CONDITIONS, namesOf } from '../../../core/stored/side.ts';
 
 const ACTS: readonly Act['kind'][] = [

@@ -1,6 +1,6 @@
 /** Turns one tick's report of a failover into events: its beginning, each step, and its end. */
 import type { Act, Performed } from '../../../core/acts.ts';
-import { type Failover, reasonToUndo } from '../../../core/state.ts';
+import { type Failover, reasonToUndo } from '../../../core/stored/failover.ts';
 import type { Report } from '../../../loop/ports.ts';
 import { FAILOVER_WORDS } from '../../../report/tick-words.ts';
 import { announcements, counted, sessionsOf } from './announcements.ts';

@@ -3,7 +3,7 @@
 import { describeTarget, type Target } from '../../../config/target.ts';
 import { blocksOf, type Change } from '../../../core/acts.ts';
 import { evictionsFrom } from '../../../core/evictions.ts';
-import type { Eviction } from '../../../core/state.ts';
+import type { Eviction } from '../../../core/stored/eviction.ts';
 import type { Advice, Report } from '../../../loop/ports.ts';
 import { type Written, writeAdvice, writeMessage, writeTest } from '../../../report/message.ts';
 import { postsOf } from '../../../report/posts.ts';

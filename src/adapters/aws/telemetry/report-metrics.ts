@@ -7,8 +7,8 @@
  */
 import type { MetricDatum } from '@aws-sdk/client-cloudwatch';
 import { blocksOf } from '../../../core/acts.ts';
+import { quorumOf } from '../../../core/diagnosis.ts';
 import { latestSnapshotAgeMs } from '../../../core/failover/sessions.ts';
-import { quorumOf } from '../../../core/state.ts';
 import type { Report } from '../../../loop/ports.ts';
 
 /** What has happened since the metrics were last sent. */

@@ -1,5 +1,5 @@
 /** Puts questions to members, each through a connection to it alone. */
-import type { Address } from '../../../core/observation.ts';
+import type { Address } from '../../../core/observed/identity.ts';
 import type { CanaryAbsence } from '../judge/sight.ts';
 import { type ClientSettings, isLine, type Outcome, openLine } from './line.ts';
 import { createLines, type Lines } from './lines.ts';

@@ -5,7 +5,7 @@
  * take its table of partition owners from one member, which may be the one that hangs. A line connects only to the given member, and
  * uses that member's own list and table.
  */
-import type { Address } from '../../../core/observation.ts';
+import type { Address } from '../../../core/observed/identity.ts';
 import type { Endpoint } from '../attempt.ts';
 import type { Failure } from '../failure.ts';
 import { within } from '../within.ts';

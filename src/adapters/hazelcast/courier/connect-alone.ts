@@ -1,6 +1,6 @@
 /** A client of one member, through one connection that is never replaced: see `../client/line.ts` for why. */
 import { Client, type ClientConfig, LifecycleState, ReconnectMode } from 'hazelcast-client';
-import type { Address } from '../../../core/observation.ts';
+import type { Address } from '../../../core/observed/identity.ts';
 import { type Alone, connectionsOf } from './wire.ts';
 
 /** A member answers within 100 ms (measured); one that hangs accepts and says nothing. */

@@ -1,5 +1,5 @@
 /** Connects a courier to the side that it reads and the one that it writes to. */
-import type { Reading } from '../../../core/observation.ts';
+import type { Reading } from '../../../core/observed/reading.ts';
 import type { ReplicationCheck } from '../../../core/replication-check.ts';
 import type { Change, KeptSource, SchemaText, Source, Target } from '../../../courier/ports.ts';
 import { readMapSizes } from './map-sizes.ts';

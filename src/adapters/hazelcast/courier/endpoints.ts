@@ -1,6 +1,6 @@
 /** Source and target by the fleets file. The request names nodes and sides, never ports, cluster names or networks (I12). */
 import { type Fleet, fleetOn, noSuchSide } from '../../../config/fleet.ts';
-import type { Reading } from '../../../core/observation.ts';
+import type { Reading } from '../../../core/observed/reading.ts';
 import type { CarryRequest, End } from '../../../courier/event.ts';
 import { networksOf } from '../networks.ts';
 import type { Endpoints } from './connect.ts';

@@ -1,6 +1,6 @@
 /** Lists the maps of a cluster with their sizes. No entry is read. */
 import type { MapSize } from '../../../core/map-sizes.ts';
-import type { Reading } from '../../../core/observation.ts';
+import type { Reading } from '../../../core/observed/reading.ts';
 import { within } from '../within.ts';
 import type { Member } from './members.ts';
 import { ask, library, type Message } from './wire.ts';

@@ -3,7 +3,8 @@
  * or stalls. A connected member itself says which partitions it owns.
  */
 
-import type { Address, Reading } from '../../../core/observation.ts';
+import type { Address } from '../../../core/observed/identity.ts';
+import type { Reading } from '../../../core/observed/reading.ts';
 import { connectAlone } from './connect-alone.ts';
 import { createDeadlines, type Deadlines } from './deadlines.ts';
 import { type Alone, ask, dataOf, library, type Message, type Uuid } from './wire.ts';

@@ -2,7 +2,7 @@
  * Compact values name their schema by a number, and a cluster without that schema cannot read them. So each schema is sent to the
  * new side before the first value that needs it, with the schemas of nested records, which only the record itself names.
  */
-import type { Reading } from '../../../core/observation.ts';
+import type { Reading } from '../../../core/observed/reading.ts';
 import type { Bytes, SchemaText } from '../../../courier/ports.ts';
 import { type Member, type Members, tryAsk } from './members.ts';
 import { dataOf, insideOf, type Long, library, type Schema } from './wire.ts';

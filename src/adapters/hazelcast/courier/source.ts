@@ -1,5 +1,5 @@
 /** The side that is read. Only connections with a change listener are used, so that no change after a read is missed. */
-import type { Reading } from '../../../core/observation.ts';
+import type { Reading } from '../../../core/observed/reading.ts';
 import type { Change, Source } from '../../../courier/ports.ts';
 import { within } from '../within.ts';
 import { entryIn } from './entry.ts';

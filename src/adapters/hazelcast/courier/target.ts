@@ -1,5 +1,5 @@
 /** The side that is written to. Every write is conditional and atomic. */
-import type { Reading } from '../../../core/observation.ts';
+import type { Reading } from '../../../core/observed/reading.ts';
 import type { Attempt, Bytes, Condition, Entry, Stored, Target } from '../../../courier/ports.ts';
 import { storedIn } from './entry.ts';
 import { storesBytes } from './map-format.ts';

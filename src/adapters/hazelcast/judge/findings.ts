@@ -1,12 +1,13 @@
 /** From the answers of one round to findings: all that the core is told of Hazelcast. Pure, so that the controller can do it for a prober that does not. */
+
+import type { InstanceId } from '../../../core/observed/identity.ts';
 import type {
   Answered,
   Finding,
-  InstanceId,
   Judgement,
   MemberProbeHistory,
   Round,
-} from '../../../core/observation.ts';
+} from '../../../core/observed/probes.ts';
 import { needsLogin } from '../login-backoff.ts';
 import { judge, noListWords } from './judge.ts';
 import { latencyFailure, latencyOf } from './latency.ts';

@@ -17,7 +17,7 @@ import {
   type Judgement,
   type Probe,
   SILENT,
-} from '../../../core/observation.ts';
+} from '../../../core/observed/probes.ts';
 import type { Canary, MemberHealth, Sight, View } from './sight.ts';
 import { evidenceIn, isUnreadable, namesOf, viewOf } from './ways.ts';
 

@@ -2,7 +2,7 @@
  * A member can be read in two ways: by its REST API, which is off by default, and as a client of Hazelcast is told. What REST tells comes
  * first. Each way speaks against a process only after that process has answered it well.
  */
-import type { Answered, Probe, ViewMember } from '../../../core/observation.ts';
+import type { Answered, Probe, ViewMember } from '../../../core/observed/probes.ts';
 import type { MemberHealth, Names, Sight, View } from './sight.ts';
 
 export const healthOf = ({ health, client }: Sight): Probe<MemberHealth> =>

@@ -1,6 +1,6 @@
 /** Jolokia: all memory pools by one GET. Its HTTP status is 200 also for an error; its own status is in the body. */
 import * as v from 'valibot';
-import type { Memory } from '../../../core/observation.ts';
+import type { Memory } from '../../../core/observed/probes.ts';
 import { parseJson } from '../../../text/parse-json.ts';
 import type { Verdict } from '../attempt.ts';
 import { wrong } from '../failure.ts';

@@ -1,6 +1,7 @@
 /** How full a node's JVM is, by its own metrics. A forecast, never a verdict. */
 import type { Fleet } from '../../../config/fleet.ts';
-import type { Address, Memory, Probe } from '../../../core/observation.ts';
+import type { Address } from '../../../core/observed/identity.ts';
+import type { Memory, Probe } from '../../../core/observed/probes.ts';
 import type { Bounds, Verdict } from '../attempt.ts';
 import { wrong } from '../failure.ts';
 import type { Question } from '../http-probe.ts';

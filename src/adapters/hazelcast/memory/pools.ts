@@ -1,5 +1,5 @@
 /** A JVM's memory pools by what they are for, whatever the JVM and its collector call them. */
-import type { Memory, Pool } from '../../../core/observation.ts';
+import type { Memory, Pool } from '../../../core/observed/probes.ts';
 
 /** One pool as a source tells it, in bytes. `null`: not told, or no limit (JVMs say -1). */
 export interface PoolUsage {

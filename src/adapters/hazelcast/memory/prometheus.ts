@@ -4,7 +4,7 @@
  * Totals of an area (`jvm_memory_bytes_used{area="nonheap"}`) are left alone: they add the code cache to
  * the classes and garbage to the heap, so neither can be told from them.
  */
-import type { Memory } from '../../../core/observation.ts';
+import type { Memory } from '../../../core/observed/probes.ts';
 import type { Verdict } from '../attempt.ts';
 import { wrong } from '../failure.ts';
 import { bytesOf, G1_OLD, memoryOf, type PoolUsage, withClasses } from './pools.ts';

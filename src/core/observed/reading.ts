@@ -1,0 +1,9 @@
+/** A value, or the reason why it could not be read. An error is never represented as an empty list. */
+export type Reading<T> =
+  | { readonly ok: true; readonly value: T }
+  | {
+      readonly ok: false;
+      readonly error: string;
+      /** The call succeeded, but the resource does not exist. */
+      readonly isGone?: true;
+    };

@@ -1,0 +1,168 @@
+/** The stored records of a failover, of session snapshots, and of the group that a failover retains. */
+import * as v from 'valibot';
+import { SnapshotReport } from '../observed/failover.ts';
+import { GroupColor, Target } from '../observed/identity.ts';
+import { type DataOf, Integer, Ms, OptionalTrue } from './fields.ts';
+import { ReplicationHeartbeat } from './replication-heartbeat.ts';
+
+/** The phases in which the new group has its instances and the old group still has the traffic. */
+export const PREPARING_PHASES = ['form', 'copy', 'isolate', 'level', 'restore', 'verify'] as const;
+
+/**
+ * The phases in order. `launch`: the new group gets instances. `form`: they form their own cluster. `copy`: all
+ * sessions are replicated once. `isolate`: unhealthy old members are killed, so that their backups become readable.
+ * `level`: replication catches up. `restore`: replaces the last three by restoring a snapshot. `verify`: the new group
+ * answers a test request. `switch`: traffic moves. `drain`: the old group finishes its requests. `retire`: the old
+ * group is shut down. `settle`: temporary changes are reverted. `undo` is the rollback.
+ *
+ * A rebuild in place uses only `replace`, `form` and `settle`.
+ */
+const FORWARD_PHASES = [
+  'launch',
+  'replace',
+  ...PREPARING_PHASES,
+  'switch',
+  'drain',
+  'retire',
+  'settle',
+] as const;
+export type ForwardPhase = (typeof FORWARD_PHASES)[number];
+export const FAILOVER_PHASES = [...FORWARD_PHASES, 'undo'] as const;
+export type FailoverPhase = (typeof FAILOVER_PHASES)[number];
+
+/** In these phases a working group serves the traffic. Evictions there take priority over the failover's steps. */
+export const PHASES_ALLOWING_EVICTION: readonly FailoverPhase[] = [
+  'drain',
+  'retire',
+  'settle',
+  'undo',
+];
+
+/** One change that a failover made, with the earlier value. It is removed once the revert has been observed. */
+const FailoverChange = v.variant('what', [
+  v.looseObject({ what: v.literal('processes'), side: GroupColor, processes: v.array(v.string()) }),
+  v.looseObject({
+    what: v.literal('size'),
+    side: GroupColor,
+    min: v.number(),
+    desired: v.number(),
+    /** The group's members hold outdated sessions, so all of them are replaced. */
+    isStale: OptionalTrue,
+  }),
+  /** The instance was in Standby for a graceful replacement when traffic left, so scaling down does not remove it. */
+  v.looseObject({ what: v.literal('standby'), side: GroupColor, node: Target }),
+  v.looseObject({ what: v.literal('preview'), side: GroupColor }),
+  v.looseObject({
+    what: v.literal('courier'),
+    job: v.number(),
+    /** The job restores a snapshot, because no member of the old group was readable. */
+    isRestoring: OptionalTrue,
+    /** The job's row says to end, so a job that has not started yet never will. */
+    isToldToEnd: OptionalTrue,
+  }),
+]);
+export type FailoverChange = DataOf<typeof FailoverChange>;
+
+const inEveryPhase = {
+  /** The fence number, which is also the id of the session replication job. */
+  fence: Integer,
+  /** In a failback, the replication job to reverse: changes made in the new group since are copied back. */
+  undoes: v.optional(v.nullable(v.number()), null),
+  path: v.picklist(['move', 'rebuild']),
+  because: v.string(),
+  /** The expected session loss, reported before any action. */
+  expected: v.string(),
+  begunBy: v.picklist(['loss', 'order']),
+  /** A planned switchover. It becomes a failover if the cluster loses quorum. */
+  isPlanned: v.optional(v.boolean(), false),
+  orderId: v.nullable(v.string()),
+  /** An operator gave the command `failover`, which overrides the gate. */
+  isForced: v.exactOptional(v.boolean()),
+  /** Present in a failback after an `abort`: whether the original failover had copied every session. */
+  wasCopied: v.exactOptional(v.boolean()),
+  /** The operator confirmed that the named maps may be empty while other maps are not. */
+  allowsEmptyMaps: OptionalTrue,
+  /** What was wrong with the session copy before the switch (failover/copy-problems.ts). */
+  copyProblem: v.exactOptional(v.string()),
+  from: GroupColor,
+  /** Equal to `from` in a rebuild. */
+  to: GroupColor,
+  /** The number of members of the new cluster. */
+  size: v.number(),
+  startedAtMs: Ms,
+  phaseSinceMs: Ms,
+  /** Oldest first, and reverted in reverse order. */
+  changed: v.array(FailoverChange),
+  /** The last new heartbeat of the session replication job, and when it was seen. */
+  courier: v.nullable(ReplicationHeartbeat),
+  /** When the kill of the old group's unhealthy members was last requested; 0: never. */
+  isolatedAtMs: v.optional(Ms, 0),
+  /** Why AWS refused to create the verification rule, or to switch the traffic. A refused change is not retried. */
+  refused: v.exactOptional(
+    v.looseObject({ preview: v.exactOptional(v.string()), switch: v.exactOptional(v.string()) }),
+  ),
+  /** Members that Quorate had deregistered when their group lost the traffic. A failback registers them again. */
+  deregistered: v.exactOptional(v.array(Target)),
+};
+
+/**
+ * The state machine of a failover to the other group (path `move`) or of a rebuild in place. It is stored in the row,
+ * so that a later invocation can resume it after a crash (I6) and every change is reverted (I8).
+ */
+export const Failover = v.variant('phase', [
+  v.looseObject({ ...inEveryPhase, phase: v.picklist(FORWARD_PHASES) }),
+  v.looseObject({
+    ...inEveryPhase,
+    phase: v.literal('undo'),
+    undoneFor: v.nullable(v.string(), 'the reason was not kept'),
+    /** The standby did not cause the rollback, so it may be tried again. */
+    isStandbyFit: OptionalTrue,
+    /** An operator's `abort` before the switch was confirmed. If traffic did move, Quorate fails back. `null`: none. */
+    abortedFor: v.optional(v.nullable(v.string()), null),
+    /** The switch was already requested, so only the load balancer's state shows where the traffic goes. */
+    isSwitchAsked: v.optional(v.boolean(), false),
+  }),
+]);
+export type Failover = DataOf<typeof Failover>;
+type Undoing = Extract<Failover, { phase: 'undo' }>;
+
+/** Why the failover is being rolled back; `null` if it is not. */
+export const reasonToUndo = (failover: Failover): string | null =>
+  failover.phase === 'undo' ? failover.undoneFor : null;
+
+/** Moves a failover into a forward phase, and drops the fields of a rollback. */
+export const toForwardPhase = (
+  failover: Omit<Failover, 'phase'> & Partial<Omit<Undoing, 'phase'>>,
+  phase: ForwardPhase,
+): Failover => {
+  const {
+    undoneFor: _why,
+    isStandbyFit: _fit,
+    abortedFor: _by,
+    isSwitchAsked: _,
+    ...rest
+  } = failover;
+  return { ...rest, phase };
+};
+
+export const SnapshotState = v.looseObject({
+  /** When a snapshot was last requested; 0: never. `word` is the last snapshot report. */
+  askedAtMs: Ms,
+  word: v.nullable(SnapshotReport),
+});
+export type SnapshotState = DataOf<typeof SnapshotState>;
+
+/** The previous group, left running after a failover without a verified copy of its sessions (failover/retained.ts). */
+export const Retained = v.looseObject({
+  side: GroupColor,
+  sinceMs: Ms,
+  /** The Auto Scaling processes that Quorate keeps suspended there. */
+  processes: v.array(v.string()),
+  /** When a schedule resumes those processes, unless Quorate postpones it. */
+  untilMs: Ms,
+  /** A member that was in standby for a graceful replacement; the group's size does not remove it. */
+  standingBy: v.exactOptional(Target),
+  /** The command that retires the group. Absent: none was given. */
+  retiring: v.exactOptional(v.looseObject({ orderId: v.string(), sinceMs: Ms })),
+});
+export type Retained = DataOf<typeof Retained>;
