@@ -13,7 +13,9 @@ export const ingressField = v.pipe(
       ),
       balancer: v.pipe(
         v.exactOptional(securityGroupId),
-        v.description("Of the load balancer: opened for the listener's port if there is routing."),
+        v.description(
+          "Of the load balancer: opened for the listener's port if there is routing, and for 80 and 443 unless that is one of them.",
+        ),
       ),
     }),
   ),

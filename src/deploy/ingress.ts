@@ -1,5 +1,6 @@
 /** The ingress rules that let the probers in: one list for the template, for `init`'s preview and for its Terraform snippet. */
 import type { Fleet } from '../config/fleet.ts';
+import { SELF_TEST_PORTS } from '../config/self-test-ports.ts';
 
 export interface IngressRule {
   /** The security group that gets the rule. */
@@ -13,7 +14,7 @@ const SPARE_MEMBER_PORTS = 7;
 const LAST_PORT = 65_535;
 
 const rulesOf = (fleet: Fleet): readonly IngressRule[] => {
-  const { ingress, member, application, memory, routing } = fleet;
+  const { ingress, member, application, memory } = fleet;
   if (ingress === undefined) return [];
   const { nodes, balancer } = ingress;
   const single = (group: string, port: number) => ({ group, fromPort: port, toPort: port });
@@ -21,10 +22,16 @@ const rulesOf = (fleet: Fleet): readonly IngressRule[] => {
   return [
     { group: nodes, fromPort: member.port, toPort: lastMemberPort },
     ...[application, memory].flatMap((each) => (each === null ? [] : single(nodes, each.port))),
-    ...(balancer !== undefined && routing?.kind === 'application'
-      ? [single(balancer, routing.port)]
-      : []),
+    ...(balancer === undefined ? [] : balancerPorts(fleet).map((port) => single(balancer, port))),
   ];
+};
+
+/** The listener's port for the verification request, and the ports of the probers' self-test unless that is one of them. */
+const balancerPorts = ({ routing }: Fleet): readonly number[] => {
+  const listener = routing?.kind === 'application' ? [routing.port] : [];
+  return listener.some((port) => SELF_TEST_PORTS.includes(port))
+    ? listener
+    : [...listener, ...SELF_TEST_PORTS];
 };
 
 /** Each rule is listed once, because EC2 refuses a duplicate and fleets may share a group. */

@@ -11,6 +11,7 @@ import { isStale } from '../report/status.ts';
 import { attemptAll, count, type Examination } from './examination.ts';
 import { aws, openNodePort, REDEPLOY } from './fixes.ts';
 import { type Check, failed, notApplicable, notChecked, orPassed } from './report.ts';
+import { checkSelfTest } from './self-test.ts';
 
 /** A cold prober needs a round to open its client connections, and one lost packet is no mistake in the setup. */
 const ROUNDS_MAX = 3;
@@ -20,6 +21,7 @@ export const checkDetect = async (examination: Examination): Promise<readonly Ch
   ...(await attemptAll({
     probes: checkProbes(examination),
     controller: checkController(examination),
+    'self-test': checkSelfTest(examination),
   })),
   ...(examination.own.isUnreserved ? [notApplicable('concurrency', UNRESERVED_WARNING)] : []),
 ];

@@ -86,3 +86,10 @@ describe('an address', () => {
     expect(webhookProblem(address)).toBeNull();
   });
 });
+
+it('is refused in a region without API destinations', () => {
+  const text = textWith('{ webhook: https://hooks.example.com/quorate, secret: a }');
+  expect(() => readFleets(`deploy: { region: mx-central-1 }\n${text}`, 'f.yml')).toThrow(
+    'api.announce: found in region mx-central-1',
+  );
+});

@@ -114,7 +114,7 @@ describe.skipIf(skipWithoutMoto)('quorate init', () => {
         policy: { mode: 'act' },
         member: { port: 6900, service: 'shop.service', cluster: 'shop', version: '4.x' },
         memory: { format: 'prometheus', port: 8081, path: '/actuator/prometheus' },
-        ingress: { nodes: world.securityGroups.nodes },
+        ingress: { nodes: world.securityGroups.nodes, balancer: world.securityGroups.balancer },
       },
     ]);
     expect(readDeployment(join(staging, 'fleets.yml'))).toMatchObject({

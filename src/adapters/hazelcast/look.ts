@@ -1,8 +1,10 @@
 /** One round: every node of a request at once, and the observer's test of itself. */
+
 import { isIPv4 } from 'node:net';
 import { monitorEventLoopDelay } from 'node:perf_hooks';
 import { setImmediate } from 'node:timers/promises';
 import type { Fleet } from '../../config/fleet.ts';
+import { SELF_TEST_PORTS } from '../../config/self-test-ports.ts';
 import { RECHECK_DEADLINE_MS } from '../../core/judge/late-answers.ts';
 import type { Address, InstanceId, Target } from '../../core/observed/identity.ts';
 import type { ExtraProbes, PeerCheck } from '../../core/observed/probes.ts';
@@ -26,8 +28,6 @@ const DEADLINE_MS = { min: 100, max: RECHECK_DEADLINE_MS };
 const NODES_AT_ONCE = 250;
 /** Then what has come in is read, so that a busy process does not take its own delay for silence. */
 const NODES_BEGUN_AT_ONCE = 25;
-/** What an Application or Network Load Balancer listens on; a refusal proves the network as well. */
-const BALANCER_PORTS = [80, 443];
 
 /**
  * Networks, ports and paths are the fleet's, never the caller's. Never rejects.
@@ -176,7 +176,7 @@ const crossingsOf = async (
 /** Resolves at the first answer of any address, or when all have failed. */
 const reachesOne = async (addresses: readonly Address[], bounds: Bounds): Promise<boolean> => {
   const answers = addresses
-    .flatMap((address) => BALANCER_PORTS.map((port) => ({ address, port })))
+    .flatMap((address) => SELF_TEST_PORTS.map((port) => ({ address, port })))
     .map(async (endpoint) => {
       const probe = await attempt<null>(endpoint, bounds, (socket, settle) => {
         socket.once('connect', () => settle({ answer: 'ok', value: null }));

@@ -264,6 +264,11 @@ const askIngress = async (
     notes.push("the instances' security group is not known: set ingress.nodes in the fleets file");
     return null;
   }
-  const balancer = side === null ? '' : await askBalancerGroup(dialogue, around, side.route);
+  // Without a standby, the probers still need the load balancer for their self-test.
+  const route = side?.route ?? around?.routes[0]?.arn;
+  const balancer =
+    route === undefined
+      ? (options.balancerSecurityGroup ?? '')
+      : await askBalancerGroup(dialogue, around, route);
   return { nodes, ...(balancer !== '' && { balancer }) };
 };
