@@ -12,12 +12,15 @@ import { answerDoctor, runDaily } from '../src/doctor/runs.ts';
 /** The event of `awakeOf` in infra/fleets.cjs. */
 const Daily = v.object({ awake: v.string() });
 
+/** The daily run creates no listener rule, so it is all that the scheduler may ask for. */
+const isCheck = (event: unknown): boolean => v.is(Daily, event);
+
 const doctors = composeDoctors();
 
 export const handler = handled(
-  { read: asItIs, log: createFunctionLog(), told: 'doctor has run' },
+  { read: asItIs, log: createFunctionLog(), told: 'doctor has run', isCheck },
   async (event) =>
-    v.is(Daily, event)
+    isCheck(event)
       ? [...(await runDaily(doctors)), ...(await auditFleets())]
       : await answerDoctor(event, doctors),
 );

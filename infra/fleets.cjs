@@ -64,12 +64,13 @@ const guarded = (fleets) => [
   'Alarm',
   'Command',
   'Pause',
+  'Doctor',
   ...(courierName(fleets) === '' ? [] : ['Courier']),
 ];
 
 /** The functions that are seldom called, each with the ARN that the scheduler may invoke. */
 const seldom = (fleets) => [
-  ...['Query', 'Doctor'].map((name) => ({ name, arn: arnOf(`${name}LambdaFunction`) })),
+  { name: 'Query', arn: arnOf('QueryLambdaFunction') },
   ...guarded(fleets).map((name) => ({ name, arn: aliasArnOf(name) })),
 ];
 

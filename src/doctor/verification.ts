@@ -100,6 +100,8 @@ const checkOfRequests = (
     return passed('verification', `verification request passes the load balancer (${rule})`);
   }
   if (judged.result === 'direct') return notChecked('verification', `${DIRECT}: ${judged.reason}`);
+  const unsent = previews.find(({ isUnsent }) => isUnsent === true);
+  if (unsent !== undefined) return notChecked('verification', byHand(unsent.detail));
   const detail = `the verification request fails: ${judged.reason}`;
   const broken = previews.filter((each) => each.detail.startsWith(PROBER_FAILED));
   if (broken[0] !== undefined && broken.length === previews.length)

@@ -1,6 +1,8 @@
 /** The standby that `init --standby` generates for a group with mixed architectures. */
+import type { AutoScalingGroup } from '@aws-sdk/client-auto-scaling';
 import { expect, it } from 'vitest';
 import { parse } from 'yaml';
+import { copiedTags } from '../../src/cli/setup/init/standby-omissions.ts';
 import { ARM, useMixedStandby, X86 } from './mixed-group.ts';
 
 const generate = useMixedStandby();
@@ -33,4 +35,12 @@ it('copies no discovery tag, and lists what it left out', async () => {
   expect(text).toContain('Key: team');
   expect(text).not.toMatch(/hz-cluster|Key: role/);
   expect(omissions.join()).toMatch(/hz-cluster=api.*role=blue.*scale-in protection/);
+});
+
+it('knows a discovery tag by its value too', () => {
+  const Tags = Object.entries({ type: 'hz-nodes', role: 'hazelcast', team: 'shop' }).map(
+    ([Key, Value]) => ({ Key, Value }),
+  );
+
+  expect(copiedTags({ Tags } as AutoScalingGroup, 'dev')).toEqual([{ Key: 'team', Value: 'shop' }]);
 });

@@ -161,7 +161,7 @@ describe.skipIf(skipWithoutMoto)('doctor', { timeout: 180_000 }, () => {
     const [instanceId] = fleet.members();
     const order = { kind: 'evict', fleet: 'api', instanceId, reason: 'test', by: 'test' };
 
-    for (const name of ['command', 'pause', 'alarm']) {
+    for (const name of ['command', 'pause', 'alarm', 'doctor']) {
       expect(await fleet.invoke(`${name}:checks`, order)).toMatchObject({
         message: expect.stringContaining('answers only checks'),
       });

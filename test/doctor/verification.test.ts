@@ -6,20 +6,30 @@ import type { Patient } from '../../src/doctor/examination.ts';
 import { exerciseVerification } from '../../src/doctor/verification.ts';
 import { TWO_SIDES } from '../adapters/wire-sides.ts';
 
-it.each([
-  [`${PROBER_FAILED}: it failed (Unhandled)`, 'prober', 'read the log of probe-a'],
-  ['10.0.0.1: connectTimeout', 'balancer-port', 'let the probers reach the load balancer'],
-])('diagnoses "%s" as %s', async (detail, id, fix) => {
+const checksOf = async (preview: object) => {
   const deps = {
     clock: { sleep: async () => {} },
     move: { routing: async () => ({ ok: true, value: { side: 'blue', preview: null } }) },
-    observers: [{ preview: async () => ({ observer: 'probe-a', answer: 'silent', detail }) }],
+    observers: [{ preview: async () => ({ observer: 'probe-a', answer: 'silent', ...preview }) }],
   };
   const patient = { fleet: TWO_SIDES, deps } as unknown as Patient;
   const inventory = { balancerAddresses: ['10.0.0.1'] } as unknown as Inventory;
   const request = { fleet: 'shop', exercise: 'verification', changesListener: false } as const;
 
-  const checks = await exerciseVerification(patient, 'blue', inventory, request);
+  return await exerciseVerification(patient, 'blue', inventory, request);
+};
+
+it('leaves the check open when the rule could not be read', async () => {
+  const checks = await checksOf({ detail: 'throttled', isUnsent: true });
+
+  expect(checks).toMatchObject([{ id: 'verification', status: 'not-checked' }]);
+});
+
+it.each([
+  [`${PROBER_FAILED}: it failed (Unhandled)`, 'prober', 'read the log of probe-a'],
+  ['10.0.0.1: connectTimeout', 'balancer-port', 'let the probers reach the load balancer'],
+])('diagnoses "%s" as %s', async (detail, id, fix) => {
+  const checks = await checksOf({ detail });
 
   expect(checks).toMatchObject([{ id, status: 'failed', fix: expect.stringContaining(fix) }]);
 });

@@ -14,7 +14,7 @@ it.each([
       'AlarmChecksAlias',
       'CommandChecksAlias',
       'CourierChecksAlias',
-      'DoctorLambdaFunction',
+      'DoctorChecksAlias',
       'PauseChecksAlias',
       'QueryLambdaFunction',
       'ScheduleLambdaFunction',

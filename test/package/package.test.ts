@@ -37,7 +37,7 @@ describe('the template', () => {
       'AWS::Events::Rule': 6,
       // One a function, and one each for schedules, for what is resumed, for what people hear, and for mails.
       'AWS::IAM::Role': 13,
-      'AWS::Lambda::Alias': 5,
+      'AWS::Lambda::Alias': 6,
       'AWS::Lambda::EventInvokeConfig': 10,
       'AWS::Lambda::Function': 9,
       // Alarms, topics, and a rule each.
@@ -188,8 +188,10 @@ describe('the template', () => {
     const called = daily.map(({ Properties }) => (Properties['Target'] as { Arn: object }).Arn);
     expect(called).toEqual(seldom);
     expect(called).toEqual([
-      ...['Query', 'Doctor'].map((name) => ({ 'Fn::GetAtt': [`${name}LambdaFunction`, 'Arn'] })),
-      ...['Alarm', 'Command', 'Pause', 'Courier'].map((name) => ({ Ref: `${name}ChecksAlias` })),
+      { 'Fn::GetAtt': ['QueryLambdaFunction', 'Arn'] },
+      ...['Alarm', 'Command', 'Pause', 'Doctor', 'Courier'].map((name) => ({
+        Ref: `${name}ChecksAlias`,
+      })),
     ]);
   });
 });

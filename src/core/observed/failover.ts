@@ -36,6 +36,8 @@ export interface Preview {
   readonly detail: string;
   /** The HTTP status, if it was not the expected one. */
   readonly status?: number;
+  /** The rule's token could not be read, so no request was sent. */
+  readonly isUnsent?: true;
 }
 
 /** How a sample of the copied entries compares with what was written. */

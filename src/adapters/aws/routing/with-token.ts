@@ -13,7 +13,8 @@ export const withToken = (observer: Observer, { fleet, clients }: RoutingParts):
     preview: async (request, signal) => {
       const rules = await readingOf(readRules({ fleet, clients, routing }, signal));
       // A request without the token would be answered by the old group, so none is sent.
-      if (!rules.ok) return { observer: observer.name, answer: 'silent', detail: rules.error };
+      if (!rules.ok)
+        return { observer: observer.name, answer: 'silent', detail: rules.error, isUnsent: true };
       const token = tokenOf(rules.value.previews[0]);
       const asked: TokenRequest = token === undefined ? request : { ...request, token };
       return await observer.preview(asked, signal);

@@ -4,10 +4,12 @@ import { REHEARSAL_TAG } from './tags.ts';
 
 const RESERVED_KEY = /^(aws|quorate):/;
 const DISCOVERY_KEY = /hazelcast|cluster|discovery|(^|[^a-z])hz([^a-z]|$)/i;
+const DISCOVERY_VALUE = /hazelcast|(^|[^a-z])hz([^a-z]|$)/i;
 
 /** With a tag that members discover each other by, the standby's members would find the live ones. AWS does not say which tag that is. */
-const mayBeForDiscovery = ({ Key = '', Value }: TagDescription, cluster: string): boolean =>
-  !RESERVED_KEY.test(Key) && (DISCOVERY_KEY.test(Key) || Value === cluster);
+const mayBeForDiscovery = ({ Key = '', Value = '' }: TagDescription, cluster: string): boolean =>
+  !RESERVED_KEY.test(Key) &&
+  (DISCOVERY_KEY.test(Key) || DISCOVERY_VALUE.test(Value) || Value === cluster);
 
 export const copiedTags = (
   { Tags = [] }: AutoScalingGroup,
