@@ -81,7 +81,7 @@ describe('a round', () => {
     [0, 100],
     [-1, 100],
     [1_000, 1_000],
-    [1e12, 5_000],
+    [1e12, 6_000],
   ])('asked for a deadline of %d ms takes %d ms', (wantedMs, expectedMs) => {
     expect(clampDeadline(wantedMs)).toBe(expectedMs);
   });
