@@ -1,5 +1,5 @@
 /**
- * The one judge of what people are told, for lab scenarios and simulated stories alike. Its clocks start when requests fail, whatever
+ * The one judge of notifications and status, for lab scenarios and simulated stories alike. Its clocks start when requests fail, whatever
  * the controller has noticed. Never loosen a rule to pass a story: list the story in known-failures.ts, with its cause.
  */
 import {
