@@ -144,6 +144,8 @@ export interface Performed {
   readonly commandId: string | null;
   /** A suspension succeeded, but the call that schedules its end timed out or was throttled. */
   readonly needsSchedule?: true;
+  /** A deregistration found the member in no target group. */
+  readonly wasUnregistered?: true;
 }
 
 /** A result together with its member and, for an SSM command to peers, the fence number and the hosts. */
@@ -152,6 +154,8 @@ export interface ActionOutcome extends Performed {
   readonly instanceId: InstanceId | null;
   readonly fence: number | null;
   readonly hosts: readonly InstanceId[];
+  /** The group of a suspension. */
+  readonly side?: GroupColor;
 }
 
 type RailId =
@@ -309,6 +313,3 @@ export interface Change {
   readonly to: Diagnosis['condition'] | ClusterDiagnosis['condition'];
   readonly because: string;
 }
-
-/** The detail of a `deregister` that found nothing to do. */
-export const NOT_REGISTERED = 'not registered in any target group';

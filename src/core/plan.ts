@@ -10,7 +10,7 @@
  * lists every block. A final check (`lastLook`) just before the kill cancels the eviction if the member has recovered.
  *
  * The order of priority is: operators' commands, failover, the eviction in flight, a new eviction, graceful
- * replacement. Fences, Auto Scaling suspensions and snapshots are maintained alongside.
+ * replacement. Fences, snapshots, and suspensions and deregistrations (reversible/) are maintained alongside.
  */
 
 import {
@@ -25,13 +25,12 @@ import {
   type Tick,
   withBlocks,
 } from './acts.ts';
-import { planHealthCheckSuspension, withSuspensionTakenOver } from './auto-scaling.ts';
 import { type Diagnosis, isEvictable } from './diagnosis.ts';
 import { beginEviction, planEviction } from './evict/eviction.ts';
 import { maintainFences } from './evict/fence.ts';
 import { advanceFinishingEvictions, isFinishing, releaseInFlightSlot } from './evict/finishing.ts';
 import { planReplacement } from './evict/replacement.ts';
-import { isInStartupGrace, trackRestarts, updateRegistrations } from './evict/restarts.ts';
+import { isInStartupGrace, trackRestarts } from './evict/restarts.ts';
 import { inFlightOf } from './evictions.ts';
 import { planQuorumLoss, withServing } from './failover/begin.ts';
 import { planMove } from './failover/move.ts';
@@ -40,6 +39,8 @@ import { maintainRetainedGroup } from './failover/retained.ts';
 import { planSessionSnapshot, withSnapshotReport } from './failover/sessions.ts';
 import { hasTrafficLeft } from './following.ts';
 import { decideOperatorCommand } from './orders.ts';
+import { planRegistrations } from './reversible/registrations.ts';
+import { planSuspensions } from './reversible/suspensions.ts';
 import {
   blocksOfBackOff,
   withAttemptsOf,
@@ -75,7 +76,7 @@ const planAll = (seen: Tick): Planned => {
   const vault = withSnapshotReport(seen.state.vault, seen.observation);
   const tick = { ...seen, state: { ...seen.state, fences, vault } };
   const fleet = withBackOff(tick, planFleet(tick));
-  const planned = withHealthChecks(tick, planSessionSnapshot(tick, withRetained(tick, fleet)));
+  const planned = withReversibleChanges(tick, planSessionSnapshot(tick, withRetained(tick, fleet)));
   // An eviction that ends in this tick no longer needs its fence.
   const evictions = evictionsOf(planned.state);
   const acts = kept.filter(
@@ -92,14 +93,14 @@ const withRetained = (tick: Tick, planned: Planned): Planned => {
   return { state: kept.state, plan: withUpkeep(planned.plan, kept) };
 };
 
-const withHealthChecks = (tick: Tick, given: Planned): Planned => {
+const withReversibleChanges = (tick: Tick, given: Planned): Planned =>
   // A final check concerns one victim, and can cancel all actions of its plan, so nothing is added to that plan.
-  if (given.plan.kind === 'act' && given.plan.lastLook) return given;
-  const planned = withSuspensionTakenOver(tick, given);
-  const kept = planHealthCheckSuspension(tick, planned.state);
-  const state = { ...planned.state, still: kept.still };
-  return { state, plan: withUpkeep(planned.plan, kept) };
-};
+  given.plan.kind === 'act' && given.plan.lastLook
+    ? given
+    : [planRegistrations, planSuspensions].reduce((planned, planOf) => {
+        const due = planOf(tick, planned);
+        return { state: due.state, plan: withUpkeep(planned.plan, due) };
+      }, given);
 
 /** Adds maintenance actions to any plan, so that a host that does not respond cannot delay the next eviction step. */
 const withUpkeep = (plan: Plan, { acts, reason, holds = [] }: MaintenanceActions): Plan => {
@@ -156,7 +157,7 @@ const planFailover = (tick: Tick, failover: Failover): Planned => {
   // This tick's diagnosis describes the group that was active when the tick began.
   const hasSwapped = planned.state.active !== tick.state.active;
   if (next === null || hasSwapped) return planned;
-  if (!PHASES_ALLOWING_EVICTION.includes(next.phase)) return withRecoveredMembers(tick, planned);
+  if (!PHASES_ALLOWING_EVICTION.includes(next.phase)) return planned;
   const node = planMembers({ ...tick, state: planned.state });
   if (planned.plan.kind === 'watch') return node;
   if (node.plan.kind !== 'act')
@@ -169,26 +170,16 @@ const planFailover = (tick: Tick, failover: Failover): Planned => {
   return { ...node, state: { ...node.state, failover: { ...next, courier } } };
 };
 
-/** A deregistered member that recovers before the traffic switch gets requests again. */
-const withRecoveredMembers = (tick: Tick, planned: Planned): Planned => {
-  // A refusal that concerns such a member must not cancel the failover's own actions.
-  if (planned.plan.kind === 'act') return planned;
-  const { acts, reason } = updateRegistrations(tick, planned.state);
-  const registering = { acts: acts.filter(({ kind }) => kind === 'register'), reason };
-  return { ...planned, plan: withUpkeep(planned.plan, registering) };
-};
-
 const planMembers = (given: Tick): Planned => {
   const tick = releaseInFlightSlot(trackRestarts(given));
   const planned = planMember(tick);
   // A final check concerns one victim, and can cancel all actions of its plan, so nothing is added to that plan.
   if (planned.plan.kind === 'act' && planned.plan.lastLook) return planned;
   const finished = advanceFinishingEvictions(tick, planned.state);
-  const kept = updateRegistrations(tick, finished.state);
   // An action that only waits must not take the tick from a failover's steps.
   return withBackOff(tick, {
-    plan: withUpkeep(withUpkeep(planned.plan, finished), kept),
-    state: { ...finished.state, aside: kept.aside },
+    plan: withUpkeep(planned.plan, finished),
+    state: finished.state,
   });
 };
 

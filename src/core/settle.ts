@@ -1,18 +1,17 @@
 /** Records the outcome of a plan's actions in the state. Actions that were planned but not attempted are dropped. */
 
 import type { ActionOutcome, Outcome } from './acts.ts';
-import { withScheduleOutcome } from './auto-scaling.ts';
 import { withOutcome } from './evict/fence.ts';
 import { withReplacementOutcome } from './evict/replacement.ts';
-import { isRegisterSettled, restartRecordsAfter } from './evict/restarts.ts';
 import { withActionOutcome } from './evict/steps.ts';
 import { inFlightOf, withEviction, withoutEviction } from './evictions.ts';
 import { withRoutingOutcome } from './failover/balancer-check.ts';
-import { withRegistrationOutcome } from './failover/deregistration.ts';
 import { withReplicationOutcome } from './failover/sessions.ts';
 import { runTimers, STOPPED_TIMERS } from './judge/timers.ts';
 import { isSame } from './observed/identity.ts';
 import type { Policy } from './policy.ts';
+import { withRegistrationOutcomes } from './reversible/registrations.ts';
+import { withScheduleOutcome } from './reversible/suspension-records.ts';
 import { withKill } from './safety/rate-limit.ts';
 import { activeGroupState, type State, withNode } from './state.ts';
 import { asUnconfirmed, type Eviction } from './stored/eviction.ts';
@@ -73,18 +72,19 @@ const afterActions = (
   const fences = state.fences.map((fence) => outcomes.reduce(withOutcome, fence));
   const retirement = state.retirement && outcomes.reduce(withReplacementOutcome, state.retirement);
   const failover = state.failover && outcomes.reduce(withFailoverOutcome, state.failover);
-  const aside = restartRecordsAfter(state.aside, outcomes);
-  const still = state.still && outcomes.reduce(withScheduleOutcome, state.still);
-  const evictions = state.evictions.flatMap((eviction) => {
+  const evictions = state.evictions.map((eviction) => {
     const own = outcomes.filter(isSame(eviction));
-    if (own.some(isRegisterSettled)) return [];
     // The final check applied only to the victim of the eviction in flight.
     const isConfirmed = confirmed && eviction.isFinishing !== true;
-    return [
-      own.reduce(withActionOutcome, isConfirmed ? { ...eviction, confirmedAtMs: nowMs } : eviction),
-    ];
+    return own.reduce(
+      withActionOutcome,
+      isConfirmed ? { ...eviction, confirmedAtMs: nowMs } : eviction,
+    );
   });
-  const updated = { ...state, fences, retirement, failover, evictions, aside, still };
+  const updated = outcomes.reduce(
+    withScheduleOutcome,
+    withRegistrationOutcomes({ ...state, fences, retirement, failover, evictions }, outcomes),
+  );
   return evictions.reduce<State>(
     (next, eviction) => withKill(policy, next, eviction, nowMs),
     updated,
@@ -92,7 +92,7 @@ const afterActions = (
 };
 
 const withFailoverOutcome = (failover: Failover, outcome: ActionOutcome): Failover =>
-  [withReplicationOutcome, withRoutingOutcome, withRegistrationOutcome].reduce(
+  [withReplicationOutcome, withRoutingOutcome].reduce(
     (next, apply) => apply(next, outcome),
     failover,
   );

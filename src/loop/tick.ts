@@ -313,7 +313,9 @@ const perform = async (
         : deferredOutcome(each, clock.nowMs(), why);
     const fence = 'fence' in each ? each.fence : null;
     const instanceId = 'target' in each ? each.target.instanceId : null;
-    outcomes.push({ ...performed, instanceId, fence, hosts: 'hosts' in each ? each.hosts : [] });
+    const hosts = 'hosts' in each ? each.hosts : [];
+    const group = each.kind === 'suspend' && { side: each.side };
+    outcomes.push({ ...performed, instanceId, fence, hosts, ...group });
   }
   return outcomes;
 };

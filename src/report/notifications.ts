@@ -7,7 +7,6 @@
  */
 
 import { blocksOf, type Planned, type SafetyBlock } from '../core/acts.ts';
-import { isLeftToAutoScaling } from '../core/auto-scaling.ts';
 import { impactOf, isScaledToZero } from '../core/incidents/impact.ts';
 import {
   isFullyRecovered,
@@ -17,6 +16,7 @@ import {
 import { isPartlyServed, requestsFailingSince } from '../core/judge/request-failures.ts';
 import type { Observation } from '../core/observation.ts';
 import type { Policy } from '../core/policy.ts';
+import { isLeftToAutoScaling } from '../core/reversible/protection.ts';
 import { activeGroupState, evictionsOf, type State } from '../core/state.ts';
 import type { StepResult } from '../core/step.ts';
 import type { NotificationState } from '../core/stored/history.ts';

@@ -1,10 +1,10 @@
 /** What a paged person wants to know first: what Quorate does, or what keeps it from acting, and what is left to do by hand. */
 
-import { isLeftToAutoScaling } from '../core/auto-scaling.ts';
 import { EVICTABLE } from '../core/diagnosis.ts';
 import { inFlightOf } from '../core/evictions.ts';
 import { confirmedImpacts, impactOf } from '../core/incidents/impact.ts';
 import { isPartlyServed, requestsFailingSince } from '../core/judge/request-failures.ts';
+import { isLeftToAutoScaling } from '../core/reversible/protection.ts';
 import { ruleName } from '../core/safety/names.ts';
 import { seconds } from '../core/seconds.ts';
 import { activeGroupState, evictionsOf, type State } from '../core/state.ts';

@@ -2,6 +2,7 @@
 import { type Fleet, fleetOn, withFollowed } from '../../config/fleet.ts';
 import { confirmedImpacts } from '../../core/incidents/impact.ts';
 import type { GroupColor } from '../../core/observed/identity.ts';
+import { suspensionsOf } from '../../core/reversible/suspension-records.ts';
 import { evictionsOf, isUnderWay, type State } from '../../core/state.ts';
 import { quoted } from '../../doctor/fixes.ts';
 import { isStale, type Status } from '../../report/status.ts';
@@ -29,19 +30,15 @@ export const reasonToWait = (status: Status, options: GlobalOptions): string | n
 /** The stack includes the role of the schedule that resumes Auto Scaling's processes, so that schedule does not help either. */
 export const leftovers = (fleet: Fleet, state: State | null): readonly string[] => {
   if (state === null) return [];
-  const { still, retained, aside, failover, following } = state;
+  const { retained, aside, following } = state;
   const groupOf = (side: GroupColor): string =>
     quoted(fleetOn(withFollowed(fleet, following?.group), side)?.group ?? 'GROUP');
-  const ofFailover = (failover?.changed ?? []).filter((each) => each.what === 'processes');
-  const suspensions = [still ?? [], retained ?? [], ofFailover].flat();
   return [
     ...(isUnderWay(state) ? [`${actionIn(state)} was not completed: check the instances`] : []),
-    ...suspensions
-      .filter(({ processes }) => processes.length > 0)
-      .map(
-        ({ side, processes }) =>
-          `Auto Scaling processes are suspended: aws autoscaling resume-processes --auto-scaling-group-name ${groupOf(side)} --scaling-processes ${processes.join(' ')}`,
-      ),
+    ...suspensionsOf(state).map(
+      ({ side, processes }) =>
+        `Auto Scaling processes are suspended: aws autoscaling resume-processes --auto-scaling-group-name ${groupOf(side)} --scaling-processes ${processes.join(' ')}`,
+    ),
     ...(retained === undefined ? [] : [`the old group ${groupOf(retained.side)} is still running`]),
     ...aside.map(({ instanceId }) => `${instanceId} is deregistered from its target groups`),
   ].map((text) => `fleet ${fleet.name}: ${text}`);

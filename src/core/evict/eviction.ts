@@ -1,14 +1,6 @@
 /** The life cycle of one eviction: how it begins, is resumed by a later invocation, and ends. */
 
-import {
-  actionPlan,
-  blockedBy,
-  blockedPlan,
-  idlePlan,
-  type Member,
-  type Planned,
-  type Tick,
-} from '../acts.ts';
+import { blockedBy, blockedPlan, idlePlan, type Member, type Planned, type Tick } from '../acts.ts';
 import { clusterHasQuorum, type Diagnosis, isEvictable, quorumOf } from '../diagnosis.ts';
 import { withEviction, withoutEviction } from '../evictions.ts';
 import { NEWER_PROCESS } from '../judge/host-reports.ts';
@@ -17,6 +9,7 @@ import { STOPPED_TIMERS } from '../judge/timers.ts';
 import { instanceIn, type Observation } from '../observation.ts';
 import { type InstanceId, isSame, targetOf } from '../observed/identity.ts';
 import { isDetached, isInOwnStandby, isLeaving, isReused } from '../observed/inventory.ts';
+import { withSparedMember } from '../reversible/registrations.ts';
 import { withAttemptsOf, withBackOff, withoutAttempts } from '../safety/back-off.ts';
 import { destructionOf } from '../safety/destruction.ts';
 import { blocksDestruction } from '../safety/gate.ts';
@@ -32,7 +25,6 @@ import {
   type Fence,
 } from '../stored/eviction.ts';
 import { isPartialMasterFence, peerIds, peersOf } from './fence.ts';
-import { isUnlisted, restartRecordOf } from './restarts.ts';
 import {
   type EvictionContext,
   type EvictionProgress,
@@ -257,8 +249,8 @@ const endEviction = (
 
 /**
  * Resumes an eviction that is committed but unconfirmed: the invocation crashed between commit and action, or a later
- * check found the victim healthy. The member is evaluated from the start. If it should no longer be evicted, it is
- * registered with the load balancer again, with retries until AWS confirms that.
+ * check found the victim healthy. The member is evaluated from the start. If it should no longer be evicted, the
+ * eviction ends.
  */
 const resume = (tick: Tick, eviction: Eviction): Planned => {
   const { state, nodes, observation } = tick;
@@ -288,9 +280,7 @@ const resume = (tick: Tick, eviction: Eviction): Planned => {
   // A member that is being replaced gracefully stays deregistered, and its replacement continues.
   if (state.retirement?.instanceId === instanceId)
     return idlePlan(tick, withoutEviction(state, eviction));
-  if (isUnlisted(tick, node)) return awaitRejoin(tick, eviction, node);
-  const acts = [{ kind: 'register', target: targetOf(eviction) } as const];
-  return actionPlan(tick, state, acts, 'the eviction is no longer needed: rolling it back');
+  return awaitRejoin(tick, eviction, node);
 };
 
 /** The victim's data or its restart is protected, which may last for minutes. */
@@ -298,14 +288,9 @@ const isProtected = (tick: Tick, { begunBy }: Eviction, { instanceId, facts }: M
   begunBy !== 'order' &&
   [...blocksDestruction(tick, instanceId), ...blocksDroppedMember(tick, facts)].length > 0;
 
-/** The member is outside the cluster and may come back. Its record notes that it may have been deregistered. */
-const awaitRejoin = (tick: Tick, eviction: Eviction, node: Member): Planned => {
-  const others = tick.state.aside.filter((each) => !isSame(node)(each));
-  return idlePlan(tick, {
-    ...withoutEviction(tick.state, eviction),
-    aside: [...others, { ...restartRecordOf(tick, node), deregistrations: 1 }],
-  });
-};
+/** Ends the eviction. The member is registered again when it is healthy and in the cluster. */
+const awaitRejoin = (tick: Tick, eviction: Eviction, node: Member): Planned =>
+  idlePlan(tick, withSparedMember(tick, withoutEviction(tick.state, eviction), node));
 
 const contextOf = (tick: Tick, eviction: Eviction): EvictionContext => {
   const { state, nodes, observation } = tick;

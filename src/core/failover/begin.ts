@@ -10,7 +10,6 @@ import {
   type Situation,
   type Tick,
 } from '../acts.ts';
-import { processesToSuspend } from '../auto-scaling.ts';
 import {
   BLOCKING_CONDITIONS,
   type Diagnosis,
@@ -37,9 +36,8 @@ import {
   withCommandResult,
   withGroupState,
 } from '../state.ts';
-import type { Failover } from '../stored/failover.ts';
+import type { Failover, FailoverChange } from '../stored/failover.ts';
 import { EVERY_SESSION, totalLoss } from './sessions.ts';
-import { withChange } from './undo.ts';
 
 /** Begins an automatic failover when quorum is lost and evictions cannot restore it; `null`: no failover is needed. */
 export const planQuorumLoss = (tick: Tick): Planned | null => {
@@ -389,15 +387,14 @@ export const begin = (
     courier: null,
     isolatedAtMs: 0,
   };
-  const still = [processesToSuspend(tick, bare.from)];
+  const changed: FailoverChange[] = [];
   if (path === 'move') {
     const standby = inventoryOf(tick, to);
     const { min, desired } = standby.ok ? standby.value : { min: 0, desired: 0 };
-    still.push(processesToSuspend(tick, to));
-    still.push({ what: 'size', side: to, min, desired });
-    if (policy.verifyBy === 'balancer') still.push({ what: 'preview', side: to });
+    changed.push({ what: 'size', side: to, min, desired });
+    if (policy.verifyBy === 'balancer') changed.push({ what: 'preview', side: to });
   }
-  const failover = withChange(bare, still);
+  const failover = { ...bare, changed };
   const end = { status: 'refused', detail: 'a failover took over', atMs: nowMs } as const;
   const orders = withCommandResult(state.orders, inFlightOf(state)?.orderId ?? null, end);
   const evictions = interrupted(state);

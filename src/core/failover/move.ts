@@ -24,16 +24,21 @@ import type { ReplicationReport } from '../observed/failover.ts';
 import { oppositeGroup, targetOf } from '../observed/identity.ts';
 import { type Instance, isDetached, isLeaving } from '../observed/inventory.ts';
 import { passedSelfTest } from '../observed/probes.ts';
+import { withDeregisteredMembers, withKilledMembers } from '../reversible/registrations.ts';
 import { seconds } from '../seconds.ts';
 import { type State, withGroupState } from '../state.ts';
-import type { Failover, FailoverPhase, ForwardPhase } from '../stored/failover.ts';
+import {
+  type Failover,
+  type FailoverPhase,
+  type ForwardPhase,
+  isEnding,
+} from '../stored/failover.ts';
 import { addPreviewRule, fatalRefusal } from './balancer-check.ts';
 import {
   isReplicationAbandoned,
   reasonToStopSwitchover,
   withCopyProblem,
 } from './copy-problems.ts';
-import { deregisterVictims, withDeregisteredMembers } from './deregistration.ts';
 import {
   beginFailback,
   beginUndo,
@@ -52,7 +57,7 @@ import {
   reportOf,
   withReport,
 } from './sessions.ts';
-import { dropUnreachableUndo, suspendAgain, withChange } from './undo.ts';
+import { dropUnreachableUndo, withChange } from './undo.ts';
 import {
   areUp,
   escalateOnQuorumLoss,
@@ -82,13 +87,11 @@ export const planMove = (given: Tick, known: Failover): Planned => {
   }
   const routed = afterSwitch(tick, current);
   if ('plan' in routed) return routed;
-  const kept = CLEANUP_PHASES.includes(routed.phase) ? dropUnreachableUndo(tick, routed) : routed;
+  const kept = isEnding(routed) ? dropUnreachableUndo(tick, routed) : routed;
   return kept === routed
     ? advancePhases(tick, kept, seen)
     : planFailoverActions(tick, kept, [], '');
 };
-
-const CLEANUP_PHASES: readonly FailoverPhase[] = ['retire', 'settle', 'undo'];
 
 /** Events announce these phases before any of their actions runs. */
 const ANNOUNCED_PHASES: readonly FailoverPhase[] = ['switch', 'undo'];
@@ -158,12 +161,8 @@ const completeSwitch = (tick: Tick, { refused: _over, ...switched }: Failover): 
   const failover = withDeregisteredMembers(switched, state);
   // The new group has the traffic, so its size is no longer a change to roll back.
   const changed = failover.changed.filter(({ what }) => what !== 'size');
-  const { retirement, retained } = state;
+  const { retirement } = state;
   const next = withChange({ ...failover, changed }, [
-    // A rollback had begun to retain the group that has the traffic after all.
-    retained === undefined
-      ? null
-      : { what: 'processes', side: retained.side, processes: retained.processes },
     retirement && { what: 'standby', side: failover.from, node: targetOf(retirement) },
   ]);
   const there = withGroupsSwapped(state);
@@ -224,7 +223,7 @@ const launch = (tick: Tick, failover: Failover): Planned => {
   }
   // A rejected action is retried, but does not delay a group that has all its instances.
   if (running >= size && leaving.length === 0) return nextPhase(tick, failover, 'form');
-  const acts: GroupAction[] = [...suspendAgain(tick, failover)];
+  const acts: GroupAction[] = [];
   if (standby.value.desired < size && leaving.length === 0) {
     const { inventory } = observation;
     const min = Math.min(size, inventory.ok ? inventory.value.min : size);
@@ -260,8 +259,7 @@ const form = (tick: Tick, failover: Failover, seen: GroupDiagnosis | null): Plan
     return nextPhase(tick, failover, afterForm(tick));
   }
   const done = `${core.length} of ${failover.size} members found each other`;
-  const ready = areUp(tick, failover, seen) ? prepareForTraffic(tick, failover) : [];
-  const acts = [...ready, ...suspendAgain(tick, failover)];
+  const acts = areUp(tick, failover, seen) ? prepareForTraffic(tick, failover) : [];
   return isOver
     ? beginUndo(
         tick,
@@ -355,7 +353,7 @@ const killUnhealthyEarly = (
 };
 
 /**
- * Deregisters and kills the unhealthy members of the old group, as far as the gate allows. The healthy members then promote their
+ * Kills the unhealthy members of the old group, as far as the gate allows. The healthy members then promote their
  * backups, and requests stop waiting.
  *
  * @returns the actions that are due, and the tick and the failover that record them
@@ -367,13 +365,11 @@ const killUnhealthy = (
   const { nowMs } = tick.observation;
   const victims = nowMs - failover.isolatedAtMs >= KILL_RETRY_MS ? membersToKill(tick) : [];
   if (victims.length === 0) return { tick, failover, acts: [] };
-  const deregistered = deregisterVictims(tick, victims);
-  // The kills go first, because the healthy members wait for them and their deadline is running.
-  const acts = [
-    ...victims.map((each) => killActionFor(tick, each, failover)),
-    ...deregistered.acts,
-  ];
-  return { tick: deregistered.tick, failover: { ...failover, isolatedAtMs: nowMs }, acts };
+  return {
+    tick: withKilledMembers(tick, victims),
+    failover: { ...failover, isolatedAtMs: nowMs },
+    acts: victims.map((each) => killActionFor(tick, each, failover)),
+  };
 };
 
 /** SSM dispatches and reports in 3 s, and two probe rounds then show whether members still list the killed one. */

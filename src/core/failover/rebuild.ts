@@ -5,13 +5,15 @@
  *   replace -> (no failed member is left) -> form -> (quorum) -> settle: resume health checks
  *                                             | timeout: undo, and retry after a backoff
  */
-import { type Act, blockedBy, blockedPlan, type Planned, type Tick } from '../acts.ts';
+import { type Act, blockedBy, blockedPlan, type Member, type Planned, type Tick } from '../acts.ts';
 import { clusterHasQuorum, type Diagnosis } from '../diagnosis.ts';
 import { hasTrafficLeft } from '../following.ts';
 import { graceOf } from '../judge/grace.ts';
 import { instanceIn } from '../observation.ts';
 import { targetOf } from '../observed/identity.ts';
 import { isLeaving } from '../observed/inventory.ts';
+import { withKilledMembers } from '../reversible/registrations.ts';
+import { FAILOVER_PROCESSES } from '../reversible/suspensions.ts';
 import { activeGroupState } from '../state.ts';
 import type { Failover } from '../stored/failover.ts';
 import {
@@ -23,7 +25,7 @@ import {
   planFailoverActions,
   planUndo,
 } from './failover.ts';
-import { dropUnreachableUndo, suspendAgain } from './undo.ts';
+import { dropUnreachableUndo } from './undo.ts';
 
 export const planRebuild = (tick: Tick, failover: Failover): Planned => {
   const { policy, state, cluster, observation } = tick;
@@ -34,16 +36,12 @@ export const planRebuild = (tick: Tick, failover: Failover): Planned => {
   if (hasTrafficLeft(inventory) && ['replace', 'form'].includes(failover.phase))
     return beginUndo(tick, failover, 'a deployment replaced the group', { isStandbyFit: true });
   const hasRecovered = clusterHasQuorum(cluster);
-  const suspensions = suspendAgain(tick, failover);
   if (failover.phase === 'replace') {
     if (hasRecovered) return nextPhase(tick, failover, 'settle');
-    if (suspensions.length > 0 && !isLate(tick, failover, SUSPEND_DEADLINE_MS))
-      return planFailoverActions(
-        tick,
-        failover,
-        suspensions,
-        'suspending Auto Scaling health checks',
-      );
+    const isSuspended =
+      inventory.ok && FAILOVER_PROCESSES.every((each) => inventory.value.suspended.includes(each));
+    if (!isSuspended && !isLate(tick, failover, SUSPEND_DEADLINE_MS))
+      return planFailoverActions(tick, failover, [], '');
     const [actor] = inventory.ok ? inventory.value.otherActors : [];
     if (actor !== undefined && !isLate(tick, failover, policy.launchDeadlineMs)) {
       const reason = `the group is being changed from outside Quorate (${actor.detail})`;
@@ -64,7 +62,13 @@ export const planRebuild = (tick: Tick, failover: Failover): Planned => {
         : nextPhase(tick, failover, 'form');
     const acts = broken.flatMap((node) => removalActions(tick, node, failover));
     const names = broken.map(({ instanceId }) => instanceId).join(', ');
-    return planFailoverActions(tick, failover, acts, `replacing ${names}`);
+    const killed = broken.filter(({ condition }) => condition !== 'Dead');
+    return planFailoverActions(
+      withKilledMembers(tick, killed),
+      failover,
+      acts,
+      `replacing ${names}`,
+    );
   }
   if (failover.phase !== 'form') {
     const kept = dropUnreachableUndo(tick, failover);
@@ -75,14 +79,14 @@ export const planRebuild = (tick: Tick, failover: Failover): Planned => {
   const deadlineMs = failover.phaseSinceMs + policy.launchDeadlineMs + graceMs;
   return nowMs >= deadlineMs
     ? beginUndo(tick, failover, 'the new members did not reach quorum in time')
-    : planFailoverActions(tick, failover, suspensions, 'suspending Auto Scaling health checks');
+    : planFailoverActions(tick, failover, [], '');
 };
 
 /** After this long the rebuild goes on although Auto Scaling's processes could not be suspended: waiting would launch no instance. */
 const SUSPEND_DEADLINE_MS = 15_000;
 
 /** The failed members whose instances are not leaving the group. */
-const replaceableFailedMembers = ({ nodes, observation }: Tick): readonly Diagnosis[] =>
+const replaceableFailedMembers = ({ nodes, observation }: Tick): readonly Member[] =>
   nodes.filter(({ condition, instanceId }) => {
     const instance = instanceIn(observation, instanceId);
     return FAILED_CONDITIONS.includes(condition) && instance !== undefined && !isLeaving(instance);
@@ -95,5 +99,5 @@ const removalActions = (tick: Tick, node: Diagnosis, failover: Failover): readon
   const target = targetOf(node);
   const replace: Act = { kind: 'replace', target, shrink: false };
   if (node.condition === 'Dead') return [replace];
-  return [{ kind: 'deregister', target }, killActionFor(tick, node, failover), replace];
+  return [killActionFor(tick, node, failover), replace];
 };

@@ -11,7 +11,6 @@ import {
   type SafetyBlock,
   type Tick,
 } from '../acts.ts';
-import { SUSPENDED_MS } from '../auto-scaling.ts';
 import { inventoryOf } from '../observation.ts';
 import { isSame } from '../observed/identity.ts';
 import { type Inventory, isDetached, isInForeignStandby } from '../observed/inventory.ts';
@@ -41,57 +40,29 @@ export const beginRetiringGroup = (tick: Tick, orderId: string): Planned => {
   });
 };
 
-/** Renews the retained group's suspension, or retires the group. @param state includes what this tick has planned so far */
+/** Retires the group if an operator has asked for that. @param state includes what this tick has planned so far */
 export const maintainRetainedGroup = (tick: Tick, state: State): RetainedUpkeep => {
   const { retained } = state;
   const idle = { state, acts: [], reason: '' };
-  if (retained?.side === state.active) return withoutStaleRecord(tick, state, retained);
+  // A version that does not know the record has moved the traffic back to the retained group.
+  if (retained?.side === state.active) {
+    const end = {
+      status: 'refused',
+      detail: `the ${retained.side} group is the active one`,
+    } as const;
+    return { ...idle, state: withoutRetainedGroup(tick, state, end) };
+  }
   if (retained === undefined || tick.policy.mode === 'shadow') return idle;
   const group = inventoryOf(tick, retained.side);
   if (!group.ok)
     return group.isGone === true ? { ...idle, state: withoutRetainedGroup(tick, state) } : idle;
-  if (!group.value.groupTagged) return idle;
-  const { side, processes, untilMs } = retained;
+  if (!group.value.groupTagged || tick.holds.length > 0) return idle;
+  if (isEmpty(group.value, retained)) return { ...idle, state: withoutRetainedGroup(tick, state) };
+  if (retained.retiring === undefined) return idle;
   const { nowMs } = tick.observation;
-  // A pause preserves the current state, so the suspension is renewed during a pause too.
-  const mayChange = tick.holds.length === 0;
-  if (mayChange && isEmpty(group.value, retained)) {
-    const acts =
-      processes.length === 0
-        ? []
-        : [{ kind: 'unsuspend', side, processes, isScheduled: true } as const];
-    return {
-      state: withoutRetainedGroup(tick, state),
-      acts,
-      reason: 'the retained group is empty',
-    };
-  }
-  if (processes.length > 0 && untilMs - nowMs <= SUSPENDED_MS / 2) {
-    const renewed = { ...retained, untilMs: nowMs + SUSPENDED_MS };
-    return {
-      state: { ...state, retained: renewed },
-      acts: [{ kind: 'suspend', side, processes, untilMs: renewed.untilMs }],
-      reason: 'Auto Scaling must not replace the members of the retained group',
-    };
-  }
-  if (!mayChange || retained.retiring === undefined) return idle;
   const isLingering = nowMs - retained.retiring.sinceMs >= SCALE_IN_WAIT_MS;
   const acts = scaleInActions(group.value, retained, isLingering);
   return { state, acts, reason: 'retires the retained group' };
-};
-
-/** A version that does not know the record has moved the traffic back to the retained group. */
-const withoutStaleRecord = (tick: Tick, state: State, retained: Retained): RetainedUpkeep => {
-  const { side, processes, untilMs } = retained;
-  // Otherwise the schedule resumes the processes, or has done so.
-  const isResumed =
-    processes.length > 0 && untilMs > tick.observation.nowMs && tick.holds.length === 0;
-  const end = { status: 'refused', detail: `the ${side} group is the active one` } as const;
-  return {
-    state: withoutRetainedGroup(tick, state, end),
-    acts: isResumed ? [{ kind: 'unsuspend', side, processes, isScheduled: true }] : [],
-    reason: 'the retained group is active again',
-  };
 };
 
 const isEmpty = ({ desired, instances }: Inventory, { standingBy }: Retained): boolean =>

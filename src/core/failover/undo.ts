@@ -3,24 +3,14 @@
  * when AWS shows the earlier state again (I8).
  */
 import type { GroupAction, Tick } from '../acts.ts';
-import { actionsToResume, membersAtRiskOnResume, type Processes } from '../auto-scaling.ts';
 import { inventoryOf, type Observation } from '../observation.ts';
 import type { GroupColor } from '../observed/identity.ts';
 import { type Inventory, isDetached, isInForeignStandby } from '../observed/inventory.ts';
+import { membersAtRiskOnResume } from '../reversible/resuming.ts';
 import { destructionOf } from '../safety/destruction.ts';
 import { blocksGroupWithTraffic } from '../safety/group.ts';
 import { activeGroupState, listedOn, type State, withGroupState } from '../state.ts';
 import type { Failover, FailoverChange } from '../stored/failover.ts';
-
-/** Suspends the recorded Auto Scaling processes, on every tick until AWS shows them as suspended. */
-export const suspendAgain = (tick: Tick, { changed }: Failover): readonly GroupAction[] =>
-  changed.flatMap((entry): GroupAction[] => {
-    if (entry.what !== 'processes') return [];
-    const inventory = inventoryOf(tick, entry.side);
-    const isSuspended =
-      !inventory.ok || entry.processes.every((each) => inventory.value.suspended.includes(each));
-    return isSuspended ? [] : [{ kind: 'suspend', side: entry.side, processes: entry.processes }];
-  });
 
 /**
  * Whether AWS shows the earlier state. An unreadable state does not count as restored, nor does one that was read before the last
@@ -50,7 +40,8 @@ const isAsBefore = (
 ): boolean => {
   switch (entry.what) {
     case 'processes':
-      return entry.processes.every((each) => !suspended.includes(each));
+      // The call that resumes the processes also deletes their schedule.
+      return !entry.untilMs && entry.processes.every((each) => !suspended.includes(each));
     case 'size':
       return entry.isStale === true
         ? desired === 0 &&
@@ -86,7 +77,7 @@ const isToldToEnd = ({ changed }: Failover): boolean =>
 const WORKER_GONE_MS = 60_000;
 
 const rollbackAction = (
-  entry: Exclude<FailoverChange, Processes>,
+  entry: Exclude<FailoverChange, { what: 'processes' }>,
   { to }: Failover,
 ): GroupAction => {
   switch (entry.what) {
@@ -111,13 +102,10 @@ export const restore = (
   const left = failover.changed.flatMap((entry) =>
     isRestored(tick, failover, entry) ? followUpChanges(entry) : [entry],
   );
+  // reversible/suspensions.ts resumes the processes.
   const acts = left
     .toReversed()
-    .flatMap((entry) =>
-      entry.what === 'processes'
-        ? actionsToResume(tick, entry, failover.phaseSinceMs)
-        : [rollbackAction(entry, failover)],
-    );
+    .flatMap((entry) => (entry.what === 'processes' ? [] : [rollbackAction(entry, failover)]));
   return { left, acts };
 };
 
@@ -139,27 +127,23 @@ export const withStale = ({ changed, to }: Failover, isCarried: boolean): Failov
       : entry,
   );
 
-/** Keeps a group running after the failover. Its recorded changes are handed over to retained.ts instead of being undone. */
+/** Keeps a group running after the failover. A member in Standby there stays until the group is retired (retained.ts). */
 export const withRetainedGroup = (
   { state, observation }: Tick,
   failover: Failover,
   side: GroupColor,
 ): { readonly state: State; readonly failover: Failover } => {
-  const there = failover.changed.filter(
-    (entry) => (entry.what === 'processes' || entry.what === 'standby') && entry.side === side,
-  );
-  const still = state.still?.side === side ? state.still : null;
-  const processes = there.flatMap((entry) => (entry.what === 'processes' ? entry.processes : []));
+  const there = failover.changed.filter((entry) => entry.what === 'standby' && entry.side === side);
   const standingBy = there.find((entry) => entry.what === 'standby')?.node;
   const retained = {
     side,
     sinceMs: observation.nowMs,
-    processes: [...new Set([...processes, ...(still?.processes ?? [])])],
+    processes: [],
     untilMs: 0,
     ...(standingBy && { standingBy }),
   };
   return {
-    state: { ...state, retained, still: still === null ? state.still : null },
+    state: { ...state, retained },
     failover: { ...failover, changed: failover.changed.filter((entry) => !there.includes(entry)) },
   };
 };

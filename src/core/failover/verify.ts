@@ -7,6 +7,7 @@ import { inventoryOf } from '../observation.ts';
 import { targetOf } from '../observed/identity.ts';
 import { isLeaving, type TargetState } from '../observed/inventory.ts';
 import { failingApplications, type Probe, type Round } from '../observed/probes.ts';
+import { registerForFailback } from '../reversible/registrations.ts';
 import { ownershipProblems } from '../safety/ownership.ts';
 import { activeGroupState, listedOn } from '../state.ts';
 import { type Failover, type FailoverPhase, PREPARING_PHASES } from '../stored/failover.ts';
@@ -16,7 +17,6 @@ import {
   fatalRefusal,
   reasonForNoRule,
 } from './balancer-check.ts';
-import { registerForFailback } from './deregistration.ts';
 import { hasReplicationCaughtUp, isReplicationRequested } from './sessions.ts';
 
 const PHASES_BEFORE_SWITCH: readonly FailoverPhase[] = ['launch', ...PREPARING_PHASES];
@@ -138,7 +138,6 @@ const dismissIslands = (
 
 /** Prepares the new group for traffic: starts the load balancer's checks, and replaces members that have not joined. */
 export const prepareForTraffic = (tick: Tick, failover: Failover): readonly Act[] => [
-  ...registerForFailback(tick, failover),
   ...addPreviewRule(tick, failover),
   ...dismissIslands(tick, failover),
 ];

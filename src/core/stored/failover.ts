@@ -38,9 +38,20 @@ export const PHASES_ALLOWING_EVICTION: readonly FailoverPhase[] = [
   'undo',
 ];
 
+/** The failover only removes the old group and reverts its changes. */
+export const isEnding = ({ phase }: Pick<Failover, 'phase'>): boolean =>
+  phase === 'retire' || phase === 'settle' || phase === 'undo';
+
 /** One change that a failover made, with the earlier value. It is removed once the revert has been observed. */
 const FailoverChange = v.variant('what', [
-  v.looseObject({ what: v.literal('processes'), side: GroupColor, processes: v.array(v.string()) }),
+  v.looseObject({
+    what: v.literal('processes'),
+    side: GroupColor,
+    processes: v.array(v.string()),
+    /** As in `HealthCheckSuspension`. Earlier versions create no schedule for a failover. */
+    untilMs: v.exactOptional(Ms),
+    scheduleMisses: v.exactOptional(Integer),
+  }),
   v.looseObject({
     what: v.literal('size'),
     side: GroupColor,
@@ -160,6 +171,7 @@ export const Retained = v.looseObject({
   processes: v.array(v.string()),
   /** When a schedule resumes those processes, unless Quorate postpones it. */
   untilMs: Ms,
+  scheduleMisses: v.exactOptional(Integer),
   /** A member that was in standby for a graceful replacement; the group's size does not remove it. */
   standingBy: v.exactOptional(Target),
   /** The command that retires the group. Absent: none was given. */

@@ -3,7 +3,7 @@ import * as v from 'valibot';
 import { Address, GroupColor, InstanceId } from '../observed/identity.ts';
 import { type DataOf, Integer, Ms } from './fields.ts';
 
-/** Quorate's suspension of Auto Scaling's health checks (auto-scaling.ts), stored as `still`. */
+/** Quorate's suspension of Auto Scaling's health checks (reversible/protection.ts), stored as `still`. */
 export const HealthCheckSuspension = v.looseObject({
   side: GroupColor,
   /** The processes that Quorate has suspended. Empty: none is suspended, as after the first failed round. */

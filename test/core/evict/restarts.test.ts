@@ -1,7 +1,7 @@
 /** Members that fail and that no other one lists: their process is started again, or has failed for good. */
 import { describe, expect, it } from 'vitest';
 import type { Sight } from '../../../src/adapters/hazelcast/judge/sight.ts';
-import { type ActionOutcome, NOT_REGISTERED } from '../../../src/core/acts.ts';
+import type { ActionOutcome } from '../../../src/core/acts.ts';
 import type { CommandResult } from '../../../src/core/observed/commands.ts';
 import { settle } from '../../../src/core/settle.ts';
 import { activeGroupState, type State } from '../../../src/core/state.ts';
@@ -260,14 +260,14 @@ describe('a member that a person has stopped', () => {
   });
 
   it('is theirs to put back when they have taken it out of the load balancer', () => {
-    const deregistered = () => ({ detail: NOT_REGISTERED });
+    const deregistered = () => ({ wasUnregistered: true as const });
     const { acts, state } = play({ away: { 3: [1, 31] }, deregistered, untilS: 60 });
     expect([acts, state.aside]).toEqual([['6 deregister 3'], []]);
   });
 
   it('is put back when our own call may have taken it out', () => {
     const deregistered = (s: number) =>
-      s === 6 ? { outcome: 'unknown' as const } : { detail: NOT_REGISTERED };
+      s === 6 ? { outcome: 'unknown' as const } : { wasUnregistered: true as const };
     expect(play({ away: { 3: [1, 31] }, deregistered, untilS: 60 }).acts.at(-1)).toBe(
       '34 register 3',
     );

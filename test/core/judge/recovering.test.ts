@@ -53,7 +53,7 @@ describe('one that answers every other second', () => {
       scene({ 3: s % 2 === 0 ? w.hung : w.works(...ALL), ...(s > 60 ? { 5: w.zombie } : {}) });
     const back = until(begun.state, [40, 60], shown)!;
     expect(w.actsOf(back.plan)).toEqual(['register']);
-    const other = until({ ...back.state, evictions: [] }, [back.s + 1, 120], shown);
+    const other = until({ ...back.state, aside: [] }, [back.s + 1, 120], shown);
     expect(inFlightOf(other!.state)?.instanceId).toBe('i-5');
   });
 

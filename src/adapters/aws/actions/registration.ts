@@ -3,7 +3,6 @@ import {
   DeregisterTargetsCommand,
   RegisterTargetsCommand,
 } from '@aws-sdk/client-elastic-load-balancing-v2';
-import { NOT_REGISTERED } from '../../../core/acts.ts';
 import type { InstanceId } from '../../../core/observed/identity.ts';
 import { readGroup } from '../inventory/group.ts';
 import { isGoneTargetGroup } from '../inventory/target-groups.ts';
@@ -28,7 +27,8 @@ export const deregister = async (
   await knowing(readTargetGroups(parts, abortSignal), async (groups) => {
     if (groups.length === 0) return withoutTargets(parts);
     const holding = groups.filter((group) => ownEntries(group, instanceId).length > 0);
-    if (holding.length === 0) return done(NOT_REGISTERED);
+    if (holding.length === 0)
+      return { ...done('not registered in any target group'), wasUnregistered: true };
     const last = holding.find((group) => !servesWithout(group, instanceId));
     if (last !== undefined) {
       return skipped(`the last target that serves in ${nameOf(last.arn)}: it stays`);

@@ -3,7 +3,10 @@ import type { Performed } from '../../../core/acts.ts';
 import { CallFailed, call } from './call.ts';
 import type { Failure } from './failure.ts';
 
-export type Result = Pick<Performed, 'outcome' | 'detail' | 'commandId' | 'needsSchedule'> & {
+export type Result = Pick<
+  Performed,
+  'outcome' | 'detail' | 'commandId' | 'needsSchedule' | 'wasUnregistered'
+> & {
   /** AWS's refusal, for callers that can interpret it. */
   readonly refusal?: Failure;
 };

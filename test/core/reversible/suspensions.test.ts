@@ -1,12 +1,12 @@
 /** Auto Scaling with health check type ELB would replace healthy members while one sick member fails users on all of them. */
 import { describe, expect, it } from 'vitest';
-import type { Sight } from '../../src/adapters/hazelcast/judge/sight.ts';
-import type { Act } from '../../src/core/acts.ts';
-import { withReading } from '../../src/core/forecast/memory.ts';
-import { settle } from '../../src/core/settle.ts';
-import { activeGroupState, type State } from '../../src/core/state.ts';
-import type { MemorySample } from '../../src/core/stored/side.ts';
-import * as w from './world.ts';
+import type { Sight } from '../../../src/adapters/hazelcast/judge/sight.ts';
+import type { Act } from '../../../src/core/acts.ts';
+import { withReading } from '../../../src/core/forecast/memory.ts';
+import { settle } from '../../../src/core/settle.ts';
+import { activeGroupState, type State } from '../../../src/core/state.ts';
+import type { MemorySample } from '../../../src/core/stored/side.ts';
+import * as w from '../world.ts';
 
 const { T0 } = w;
 const atS = (s: number): number => T0 + s * 1_000;
@@ -114,7 +114,7 @@ describe("Auto Scaling's health checks", () => {
     // It may have to be evicted each time.
     const isHung = (s: number) => s % 60 < 6;
     const { words } = play({ failing: now, isHung, untilS: 700 });
-    expect(words).toEqual(['2 suspend', '302 suspend', '603 suspend']);
+    expect(words).toEqual(['2 suspend', '302 suspend', '602 suspend']);
   });
 
   it('stay suspended for as long as the application fails on several responsive members', () => {
