@@ -1,8 +1,7 @@
 /**
  * The core gets findings. Tests tell what members answer, as probers see it: here the one becomes the other, in the way of the loop.
  */
-import { judgedRound } from '../src/adapters/hazelcast/judge/findings.ts';
-import type { SightedRound } from '../src/adapters/hazelcast/judge/sight.ts';
+
 import * as core from '../src/core/judge/final-check.ts';
 import { knownOf } from '../src/core/judge/process.ts';
 import type * as seen from '../src/core/observation.ts';
@@ -13,6 +12,8 @@ import { activeGroupState, type State } from '../src/core/state.ts';
 import * as steps from '../src/core/step.ts';
 import type { Eviction } from '../src/core/stored/eviction.ts';
 import type { GroupState } from '../src/core/stored/side.ts';
+import { judgedRound } from '../src/findings/findings.ts';
+import type { SightedRound } from '../src/findings/sight.ts';
 
 export type Round = SightedRound | JudgedRound;
 type Move = NonNullable<seen.Observation['move']>;

@@ -16,7 +16,7 @@ import {
   Partition,
   probeOf,
   Uuid,
-} from './hazelcast/judge/sight.ts';
+} from '../findings/sight.ts';
 import { Answered, Instance, type LookReply, Rest, read } from './observation-wire.ts';
 
 type Findings = Readonly<Record<InstanceId, Finding>>;

@@ -7,16 +7,8 @@ import type { Preview } from '../core/observed/failover.ts';
 import type { InstanceId } from '../core/observed/identity.ts';
 import type { PeerCheck } from '../core/observed/probes.ts';
 import type { Reading } from '../core/observed/reading.ts';
+import { Address, Count, Host, Milliseconds, Partition, Sight, Words } from '../findings/sight.ts';
 import type { LookRequest, PreviewRequest } from '../loop/ports.ts';
-import {
-  Address,
-  Count,
-  Host,
-  Milliseconds,
-  Partition,
-  Sight,
-  Words,
-} from './hazelcast/judge/sight.ts';
 
 /** Nodes of one request. Two connections each at a time stay far below Lambda's 1,024 file descriptors. */
 export const SLICE_NODES_MAX = 50;

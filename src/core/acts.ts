@@ -180,6 +180,15 @@ export interface SafetyBlock {
   readonly instanceId: InstanceId | null;
   readonly reason: string;
   readonly untilMs: number | null;
+  readonly override?: Override;
+  /** `kept`: the tag `quorate:keep-until`. `detached`: an operator has taken the instance out of the group. */
+  readonly code?: 'kept' | 'detached';
+}
+
+/** The operator's command that passes a block, and the block's reason without that command. */
+interface Override {
+  readonly name: 'evict' | 'replace' | 'failover' | 'abort' | 'retire';
+  readonly cause: string;
 }
 
 /** Creates a block. By default it applies to the whole fleet and has no end time. */
@@ -190,12 +199,20 @@ export const blockedBy = (
   untilMs: number | null = null,
 ): SafetyBlock => ({ rail, instanceId, reason, untilMs });
 
-/**
- * The command that overrides a block. It goes at the end of the block's reason, where the CLI and notifications look
- * for it.
- */
-export const overrideFor = (instanceId: InstanceId): string =>
-  `npx quorate evict ${instanceId} --reason "..."`;
+/** Names the command that overrides a block. The reason ends with it too, for readers of events and for earlier versions. */
+export const withOverride = (block: SafetyBlock, name: Override['name']): SafetyBlock => {
+  const override = { name, cause: block.reason };
+  const reason = `${block.reason}: npx quorate ${overrideCommand(name, block.instanceId)}`;
+  return { ...block, reason, override };
+};
+
+/** What follows the word `quorate`. */
+export const overrideCommand = (name: string, instanceId: InstanceId | null): string =>
+  `${name}${instanceId === null ? '' : ` ${instanceId}`} --reason "..."`;
+
+/** A block that the command `evict` overrides. */
+export const blockedUnlessEvicted = (...block: Parameters<typeof blockedBy>): SafetyBlock =>
+  withOverride(blockedBy(...block), 'evict');
 
 export type Plan =
   | { readonly kind: 'watch'; readonly nextCheckAtMs: number }

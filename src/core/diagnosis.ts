@@ -16,6 +16,10 @@ export interface Diagnosis {
   readonly shortage?: Shortage;
   /** The cluster waits for this member, but an operator has taken it out of service, so the operator decides. */
   readonly isLeftToPeople?: true;
+  /** The member is left to operators only because one of them has set its instance aside. */
+  readonly mayBeEvictedByCommand?: true;
+  /** Why an `Impaired` member needs replacing. */
+  readonly impairment?: string;
   /** The member gives Hazelcast-level answers, even if it is stalled or an island. The gate protects its data. */
   readonly isResponsive?: true;
   /** The member misses the probe deadline, but answers within seconds. It is treated like a stalled one. */

@@ -16,6 +16,7 @@
 import {
   blockedBy,
   blockedPlan,
+  blockedUnlessEvicted,
   blocksOf,
   idlePlan,
   type MaintenanceActions,
@@ -212,8 +213,12 @@ const planMember = (tick: Tick): Planned => {
     ? blockedPlan(
         tick,
         planned.state,
-        left.map(({ instanceId, because }) =>
-          blockedBy('I5', `${instanceId} ${because}`, instanceId),
+        left.map(({ instanceId, because, mayBeEvictedByCommand }) =>
+          (mayBeEvictedByCommand ? blockedUnlessEvicted : blockedBy)(
+            'I5',
+            `${instanceId} ${because}`,
+            instanceId,
+          ),
         ),
       )
     : planned;

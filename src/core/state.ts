@@ -67,7 +67,7 @@ export const StoredFleetState = v.looseObject({
   incident: v.exactOptional(Incident),
   /** The notifications sent. Absent while nothing is wrong. */
   told: v.exactOptional(NotificationState),
-  /** When each standing reminder is due next (report/reminders.ts). Absent: there is none. */
+  /** When each standing reminder is due next (alerts/reminders.ts). Absent: there is none. */
   reminders: v.exactOptional(v.record(v.string(), Ms)),
 });
 

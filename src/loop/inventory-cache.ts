@@ -1,6 +1,5 @@
 /** The loop's inventory reads and probe rounds, and the inventories that it caches between ticks. */
 
-import { judgedRound } from '../adapters/hazelcast/judge/findings.ts';
 import { type Followed, hasTrafficLeft } from '../core/following.ts';
 import { metricsTurnOf } from '../core/forecast/metrics-schedule.ts';
 import { knownOf } from '../core/judge/process.ts';
@@ -13,6 +12,7 @@ import type { ExtraProbes, Round } from '../core/observed/probes.ts';
 import type { Reading } from '../core/observed/reading.ts';
 import type { Policy } from '../core/policy.ts';
 import type { GroupState } from '../core/stored/side.ts';
+import { judgedRound } from '../findings/findings.ts';
 import type { Deps } from './ports.ts';
 
 export interface ObserveContext {

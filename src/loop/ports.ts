@@ -1,15 +1,7 @@
 /** The interfaces between a tick and the outside. They are minimal, so that real and simulated adapters behave alike. */
 
-import type { SightedRound } from '../adapters/hazelcast/judge/sight.ts';
-import type {
-  Act,
-  Change,
-  HostQuery,
-  Outcome,
-  Performed,
-  Plan,
-  SafetyBlock,
-} from '../core/acts.ts';
+import type { Act, Change, HostQuery, Outcome, Performed, Plan } from '../core/acts.ts';
+import type { Message } from '../core/alerts/message.ts';
 import type { ClusterDiagnosis, Diagnosis } from '../core/diagnosis.ts';
 import type { Followed } from '../core/following.ts';
 import type { Observation } from '../core/observation.ts';
@@ -30,6 +22,7 @@ import type { State } from '../core/state.ts';
 import type { Eviction } from '../core/stored/eviction.ts';
 import type { Failover, SnapshotState } from '../core/stored/failover.ts';
 import type { Incident, Summary } from '../core/stored/history.ts';
+import type { SightedRound } from '../findings/sight.ts';
 
 export interface Clock {
   nowMs(): number;
@@ -254,55 +247,6 @@ export interface Report {
   readonly isScaledToZero?: true;
   /** The notification to send now, if any. */
   readonly message?: Message;
-}
-
-/** A notification. report/message.ts produces its text. */
-export interface Message {
-  /**
-   * An incident has begun, needs an operator (`person`), still needs one (`reminder`), or is over. `advice` is a
-   * reminder that belongs to no incident.
-   */
-  readonly moment: 'begun' | 'person' | 'reminder' | 'over' | 'advice';
-  /**
-   * `lost`: quorum is lost; `held`: a safety rule blocks an action; `short`: a member is missing and no replacement
-   * arrives; `memory`: a member will run out of memory; `release`: most members will; `left`: requests fail, and
-   * remediation is left to Auto Scaling. The topics from `member` to `slow` are kinds of impact (core/incidents/impact.ts);
-   * `paused`, `retained` and `suspended` are reminders (report/reminders.ts).
-   */
-  readonly topic:
-    | 'lost'
-    | 'held'
-    | 'failover'
-    | 'eviction'
-    | 'replacement'
-    | 'users'
-    | 'short'
-    | 'memory'
-    | 'release'
-    | 'left'
-    | 'member'
-    | 'blind'
-    | 'unrouted'
-    | 'network'
-    | 'backups'
-    | 'launch'
-    | 'slow'
-    | 'sessions'
-    | 'rollback'
-    | 'paused'
-    | 'retained'
-    | 'suspended'
-    | 'deployment'
-    | 'over';
-  /** When the incident began. This also identifies the incident. */
-  readonly sinceMs: number;
-  readonly victims: readonly InstanceId[];
-  /** The blocks that make an operator necessary. */
-  readonly holds: readonly SafetyBlock[];
-  readonly state: State;
-  /** The state including what `act` mode would have begun. In `act` mode it equals `state`. */
-  readonly planned: State;
-  readonly pause: Pause | null;
 }
 
 export interface Reporter {

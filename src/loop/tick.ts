@@ -17,6 +17,8 @@ import {
   type Plan,
   type SafetyBlock,
 } from '../core/acts.ts';
+import type { Message } from '../core/alerts/message.ts';
+import { tellPeople } from '../core/alerts/notifications.ts';
 import { withQueryCommandIds } from '../core/evict/host-queries.ts';
 import { finishingOf, inFlightOf } from '../core/evictions.ts';
 import { isScaledToZero } from '../core/incidents/impact.ts';
@@ -30,12 +32,11 @@ import { withAttempts } from '../core/safety/back-off.ts';
 import { settle } from '../core/settle.ts';
 import { activeGroupState, type State } from '../core/state.ts';
 import { type StepResult, step } from '../core/step.ts';
-import { tellPeople } from '../report/notifications.ts';
-import { describeTick } from '../report/tick-words.ts';
+import { describeTick } from '../text/tick-words.ts';
 import { StoreUnavailable } from './errors.ts';
 import type { InventoryCache } from './inventory-cache.ts';
 import { observe } from './observe.ts';
-import type { Actuator, Deps, Lease, Message, Report } from './ports.ts';
+import type { Actuator, Deps, Lease, Report } from './ports.ts';
 import { isRestoringAction, type Refusal, readAgain, refusalFor } from './preconditions.ts';
 
 /** What the loop keeps between ticks: the row's version and lease as last read or written, and the current state. */

@@ -1,7 +1,7 @@
 /** The first screen of a report: what happened, for how long, what users lost, the probable cause, and what to change. */
 import type { Affected, Incident } from '../core/stored/history.ts';
 import type { Entry } from '../recording/read.ts';
-import { describeImpact, describeLoss } from '../report/impact-words.ts';
+import { describeImpact, describeLoss } from '../text/impact-words.ts';
 import { changesFor } from './advice.ts';
 import { causesOf } from './causes.ts';
 import { isRuleBlock } from './events.ts';

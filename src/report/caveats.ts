@@ -8,7 +8,7 @@ import type { Summary } from '../core/stored/history.ts';
 import type { GroupState, MemoryTrend } from '../core/stored/side.ts';
 import type { FleetEvaluation } from '../loop/evaluate-once.ts';
 import { isLive } from '../loop/lease.ts';
-import { describeHold } from './tick-words.ts';
+import { describeHold } from '../text/tick-words.ts';
 
 export const caveatsOf = ({
   policy,
@@ -47,10 +47,11 @@ export const caveatsOf = ({
 export const keptWords = (summary: Summary | undefined, nowMs: number): readonly string[] => {
   const { kept = [], holds = [] } = summary ?? {};
   return kept
-    .filter(({ reason }) => holds.every((hold) => hold.reason !== reason))
-    .map(({ reason, untilMs }) =>
-      describeHold({ rail: 'I5', instanceId: null, reason, untilMs }, nowMs),
-    );
+    .filter(
+      ({ instanceId }) =>
+        !holds.some((hold) => hold.code === 'kept' && hold.instanceId === instanceId),
+    )
+    .map((block) => describeHold(block, nowMs));
 };
 
 /** Of the last tick, as far as its row tells. */

@@ -16,12 +16,12 @@ import { evictionLoss } from '../core/safety/expected-loss.ts';
 import { activeGroupState, evictionsOf } from '../core/state.ts';
 import { CLUSTER_CONDITIONS, type MemberState, NODE_CONDITIONS } from '../core/stored/side.ts';
 import type { FleetEvaluation } from '../loop/evaluate-once.ts';
+import { describeSuspicion } from '../text/tick-words.ts';
 import { caveatsOf } from './caveats.ts';
 import { Evidence, evidenceOf } from './evidence.ts';
 import { list } from './list.ts';
 import { whatIsNext } from './next.ts';
 import { Held, railsAgainst } from './rails.ts';
-import { describeSuspicion } from './tick-words.ts';
 import { Verdict, verdictOfCluster, verdictOfNode, worstOf } from './verdict.ts';
 
 const Streak = v.object({

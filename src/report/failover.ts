@@ -17,11 +17,11 @@ import { step } from '../core/step.ts';
 import type { Failover } from '../core/stored/failover.ts';
 import { CLUSTER_CONDITIONS } from '../core/stored/side.ts';
 import type { FleetEvaluation } from '../loop/evaluate-once.ts';
+import { describeVault } from '../text/tick-words.ts';
 import { caveatsOf } from './caveats.ts';
 import { list } from './list.ts';
 import { Held } from './rails.ts';
 import { forecastSessions, NO_FORECAST } from './session-forecast.ts';
-import { describeVault } from './tick-words.ts';
 import { Verdict } from './verdict.ts';
 
 export const FailoverReport = v.object({

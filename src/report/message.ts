@@ -3,6 +3,9 @@
  * they hear next. One sentence a line: most of them read it on a telephone.
  */
 
+import { protectsData } from '../core/alerts/alerts.ts';
+import type { Message } from '../core/alerts/message.ts';
+import { TOLD_ONCE } from '../core/alerts/notifications.ts';
 import { expectedLossOf } from '../core/failover/copy-problems.ts';
 import { type ImpactKind, impactOf } from '../core/incidents/impact.ts';
 import { failureOf, isFullyRecovered } from '../core/incidents/incident.ts';
@@ -10,12 +13,17 @@ import { ruleName } from '../core/safety/names.ts';
 import { seconds } from '../core/seconds.ts';
 import { activeGroupState, evictionsOf, type State } from '../core/state.ts';
 import type { NodeCondition } from '../core/stored/side.ts';
-import type { Advice, Message, Report } from '../loop/ports.ts';
+import type { Advice, Report } from '../loop/ports.ts';
 import { isoSecond } from '../postmortem/units.ts';
+import { describeLoss, IMPACT_WORDS, lossHeadline } from '../text/impact-words.ts';
 import { printable } from '../text/printable.ts';
-import { protectsData } from './alerts.ts';
-import { describeLoss, IMPACT_WORDS, lossHeadline } from './impact-words.ts';
-import { TOLD_ONCE } from './notifications.ts';
+import {
+  describeCause,
+  describeEviction,
+  FAILOVER_WORDS,
+  heldWords,
+  outsiderWords,
+} from '../text/tick-words.ts';
 import {
   adviceWords,
   type Command,
@@ -24,7 +32,6 @@ import {
   replaceSlow,
   situationOf,
 } from './situation.ts';
-import { describeEviction, FAILOVER_WORDS, heldWords, outsiderWords } from './tick-words.ts';
 
 export interface Written {
   /** As Amazon SNS takes it: ASCII, and less than 100 characters. */
@@ -495,9 +502,7 @@ const named = (ids: readonly string[]): string =>
 
 /** Without the command at the end of some: it is told below, with the fleet's name. */
 const holdsStill = (holds: Message['holds'], nowMs: number): string =>
-  `takes no action. Blocked by ${heldWords(holds, nowMs)
-    .map((each) => each.replace(/: npx quorate .*$/, ''))
-    .join('. Also blocked by ')}`;
+  `takes no action. Blocked by ${[...new Set(holds.map((each) => describeCause(each, nowMs)))].join('. Also blocked by ')}`;
 
 const howIs = ({ nodes }: Told, id: string): string => {
   const node = nodes.find(({ instanceId }) => instanceId === id);

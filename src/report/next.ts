@@ -6,7 +6,7 @@ import { seconds } from '../core/seconds.ts';
 import { evictionsOf } from '../core/state.ts';
 import type { Eviction } from '../core/stored/eviction.ts';
 import type { FleetEvaluation } from '../loop/evaluate-once.ts';
-import { describeAside, describeFailover, heldWords, PHASES } from './tick-words.ts';
+import { describeAside, describeFailover, heldWords, PHASES } from '../text/tick-words.ts';
 
 export const whatIsNext = (
   look: FleetEvaluation,

@@ -5,8 +5,8 @@ import { activeGroupState, evictionsOf } from '../core/state.ts';
 import type { Eviction } from '../core/stored/eviction.ts';
 import { type Failover, reasonToUndo } from '../core/stored/failover.ts';
 import type { Row } from '../loop/ports.ts';
+import { FAILOVER_WORDS, PHASES } from '../text/tick-words.ts';
 import { list } from './list.ts';
-import { FAILOVER_WORDS, PHASES } from './tick-words.ts';
 
 const OrderStory = v.object({
   id: v.string(),

@@ -8,10 +8,10 @@ import { evictionsOf, type State } from '../core/state.ts';
 import { step } from '../core/step.ts';
 import { CLUSTER_CONDITIONS } from '../core/stored/side.ts';
 import type { FleetEvaluation } from '../loop/evaluate-once.ts';
+import { describeSuspicion, describeTick, describeVault } from '../text/tick-words.ts';
 import { caveatsOf } from './caveats.ts';
 import { list } from './list.ts';
 import { Held, railsAgainst } from './rails.ts';
-import { describeSuspicion, describeTick, describeVault } from './tick-words.ts';
 import { Verdict, verdictOfCluster } from './verdict.ts';
 
 const Step = v.object({

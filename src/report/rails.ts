@@ -16,6 +16,8 @@ export const Held = v.object({
   reason: v.string(),
   /** When it ends by itself; `null`: when something changes. */
   untilMs: v.nullable(v.number()),
+  /** The command that overrides the rule, and the reason without it. */
+  override: v.exactOptional(v.object({ name: v.string(), cause: v.string() })),
 });
 
 /** Of a node that is on its way out already: what holds its next step. */

@@ -1,5 +1,8 @@
 /** What a paged person wants to know first: what Quorate does, or what keeps it from acting, and what is left to do by hand. */
 
+import { overrideCommand } from '../core/acts.ts';
+import { protectsData } from '../core/alerts/alerts.ts';
+import { SHORT_MS } from '../core/alerts/notifications.ts';
 import { EVICTABLE } from '../core/diagnosis.ts';
 import { inFlightOf } from '../core/evictions.ts';
 import { confirmedImpacts, impactOf } from '../core/incidents/impact.ts';
@@ -11,11 +14,9 @@ import { activeGroupState, evictionsOf, type State } from '../core/state.ts';
 import type { Failover } from '../core/stored/failover.ts';
 import type { Summary } from '../core/stored/history.ts';
 import type { ClusterCondition, GroupState } from '../core/stored/side.ts';
-import { protectsData } from './alerts.ts';
-import { describeImpact, IMPACT_WORDS } from './impact-words.ts';
-import { SHORT_MS } from './notifications.ts';
+import { describeImpact, IMPACT_WORDS } from '../text/impact-words.ts';
+import { outsiderWords } from '../text/tick-words.ts';
 import { isStale, type Status } from './status.ts';
-import { outsiderWords } from './tick-words.ts';
 
 export interface Situation {
   /** What Quorate does, waits for, or is held by. A few words. */
@@ -234,15 +235,13 @@ const heldOf = ({ state, nowMs }: Known): Situation | null => {
   const first = summary?.holds.find(protectsData) ?? summary?.holds[0];
   if (summary === undefined || first === undefined) return null;
   if (summary.mode === 'shadow') return inShadow(activeGroupState(state));
-  const { kept = [] } = summary;
-  const isKept = summary.holds.every(({ reason }) => kept.some((each) => each.reason === reason));
-  if (isKept) {
+  if (summary.holds.every(({ code }) => code === 'kept')) {
     const id = first.instanceId ?? '';
     const you = { command: `keep ${id} --end`, why: 'lets Quorate remediate it' };
     return { now: `leaving ${id} alone: it is kept`, you };
   }
   const leftMs = leftOf(summary.holds, nowMs);
-  const [, command] = /: (?:npx )?quorate (.+)$/.exec(first.reason) ?? [];
+  const command = first.override && overrideCommand(first.override.name, first.instanceId);
   const caution = protectsData(first)
     ? 'only to override the rule: it may lose data'
     : 'asks you first';

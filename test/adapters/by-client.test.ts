@@ -2,13 +2,13 @@
 import { createServer, type Socket } from 'node:net';
 import { createServer as createSecure, type SecureContextOptions } from 'node:tls';
 import { afterEach, describe, expect, it } from 'vitest';
-import { findingsOf } from '../../src/adapters/hazelcast/judge/findings.ts';
-import type { Sight } from '../../src/adapters/hazelcast/judge/sight.ts';
 import { look } from '../../src/adapters/hazelcast/look.ts';
 import { witnessesOf } from '../../src/adapters/hazelcast/witnesses.ts';
 import { readReply } from '../../src/adapters/observation-wire.ts';
 import type { Fleet } from '../../src/config/fleet.ts';
 import type { ExtraProbes } from '../../src/core/observed/probes.ts';
+import { findingsOf } from '../../src/findings/findings.ts';
+import type { Sight } from '../../src/findings/sight.ts';
 import type { LookRequest } from '../../src/loop/ports.ts';
 import { NO_QUESTIONS } from '../questions.ts';
 import { makeCertificate } from './certificate.ts';

@@ -2,7 +2,7 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { type AskCanary, createCanary } from '../../src/adapters/hazelcast/canary.ts';
 import { createLines } from '../../src/adapters/hazelcast/client/lines.ts';
-import type { Canary } from '../../src/adapters/hazelcast/judge/sight.ts';
+import type { Canary } from '../../src/findings/sight.ts';
 import { ThreadedMember } from './threaded-member.ts';
 
 const DEADLINE_MS = 500;

@@ -2,11 +2,11 @@
 import { afterEach, describe, expect, inject, it } from 'vitest';
 import { lambdaObserver } from '../../src/adapters/aws/lambda/lambda-observer.ts';
 import { packedReply, readJudged } from '../../src/adapters/findings-wire.ts';
-import { findingsOf, judgedRound } from '../../src/adapters/hazelcast/judge/findings.ts';
-import type { Sights } from '../../src/adapters/hazelcast/judge/sight.ts';
 import { judgedLook } from '../../src/adapters/hazelcast/judged-look.ts';
 import { REFUSED, readReply, readRequest } from '../../src/adapters/observation-wire.ts';
 import type { MemberProbeHistory } from '../../src/core/observed/probes.ts';
+import { findingsOf, judgedRound } from '../../src/findings/findings.ts';
+import type { Sights } from '../../src/findings/sight.ts';
 import type { LookRequest } from '../../src/loop/ports.ts';
 import * as w from '../core/world.ts';
 import { hasFirstVersion, wireOfFirstVersion } from '../failover/first-version.ts';

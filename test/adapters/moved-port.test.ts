@@ -1,9 +1,9 @@
 /** Members that had to take the next port, because theirs was still held: by way of looks. */
 import { afterEach, describe, expect, it } from 'vitest';
-import { findingsOf } from '../../src/adapters/hazelcast/judge/findings.ts';
-import type { Sights } from '../../src/adapters/hazelcast/judge/sight.ts';
 import { look } from '../../src/adapters/hazelcast/look.ts';
 import type { MemberProbeHistory } from '../../src/core/observed/probes.ts';
+import { findingsOf } from '../../src/findings/findings.ts';
+import type { Sights } from '../../src/findings/sight.ts';
 import type { LookRequest } from '../../src/loop/ports.ts';
 import { NO_QUESTIONS } from '../questions.ts';
 import { fleetAt, healthy, type Manners, Nodes } from './nodes.ts';

@@ -1,6 +1,6 @@
 import { afterEach, describe, expect, it } from 'vitest';
 import { lambdaObserver } from '../../src/adapters/aws/lambda/lambda-observer.ts';
-import type { Sight } from '../../src/adapters/hazelcast/judge/sight.ts';
+import type { Sight } from '../../src/findings/sight.ts';
 import type { LookRequest } from '../../src/loop/ports.ts';
 import type { Round } from '../judged.ts';
 import { NO_QUESTIONS } from '../questions.ts';

@@ -1,11 +1,11 @@
 /** The probes in the words of each line of Hazelcast, and what is asked beside them. */
 import { afterEach, describe, expect, it } from 'vitest';
 import type { CanaryBounds } from '../../src/adapters/hazelcast/canary.ts';
-import type { Sight } from '../../src/adapters/hazelcast/judge/sight.ts';
-import { HOST_NAMES } from '../../src/adapters/hazelcast/judge/ways.ts';
 import type { Extras } from '../../src/adapters/hazelcast/member-sight.ts';
 import { sightOf } from '../../src/adapters/hazelcast/sight.ts';
 import type { Fleet, HazelcastLine } from '../../src/config/fleet.ts';
+import type { Sight } from '../../src/findings/sight.ts';
+import { HOST_NAMES } from '../../src/findings/ways.ts';
 import { fleetAt, healthy, type Manners, type Node, Nodes, recorded } from './nodes.ts';
 
 const nodes = new Nodes();

@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { readHealth } from '../../src/adapters/hazelcast/health.ts';
-import type { View } from '../../src/adapters/hazelcast/judge/sight.ts';
 import { readNames, readView, withPorts } from '../../src/adapters/hazelcast/view.ts';
+import type { View } from '../../src/findings/sight.ts';
 import { parseJson } from '../../src/text/parse-json.ts';
 import { recorded } from './nodes.ts';
 

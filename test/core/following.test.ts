@@ -2,11 +2,11 @@
 import { describe, expect, it } from 'vitest';
 import { rowOf, textOfState } from '../../src/adapters/state-row.ts';
 import { blocksOf } from '../../src/core/acts.ts';
+import { remind } from '../../src/core/alerts/reminders.ts';
 import { followedIn } from '../../src/core/following.ts';
 import type { Reading } from '../../src/core/observed/reading.ts';
 import { activeGroupState, INITIAL_STATE, type State } from '../../src/core/state.ts';
 import { refusalFor } from '../../src/loop/preconditions.ts';
-import { remind } from '../../src/report/reminders.ts';
 import {
   actsOf,
   addressOf,

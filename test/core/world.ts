@@ -1,6 +1,5 @@
 /** Literal observations for tests of the core: a small cluster, told node by node. */
 
-import type { MemberHealth, Sight, View } from '../../src/adapters/hazelcast/judge/sight.ts';
 import type { Act, Plan } from '../../src/core/acts.ts';
 import type { CommandResult, CommandStatus } from '../../src/core/observed/commands.ts';
 import type { InstanceId } from '../../src/core/observed/identity.ts';
@@ -15,6 +14,7 @@ import {
 } from '../../src/core/state.ts';
 import type { StepResult } from '../../src/core/step.ts';
 import type { GroupState } from '../../src/core/stored/side.ts';
+import type { MemberHealth, Sight, View } from '../../src/findings/sight.ts';
 import type { Observation, Round } from '../judged.ts';
 import { step } from '../judged.ts';
 

@@ -1,9 +1,9 @@
 /** Pages for faults that Quorate must not remediate, and the commands that pages advise. The whole loop runs. */
 import { describe, expect, it } from 'vitest';
+import { remind } from '../../src/core/alerts/reminders.ts';
 import type { OperatorCommand } from '../../src/core/observed/commands.ts';
 import { activeGroupState } from '../../src/core/state.ts';
 import { writeMessage } from '../../src/report/message.ts';
-import { remind } from '../../src/report/reminders.ts';
 import { situationOf } from '../../src/report/situation.ts';
 import {
   hung,

@@ -3,13 +3,13 @@
 import { isDeepStrictEqual } from 'node:util';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import type { Sight } from '../../src/adapters/hazelcast/judge/sight.ts';
 import type { ActionOutcome, Outcome, Plan } from '../../src/core/acts.ts';
 import { inFlightOf } from '../../src/core/evictions.ts';
 import type { Instance } from '../../src/core/observed/inventory.ts';
 import { settle } from '../../src/core/settle.ts';
 import { activeGroupState, evictionsOf, INITIAL_STATE, type State } from '../../src/core/state.ts';
 import type { StepResult } from '../../src/core/step.ts';
+import type { Sight } from '../../src/findings/sight.ts';
 import * as w from '../core/world.ts';
 import type { Observation, Round } from '../judged.ts';
 import { step } from '../judged.ts';

@@ -1,9 +1,9 @@
 import * as v from 'valibot';
 import { describe, expect, it } from 'vitest';
-import type { Sight } from '../../src/adapters/hazelcast/judge/sight.ts';
 import { inFlightOf } from '../../src/core/evictions.ts';
 import type { State } from '../../src/core/state.ts';
 import type { Eviction } from '../../src/core/stored/eviction.ts';
+import type { Sight } from '../../src/findings/sight.ts';
 import { ExplainReport, explain } from '../../src/report/explain.ts';
 import {
   HEALTHY_THREE,

@@ -1,12 +1,12 @@
 /** An observer of a cluster of real members: looks, and the few questions that the suite has about them. */
 
-import type { Canary, Sight } from '../../src/adapters/hazelcast/judge/sight.ts';
 import { look } from '../../src/adapters/hazelcast/look.ts';
 import { witnessesOf } from '../../src/adapters/hazelcast/witnesses.ts';
 import { type LookReply, readReply } from '../../src/adapters/observation-wire.ts';
 import type { Fleet } from '../../src/config/fleet.ts';
 import type { Target } from '../../src/core/observed/identity.ts';
 import type { ExtraProbes } from '../../src/core/observed/probes.ts';
+import type { Canary, Sight } from '../../src/findings/sight.ts';
 import type { LookRequest } from '../../src/loop/ports.ts';
 import { fleetAt } from '../adapters/nodes.ts';
 import { NO_QUESTIONS } from '../questions.ts';

@@ -1,12 +1,12 @@
 /** What a member tells a client of Hazelcast: its list and state, where its REST API, which is off by default, does not tell them. */
 import type { Probe } from '../../core/observed/probes.ts';
+import type { ClientSight, MemberHealth } from '../../findings/sight.ts';
 import type { Endpoint } from './attempt.ts';
 import { isLine, type Line, type NoLine, type Word } from './client/line.ts';
 import type { Lines } from './client/lines.ts';
 import type { Measured } from './client/measured.ts';
 import { lackOfMemory } from './client/messages.ts';
 import { type Failure, wrong } from './failure.ts';
-import type { ClientSight, MemberHealth } from './judge/sight.ts';
 import { readNames, readView, withPorts } from './view.ts';
 import { within } from './within.ts';
 

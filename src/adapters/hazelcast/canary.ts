@@ -8,11 +8,11 @@
 
 import type { Target } from '../../core/observed/identity.ts';
 import type { ExtraProbes } from '../../core/observed/probes.ts';
+import { SLOW_FROM_MS } from '../../findings/latency.ts';
+import type { Canary, CanaryAbsence } from '../../findings/sight.ts';
 import { isLine, type Line, PATIENCE_MS } from './client/line.ts';
 import type { Lines, Place } from './client/lines.ts';
 import { createPartitionReads, type PartitionReads } from './client/partition-reads.ts';
-import { SLOW_FROM_MS } from './judge/latency.ts';
-import type { Canary, CanaryAbsence } from './judge/sight.ts';
 import { within } from './within.ts';
 
 export interface CanaryBounds {

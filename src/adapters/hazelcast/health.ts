@@ -1,8 +1,8 @@
 /** The headers of `HEAD /hazelcast/health`. The body of a GET would wait for other members; never ask for it. */
 import type { IncomingHttpHeaders } from 'node:http';
+import type { MemberHealth } from '../../findings/sight.ts';
 import type { Verdict } from './attempt.ts';
 import { wrong } from './failure.ts';
-import type { MemberHealth } from './judge/sight.ts';
 
 const WORD = /^[A-Za-z_]{1,32}$/;
 const COUNT = /^[0-9]{1,6}$/;

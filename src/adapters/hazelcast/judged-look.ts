@@ -1,9 +1,9 @@
 /** What a prober answers: its findings, where the controller tells what is known of the nodes; else what it was answered itself. */
 import type { Fleet } from '../../config/fleet.ts';
+import { findingsOf } from '../../findings/findings.ts';
 import type { LookRequest } from '../../loop/ports.ts';
 import { packedReply } from '../findings-wire.ts';
 import type { LookReply } from '../observation-wire.ts';
-import { findingsOf } from './judge/findings.ts';
 import { look } from './look.ts';
 
 export const judgedLook = async (

@@ -3,6 +3,7 @@
  * probe every few seconds fills the session map (measured: 96 sessions in 8 rounds).
  */
 import type { Probe } from '../../core/observed/probes.ts';
+import { NEEDS_LOGIN, needsLogin } from '../../findings/ways.ts';
 import { attempt, type Bounds, type Endpoint } from './attempt.ts';
 import { wrong } from './failure.ts';
 import { type Answer, ask, type Question } from './http-probe.ts';
@@ -11,7 +12,6 @@ const WAIT_MS = { min: 5_000, max: 300_000 };
 /** A prober forgets a path that it has not asked for this long, such as that of a terminated instance. */
 const FORGET_AFTER_MS = 2 * WAIT_MS.max;
 
-const NEEDS_LOGIN = 'asks for a login';
 const LOGIN_LOCATION = /log-?[io]n|sign[-_]?in|auth|sso|saml/i;
 
 interface Backoff {
@@ -22,9 +22,6 @@ interface Backoff {
 
 /** The key is address, port and path. */
 const backoffs = new Map<string, Backoff>();
-
-export const needsLogin = (probe: Probe<unknown> | null): boolean =>
-  probe?.answer === 'wrong' && probe.detail.includes(NEEDS_LOGIN);
 
 /**
  * Like `ask`. While a path is backed off, the last answer is repeated if the port still accepts a connection, so that a

@@ -7,11 +7,11 @@
 import type { Fleet, HazelcastLine } from '../../config/fleet.ts';
 import type { Address } from '../../core/observed/identity.ts';
 import type { Probe } from '../../core/observed/probes.ts';
+import type { Canary, Sight } from '../../findings/sight.ts';
+import { isUnreadable } from '../../findings/ways.ts';
 import type { Bounds, Endpoint } from './attempt.ts';
 import type { Heard } from './by-client.ts';
 import type { CanaryBounds } from './canary.ts';
-import type { Canary, Sight } from './judge/sight.ts';
-import { isUnreadable } from './judge/ways.ts';
 import { askHealth, askView, type HealthAnswers } from './member.ts';
 import { askSafe } from './safe.ts';
 

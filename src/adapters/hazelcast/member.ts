@@ -1,13 +1,13 @@
 /** The two questions that a member answers from its own memory, in the words of its line of Hazelcast. */
 import type { HazelcastLine } from '../../config/fleet.ts';
 import type { Probe } from '../../core/observed/probes.ts';
+import type { MemberHealth, Sight, View } from '../../findings/sight.ts';
+import { HOST_NAMES } from '../../findings/ways.ts';
 import { parseJson } from '../../text/parse-json.ts';
 import type { Bounds, Endpoint } from './attempt.ts';
 import { wrong } from './failure.ts';
 import { readHealth } from './health.ts';
 import { ask, type Question } from './http-probe.ts';
-import type { MemberHealth, Sight, View } from './judge/sight.ts';
-import { HOST_NAMES } from './judge/ways.ts';
 import { readNames, readView, withPorts } from './view.ts';
 import { readTextView, type TextView } from './view-text.ts';
 

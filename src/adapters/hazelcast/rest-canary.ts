@@ -20,10 +20,10 @@
 import { connect } from 'node:net';
 import type { Target } from '../../core/observed/identity.ts';
 import type { ExtraProbes } from '../../core/observed/probes.ts';
+import type { Canary } from '../../findings/sight.ts';
 import type { Endpoint } from './attempt.ts';
 import type { CanaryBounds } from './canary.ts';
 import { startStopwatch } from './client/stopwatch.ts';
-import type { Canary } from './judge/sight.ts';
 import { within } from './within.ts';
 
 /** Spread over the partitions by their hashes; a canary names its key by its number, as others name a partition. */

@@ -8,8 +8,8 @@
 import type { Fleet } from '../../config/fleet.ts';
 import type { InstanceId, Target } from '../../core/observed/identity.ts';
 import type { MemberProbeHistory } from '../../core/observed/probes.ts';
-import type { Sight, Sights } from './judge/sight.ts';
-import { healthOf, namesOf, viewOf } from './judge/ways.ts';
+import type { Sight, Sights } from '../../findings/sight.ts';
+import { healthOf, namesOf, viewOf } from '../../findings/ways.ts';
 
 interface Look extends Pick<Fleet, 'member' | 'application'> {
   readonly nodes: readonly Target[];

@@ -1,9 +1,9 @@
 /** All probes of one node, within one deadline. */
 import type { Fleet } from '../../config/fleet.ts';
 import type { Address } from '../../core/observed/identity.ts';
+import type { Sight } from '../../findings/sight.ts';
 import type { Bounds } from './attempt.ts';
 import type { Question } from './http-probe.ts';
-import type { Sight } from './judge/sight.ts';
 import { askSparingLogins } from './login-backoff.ts';
 import { type Extras, memberSight, NO_EXTRAS } from './member-sight.ts';
 import { askMemory } from './memory/memory.ts';

@@ -6,9 +6,9 @@
  */
 import { isIPv4 } from 'node:net';
 import type { ViewMember } from '../../core/observed/probes.ts';
+import { MEMBERS_MAX, type Names, type View } from '../../findings/sight.ts';
 import type { Endpoint, Verdict } from './attempt.ts';
 import { wrong } from './failure.ts';
-import { MEMBERS_MAX, type Names, type View } from './judge/sight.ts';
 import { readNames, withoutRepeats, withPorts } from './view.ts';
 
 export interface TextView extends View {

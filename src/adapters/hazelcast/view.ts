@@ -5,9 +5,9 @@
 import { isIPv4 } from 'node:net';
 import * as v from 'valibot';
 import type { ViewMember } from '../../core/observed/probes.ts';
+import { Host, MEMBERS_MAX, type Names, type View } from '../../findings/sight.ts';
 import type { Endpoint, Verdict } from './attempt.ts';
 import { wrong } from './failure.ts';
-import { Host, MEMBERS_MAX, type Names, type View } from './judge/sight.ts';
 
 const Cluster = v.object({ members: v.array(v.unknown()) });
 

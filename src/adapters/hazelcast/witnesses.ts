@@ -2,12 +2,12 @@
 import type { Fleet } from '../../config/fleet.ts';
 import type { Target } from '../../core/observed/identity.ts';
 import type { ExtraProbes, PeerCheck } from '../../core/observed/probes.ts';
+import type { Canary } from '../../findings/sight.ts';
 import { askClient, askCopies } from './by-client.ts';
 import { type CanaryBounds, createCanary } from './canary.ts';
 import { createAsker, openLines } from './client/asker.ts';
 import { createOpenQuestions } from './client/open-questions.ts';
 import { askCrossing } from './crossings.ts';
-import type { Canary } from './judge/sight.ts';
 import type { ClientWay } from './member-sight.ts';
 import { createRestCanary } from './rest-canary.ts';
 import { createRestOff } from './rest-off.ts';

@@ -10,10 +10,9 @@ import { headLines, heldLines } from './report-lines.ts';
 export const EvictionReport = v.pipe(
   ExplainReport,
   v.transform((report) => {
-    // What an order passes names that order.
     const nodes = report.nodes.map((node) => {
       const holds = node.holds.filter(
-        ({ reason }) => !/: npx quorate (evict|replace) /.test(reason),
+        ({ override }) => override?.name !== 'evict' && override?.name !== 'replace',
       );
       return { ...node, holds };
     });

@@ -6,9 +6,6 @@ import { labelled, listed } from '../shared/layout.ts';
 import { paint, type Terminal } from '../shared/terminal.ts';
 import { caveatLines, headLines, heldLines } from './report-lines.ts';
 
-/** No reason for a way: an order needs none (core/failover/begin.ts). */
-const ASKED = 'asked for';
-
 const PATHS: Readonly<Record<FailoverReport['path'], string>> = {
   move: 'failover to the standby group',
   rebuild: 'rebuilt in place',
@@ -59,7 +56,8 @@ export const failoverLines = (
     ...labelled('command', answerWords(report, terminal, flags)),
     '',
     ...labelled('way', PATHS[path]),
-    ...(because === ASKED ? [] : labelled('because', because)),
+    // A command needs no reason to fail over or to rebuild.
+    ...(path === 'move' || path === 'rebuild' ? [] : labelled('because', because)),
     ...(against.length === 0 ? [] : heldLines('no standby', against, atMs)),
     ...listed('would do', steps),
     ...labelled('lost', expected),

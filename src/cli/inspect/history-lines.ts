@@ -1,6 +1,6 @@
 /** Incidents for people: when, how long, whether users felt it; then each member, and what became of it. */
 import type { Affected, Incident } from '../../core/stored/history.ts';
-import { describeImpact, describeLoss } from '../../report/impact-words.ts';
+import { describeImpact, describeLoss } from '../../text/impact-words.ts';
 import { labelled, span, wrapped } from '../shared/layout.ts';
 import { paint, type Terminal } from '../shared/terminal.ts';
 import { caveatLines } from './report-lines.ts';

@@ -16,14 +16,9 @@ import type { OrderStory } from '../../report/orders.ts';
 import { adviceWords, RETIRE, situationOf } from '../../report/situation.ts';
 import { isStale, type Status } from '../../report/status.ts';
 import { statusCaveats } from '../../report/status-report.ts';
-import {
-  describeTolerance,
-  describeVault,
-  FAILOVER_WORDS,
-  PHASES,
-} from '../../report/tick-words.ts';
 import { pausesInForce } from '../../requests/pause-list.ts';
 import { quoted } from '../../text/printable.ts';
+import { describeTolerance, describeVault, FAILOVER_WORDS, PHASES } from '../../text/tick-words.ts';
 import { labelled, span } from '../shared/layout.ts';
 import { paint, type Terminal } from '../shared/terminal.ts';
 import { paintCondition } from './colours.ts';

@@ -156,8 +156,7 @@ export const planEviction = (tick: Tick, eviction: Eviction): Planned => {
   return planIfDetached(tick, step.eviction, context, isReplacing) ?? planOfStep(tick, step);
 };
 
-export const DETACHED_REASON =
-  'its instance was detached from the group and must be terminated manually';
+const DETACHED_REASON = 'its instance was detached from the group and must be terminated manually';
 
 /**
  * An operator may detach the victim meanwhile, perhaps to inspect it. A kill or a fence that is under way continues,
@@ -183,7 +182,9 @@ const planIfDetached = (
   if (evictedAtMs === null && !isReplacing) return null;
   return evictedAtMs !== null && evictionStepOf(eviction, 'kill')?.outcome === 'done'
     ? end(`out of the cluster; ${DETACHED_REASON}`)
-    : blockedPlan(tick, state, [blockedBy('I11', DETACHED_REASON, instanceId)]);
+    : blockedPlan(tick, state, [
+        { ...blockedBy('I11', DETACHED_REASON, instanceId), code: 'detached' },
+      ]);
 };
 
 /** Whether the host refused the kill because a newer process is running, and no later step has begun. */

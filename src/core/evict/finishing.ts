@@ -30,7 +30,7 @@ import { isBackingOff } from '../safety/back-off.ts';
 import { blocksKept } from '../safety/operator-intent.ts';
 import type { State } from '../state.ts';
 import { type Eviction, evictionStepOf } from '../stored/eviction.ts';
-import { DETACHED_REASON, planEviction } from './eviction.ts';
+import { planEviction } from './eviction.ts';
 import { stateOfFence } from './fence.ts';
 import { isInStartupGrace } from './restarts.ts';
 
@@ -77,8 +77,8 @@ const isPermanentlyOut = ({ state, observation }: Tick, eviction: Eviction): boo
 };
 
 /** The blocks of the gate, and the one for a detached victim. They can last indefinitely. */
-const protectsVictim = ({ rail, reason }: SafetyBlock): boolean =>
-  rail === 'I13' || rail === 'I14' || rail === 'I15' || reason === DETACHED_REASON;
+const protectsVictim = ({ rail, code }: SafetyBlock): boolean =>
+  rail === 'I13' || rail === 'I14' || rail === 'I15' || code === 'detached';
 
 const isKillSent = (eviction: Eviction): boolean =>
   (evictionStepOf(eviction, 'kill')?.commandId ?? null) !== null;

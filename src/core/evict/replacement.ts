@@ -53,7 +53,7 @@ export const planReplacement = (tick: Tick): Planned => {
   return holds.length > 0
     ? blockedPlan(tick, state, holds)
     : beginGracefulReplacement(tick, node, {
-        because: node.because.replace('responds, but ', ''),
+        because: node.impairment ?? node.because,
         orderId: null,
       });
 };

@@ -9,6 +9,7 @@ import {
   type SafetyBlock,
   type Situation,
   type Tick,
+  withOverride,
 } from '../acts.ts';
 import {
   BLOCKING_CONDITIONS,
@@ -180,21 +181,30 @@ const awaitingConfirmationBlock = (
   return blockedBy('I2', reason, null, untilMs);
 };
 
-const UNCONFIRMED_BLOCK = blockedBy(
-  'I2',
-  'only the probers see the loss of quorum; EC2 and the load balancer report no failure. Fail over if requests fail: npx quorate failover --reason "..."',
+const UNCONFIRMED_BLOCK = withOverride(
+  blockedBy(
+    'I2',
+    'only the probers see the loss of quorum; EC2 and the load balancer report no failure. Fail over if requests fail',
+  ),
+  'failover',
 );
 
 const isolatedZoneBlock = (zone: string): SafetyBlock =>
-  blockedBy(
-    'I2',
-    `only one prober reaches the healthy members, all in ${zone}, which may be cut off from the other zones. Fail over if requests fail: npx quorate failover --reason "..."`,
+  withOverride(
+    blockedBy(
+      'I2',
+      `only one prober reaches the healthy members, all in ${zone}, which may be cut off from the other zones. Fail over if requests fail`,
+    ),
+    'failover',
   );
 
 const approvalRequiredBlock = ({ path, expected }: RecoveryPath): SafetyBlock =>
-  blockedBy(
-    'I5',
-    `a ${PATH_NAMES[path]} needs your approval, because the fleets file says failover: tell (expected loss: ${expected}): npx quorate failover --reason "..."`,
+  withOverride(
+    blockedBy(
+      'I5',
+      `a ${PATH_NAMES[path]} needs your approval, because the fleets file says failover: tell (expected loss: ${expected})`,
+    ),
+    'failover',
   );
 
 /** No failover begins while stopped and restarting members can restore quorum between them: operators start one after another. */
@@ -211,8 +221,8 @@ const blocksWhileRestarting = (tick: Tick): readonly SafetyBlock[] => {
     return [];
   const stopped = expected.filter(({ untilMs }) => untilMs === null);
   if (stopped.length > 0) {
-    const reason = `the services of ${stopped.length} members were stopped on their hosts. Start them, or fail over: npx quorate failover --reason "..."`;
-    return [blockedBy('I5', reason)];
+    const reason = `the services of ${stopped.length} members were stopped on their hosts. Start them, or fail over`;
+    return [withOverride(blockedBy('I5', reason), 'failover')];
   }
   const untilMs = Math.min(...expected.map((each) => each.untilMs ?? Infinity));
   return expected.length === 0
@@ -312,10 +322,8 @@ const blocksUsingStandby = (
   };
   const { move, nowMs } = observation;
   if (state.retained !== undefined) {
-    hold(
-      'I13',
-      'the standby still runs the members of the last failover: npx quorate retire --reason "..."',
-    );
+    const reason = 'the standby still runs the members of the last failover';
+    holds.push(withOverride(blockedBy('I13', reason), 'retire'));
   }
   if (kind === 'loss' && nowMs < state.standbyAfterMs) {
     hold('I9', 'the last failover to the standby failed', state.standbyAfterMs);

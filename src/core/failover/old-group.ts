@@ -11,6 +11,7 @@ import {
   type SafetyBlock,
   type Situation,
   type Tick,
+  withOverride,
 } from '../acts.ts';
 import { clusterHasQuorum, type GroupDiagnosis, quorumOf } from '../diagnosis.ts';
 import { unprobedMembers } from '../judge/gone.ts';
@@ -37,9 +38,12 @@ import {
 } from './sessions.ts';
 import { isReplicationOver, restore, withRetainedGroup } from './undo.ts';
 
-const OLD_GROUP_KEPT_BLOCK = blockedBy(
-  'I10',
-  'the new group has lost quorum, so the old group, which has quorum, is kept. Abort to switch back: npx quorate abort --reason "..."',
+const OLD_GROUP_KEPT_BLOCK = withOverride(
+  blockedBy(
+    'I10',
+    'the new group has lost quorum, so the old group, which has quorum, is kept. Abort to switch back',
+  ),
+  'abort',
 );
 
 /** @param seen the old group; `null`: no prober can see it */
@@ -71,9 +75,12 @@ const unhealthyNewTargets = (tick: Tick, { to, size }: Failover): readonly Targe
 };
 
 const unhealthyTargetsBlock = (states: readonly TargetState[]): SafetyBlock =>
-  blockedBy(
-    'I10',
-    `too few targets of the new group are healthy (${states.join(', ')}), so the old group is kept. Fix their health check, or abort to switch back: npx quorate abort --reason "..."`,
+  withOverride(
+    blockedBy(
+      'I10',
+      `too few targets of the new group are healthy (${states.join(', ')}), so the old group is kept. Fix their health check, or abort to switch back`,
+    ),
+    'abort',
   );
 
 /** The old group finishes its open requests and their writes are replicated. A replication worker that died is restarted. */

@@ -63,7 +63,10 @@ export const neighbourAfter = (
 
 export const ONE_MEMBER_PER_INSTANCE = 'run one member an instance';
 
-type NodeAssessment = Pick<Diagnosis, 'condition' | 'because' | 'shortage' | 'isLeftToPeople'>;
+export type NodeAssessment = Pick<
+  Diagnosis,
+  'condition' | 'because' | 'shortage' | 'impairment' | 'isLeftToPeople' | 'mayBeEvictedByCommand'
+>;
 
 /** A failure on an instance with several members is left to operators. */
 export const unlessInstanceIsShared = (

@@ -26,7 +26,7 @@ import type { State } from '../state.ts';
 import type { BrokenLink, MemberState } from '../stored/side.ts';
 import { answersLate } from './late-answers.ts';
 import { severeLatencySuspicionOf, slownessOf } from './latency.ts';
-import { neighbourRemark, unlessInstanceIsShared } from './neighbour.ts';
+import { type NodeAssessment, neighbourRemark, unlessInstanceIsShared } from './neighbour.ts';
 import { disconnectedPeers, peerVerdict, unreachedSince } from './peers.ts';
 import {
   findingsOf,
@@ -100,6 +100,8 @@ export const diagnoseNode = (judged: ProbedNode, context: ClusterContext): Diagn
     hostSilent: isHostSilent(judged, context),
     ...(found.shortage !== undefined && { shortage: found.shortage }),
     ...(found.isLeftToPeople === true && !keepsCondition && { isLeftToPeople: true }),
+    ...(found.mayBeEvictedByCommand === true && { mayBeEvictedByCommand: true }),
+    ...(found.impairment !== undefined && { impairment: found.impairment }),
     ...(!isUnresponsive && mayHoldData(judged, context) && { isResponsive: true }),
     ...(isLate(judged, context) && { isLate: true }),
     ...slownessOf(memory),
@@ -204,7 +206,11 @@ const suspicionOfHealthyMember = (
 const islandToleranceMs = (policy: Policy, { uuid }: MemberState): number =>
   uuid === '' ? policy.silenceToleranceMs + policy.stableAfterMs : policy.faultToleranceMs;
 
-type NodeAssessment = Pick<Diagnosis, 'condition' | 'because' | 'shortage' | 'isLeftToPeople'>;
+const impaired = (impairment: string): NodeAssessment => ({
+  condition: 'Impaired',
+  because: `responds, but ${impairment}`,
+  impairment,
+});
 
 const assessed = (condition: Diagnosis['condition'], because: string): NodeAssessment => ({
   condition,
@@ -224,9 +230,8 @@ const conditionOf = (judged: ProbedNode, context: ClusterContext): NodeAssessmen
       verdict.verdict === 'fails' &&
       context.listed.has(instance.address);
     if (!isLeftToPeople) return assessed('Unknown', leaving);
-    const order = `npx quorate evict ${instance.instanceId} --reason "..."`;
-    const because = `${leaving}, but ${verdict.cause}, and the cluster waits for it: ${order}`;
-    return { ...assessed('Unknown', because), isLeftToPeople };
+    const because = `${leaving}, but ${verdict.cause}, and the cluster waits for it`;
+    return { ...assessed('Unknown', because), isLeftToPeople, mayBeEvictedByCommand: true };
   }
   switch (verdict.verdict) {
     case 'unseen':
@@ -278,9 +283,11 @@ const conditionOfWorking = (judged: ProbedNode, context: ClusterContext): NodeAs
       const cause =
         of === 'heap' ? 'the last release, and at what the cluster holds' : 'the last release';
       const others = context.isEachFilling ? `, as most members do: look at ${cause}` : '';
-      const because = `responds, but runs out of ${of} in ${seconds(inMs)}${others}`;
       const isShared = context.isEachFilling;
-      return { ...assessed('Impaired', because), shortage: { ...shortage, isShared } };
+      return {
+        ...impaired(`runs out of ${of} in ${seconds(inMs)}${others}`),
+        shortage: { ...shortage, isShared },
+      };
     }
     const remarks = [remarkOf(instance.instanceId, rounds), neighbourRemark(memory)];
     const because = `${found.because}${remarks.join('')}`;
@@ -326,11 +333,11 @@ const conditionOfMember = (judged: ProbedNode, context: ClusterContext): NodeAss
     return assessed('Severed', `responds, but its link to ${cut.join(', ')} is cut`);
   const [impairment] = impairments;
   if (impairment === undefined && hasApplicationFailedTooLong(judged, nowMs)) {
-    return assessed('Impaired', `responds, but ${APPLICATION_FAILURE_REASON}`);
+    return impaired(APPLICATION_FAILURE_REASON);
   }
   return impairment === undefined
     ? assessed('Healthy', 'is a healthy cluster member')
-    : assessed('Impaired', `responds, but AWS says ${describeImpairment(impairment, nowMs)}`);
+    : impaired(`AWS says ${describeImpairment(impairment, nowMs)}`);
 };
 
 /**

@@ -58,10 +58,10 @@ export const withSuspensions = (state: State, suspensions: readonly Suspension[]
   };
 };
 
-const emptied = <T extends Stored>({
-  scheduleMisses: _,
-  ...record
-}: T): Omit<T, 'scheduleMisses'> => ({ ...record, processes: [] });
+const emptied = <T extends Stored>(stored: T): Omit<T, 'scheduleMisses'> => {
+  const { scheduleMisses: _, ...record } = stored;
+  return { ...record, processes: [] };
+};
 
 /** Records whether the schedule that resumes a group's processes still has to be created. */
 export const withScheduleOutcome = (

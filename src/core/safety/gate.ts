@@ -9,7 +9,7 @@
  * So a wrong diagnosis costs at most one responsive member, and no data that has a synchronous backup. An operator's command overrides
  * the gate. permit.ts says which actions must pass it.
  */
-import { blockedBy, overrideFor, type SafetyBlock, type Situation } from '../acts.ts';
+import { blockedUnlessEvicted, type SafetyBlock, type Situation } from '../acts.ts';
 import type { MemberFacts } from '../facts/facts.ts';
 import type { InstanceId } from '../observed/identity.ts';
 import { evictionsOf, type State } from '../state.ts';
@@ -31,13 +31,12 @@ export const blocksDestruction = (
 export const blocksByGate = (situation: Situation, member: MemberFacts): readonly SafetyBlock[] => {
   const { instanceId } = member;
   if (!member.isResponsive) return blocksDuringRestart(situation, member);
-  const override = overrideFor(instanceId);
   const futile = failedRemedy(situation, member);
   const risk = lastCopyRisk(situation, member);
   const lastCopy = `${instanceId} responds and may hold the only copy of some data (${risk})`;
   return [
-    ...(futile === null ? [] : [blockedBy('I14', `${futile}: ${override}`, instanceId)]),
-    ...(risk === null ? [] : [blockedBy('I13', `${lastCopy}: ${override}`, instanceId)]),
+    ...(futile === null ? [] : [blockedUnlessEvicted('I14', futile, instanceId)]),
+    ...(risk === null ? [] : [blockedUnlessEvicted('I13', lastCopy, instanceId)]),
   ];
 };
 

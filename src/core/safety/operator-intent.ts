@@ -47,7 +47,8 @@ export const blocksKept = (
   const { kept, ec2State } = instanceIn({ inventory }, instanceId) ?? {};
   // An instance that is shutting down has nothing left to keep.
   if (kept === undefined || ec2State === 'shutting-down' || ec2State === 'terminated') return [];
-  return [blockedBy('I5', `${instanceId} is kept (${kept.reason})`, instanceId, kept.untilMs)];
+  const block = blockedBy('I5', `${instanceId} is kept (${kept.reason})`, instanceId, kept.untilMs);
+  return [{ ...block, code: 'kept' }];
 };
 
 /** A second member on the instance would not be stopped gracefully. */

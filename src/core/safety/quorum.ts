@@ -10,7 +10,7 @@
 import { blockedBy, type SafetyBlock, type Situation } from '../acts.ts';
 import { MIN_MEMBERS_FOR_QUORUM, quorumOf } from '../diagnosis.ts';
 import type { MemberFacts } from '../facts/facts.ts';
-import { twoMemberBlockReason } from './two-members.ts';
+import { blocksOneOfTwo } from './two-members.ts';
 
 /** The circumstances of a member's removal. */
 export interface Removal {
@@ -47,11 +47,9 @@ export const blocksQuorumLoss = (
   if (left >= needed && (!isSmall || slot === null)) return [];
   if (isSmall || (left === 1 && member.isOneOfTwo)) {
     if (left === 1 && hasSpare) return [];
-    const reason =
-      left === 1
-        ? twoMemberBlockReason(facts, member, isOrdered)
-        : describeTooFewMembers(expected.length);
-    return reason === null ? [] : [blockedBy('I3', reason, instanceId)];
+    return left === 1
+      ? blocksOneOfTwo(facts, member, isOrdered)
+      : [blockedBy('I3', describeTooFewMembers(expected.length), instanceId)];
   }
   const reason = `eviction would break quorum: ${left} of ${expected.length} healthy, ${needed} required`;
   // The block ends when enough members have been healthy for long enough.

@@ -10,7 +10,13 @@
  *   the same instance does not count.
  * - Only kills of members that had joined count. Failed launches have an exponential back-off, which ends when any member joins.
  */
-import { blockedBy, overrideFor, type SafetyBlock, type Situation } from '../acts.ts';
+import {
+  blockedBy,
+  blockedUnlessEvicted,
+  type SafetyBlock,
+  type Situation,
+  withOverride,
+} from '../acts.ts';
 import type { MemberFacts } from '../facts/facts.ts';
 import { hasJoined } from '../facts/membership.ts';
 import type { Policy } from '../policy.ts';
@@ -58,13 +64,17 @@ export const blocksOverRateLimit = (
   const ofSeat = `the limit for member slot ${seat} is reached`;
   // A limit of 0 forbids all kills, including those that an operator commands.
   const mayOrder = policy.fleetKillsMax > 0;
-  const order = `${sinceMs === undefined ? 'replace' : 'evict'} ${instanceId} --reason "..."`;
-  const ofFleet = `the limit for the fleet is reached${mayOrder ? `: npx quorate ${order}` : ''}`;
+  const ofFleet = blocksAtLimit(
+    others,
+    policy.fleetKillsMax,
+    policy.fleetBudgetWindowMs,
+    'the limit for the fleet is reached',
+  ).map((block) =>
+    mayOrder ? withOverride(block, sinceMs === undefined ? 'replace' : 'evict') : block,
+  );
   return [
     ...blocksAtLimit(bySeat, policy.seatKillsMax, policy.seatBudgetWindowMs, ofSeat),
-    ...(isOrdered && mayOrder
-      ? []
-      : blocksAtLimit(others, policy.fleetKillsMax, policy.fleetBudgetWindowMs, ofFleet)),
+    ...(isOrdered && mayOrder ? [] : ofFleet),
     ...blocksAtLimit(
       skipsCooldown ? [] : incidents,
       1,
@@ -93,7 +103,7 @@ const blocksFailedLaunch = (
   if (nowMs >= lastAtMs + delayMs) return [];
   const failed = count === 1 ? '1 failed launch was' : `${count} failed launches were`;
   const reason = `${failed} replaced and no member has joined since, so the next replacement waits ${seconds(delayMs)}`;
-  return [blockedBy('I9', `${reason}: ${overrideFor(instanceId)}`, instanceId, lastAtMs + delayMs)];
+  return [blockedUnlessEvicted('I9', reason, instanceId, lastAtMs + delayMs)];
 };
 
 /** Counts the kill of an eviction once. */

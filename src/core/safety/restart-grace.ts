@@ -3,7 +3,7 @@
  * costs the cluster nothing meanwhile. Its instance is terminated only on a current report from its host, or after its
  * startup grace.
  */
-import { blockedBy, overrideFor, type SafetyBlock, type Situation } from '../acts.ts';
+import { blockedUnlessEvicted, type SafetyBlock, type Situation } from '../acts.ts';
 import type { MemberFacts } from '../facts/facts.ts';
 import { isSame } from '../observed/identity.ts';
 import { evictionsOf, hostOf } from '../state.ts';
@@ -16,11 +16,10 @@ export const blocksDuringRestart = (
 ): readonly SafetyBlock[] => {
   const { instanceId, absence, graceEndMs } = member;
   if (absence === null || isRemovedByQuorate(situation, member)) return [];
-  const override = overrideFor(instanceId);
   const restarting = `${instanceId} may be restarting, and has its startup grace`;
   return absence === 'stopped'
-    ? [blockedBy('I5', `${STOPPED}: ${override}`, instanceId)]
-    : [blockedBy('I15', `${restarting}: ${override}`, instanceId, graceEndMs)];
+    ? [blockedUnlessEvicted('I5', STOPPED, instanceId)]
+    : [blockedUnlessEvicted('I15', restarting, instanceId, graceEndMs)];
 };
 
 const STOPPED = 'its service was stopped on its host: start it, or replace the instance';

@@ -1,5 +1,5 @@
 /** The rules for a silent member that may hold the last copy of some data. It cannot hand that data over, but it may come back. */
-import { blockedBy, overrideFor, type SafetyBlock, type Situation } from '../acts.ts';
+import { blockedBy, blockedUnlessEvicted, type SafetyBlock, type Situation } from '../acts.ts';
 import type { MemberFacts } from '../facts/facts.ts';
 import type { InstanceId } from '../observed/identity.ts';
 import { evictionsOf, type State } from '../state.ts';
@@ -51,6 +51,6 @@ export const blocksSilentLastCopy = (
   );
   const risk = otherLoss(situation, member) ?? (failing && `${failing.instanceId} fails too`);
   if (risk === undefined) return [];
-  const reason = `${instanceId} is silent and may hold the only copy of some data (${risk}), and the fleets file says prefer: data: ${overrideFor(instanceId)}`;
-  return [blockedBy('I13', reason, instanceId)];
+  const reason = `${instanceId} is silent and may hold the only copy of some data (${risk}), and the fleets file says prefer: data`;
+  return [blockedUnlessEvicted('I13', reason, instanceId)];
 };

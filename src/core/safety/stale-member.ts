@@ -3,7 +3,7 @@
  * stale data: users are logged out, and logged-out sessions come back. So it is killed without the startup grace,
  * unless there is doubt. In doubt it is deregistered, and evicted after the grace.
  */
-import { blockedBy, overrideFor, type SafetyBlock, type Situation } from '../acts.ts';
+import { blockedUnlessEvicted, type SafetyBlock, type Situation } from '../acts.ts';
 import type { MemberFacts } from '../facts/facts.ts';
 import { otherLoss } from './last-copy.ts';
 
@@ -15,8 +15,8 @@ export const blocksDroppedMember = (
   const isInGrace = hangsOutsideCluster && situation.observation.nowMs < graceEndMs;
   const doubt = isInGrace ? reasonToWait(situation, member) : null;
   if (doubt === null) return [];
-  const reason = `${instanceId} hangs outside the cluster and may merge stale data when it wakes, but ${doubt}: ${overrideFor(instanceId)}`;
-  return [blockedBy('I13', reason, instanceId, graceEndMs)];
+  const reason = `${instanceId} hangs outside the cluster and may merge stale data when it wakes, but ${doubt}`;
+  return [blockedUnlessEvicted('I13', reason, instanceId, graceEndMs)];
 };
 
 const reasonToWait = (situation: Situation, member: MemberFacts): string | null => {

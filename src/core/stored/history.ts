@@ -14,7 +14,10 @@ const StoredBlock = v.looseObject({
   instanceId: v.nullable(InstanceId),
   reason: v.string(),
   untilMs: MsOrNull,
+  override: v.exactOptional(v.looseObject({ name: v.string(), cause: v.string() })),
+  code: v.exactOptional(v.string()),
 });
+export type StoredBlock = DataOf<typeof StoredBlock>;
 
 /** The processes that held the data when backups were last in sync (incidents/data-loss.ts). */
 const Holders = v.array(v.looseObject({ instanceId: InstanceId, uuid: v.string() }));
@@ -139,7 +142,7 @@ export const Incident = v.looseObject({
 });
 export type Incident = DataOf<typeof Incident>;
 
-/** The notifications sent for the open incident, so that no invocation repeats them (report/notifications.ts). */
+/** The notifications sent for the open incident, so that no invocation repeats them (alerts/notifications.ts). */
 export const NotificationState = v.looseObject({
   /** When the problem began. */
   sinceMs: Ms,

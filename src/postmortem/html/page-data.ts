@@ -52,7 +52,7 @@ export const pageDataOf = (report: IncidentReport): Markup => {
   return new Markup(json.replaceAll('<', '\\u003c'));
 };
 
-/** The results of the tick's actions end its sentence. The page lists them separately. */
+/** Layout only: recording format 1 stores one sentence. The results of the actions, which end it, are listed separately. */
 const clausesOf = (sentence: string): readonly string[] =>
   sentence.replace(/(: \w+ (done|failed|deferred|unknown|skipped)\b.*|\.)$/, '').split('; ');
 

@@ -1,7 +1,6 @@
 /** Rung 3: peers shut out a victim whose own host does nothing. */
 
 import { describe, expect, it } from 'vitest';
-import type { Sight } from '../../../src/adapters/hazelcast/judge/sight.ts';
 import type { ActionOutcome, Plan } from '../../../src/core/acts.ts';
 import { commandBatchesOf } from '../../../src/core/evict/fence.ts';
 import { finishingOf, inFlightOf } from '../../../src/core/evictions.ts';
@@ -10,6 +9,7 @@ import type { Instance } from '../../../src/core/observed/inventory.ts';
 import { settle } from '../../../src/core/settle.ts';
 import type { State } from '../../../src/core/state.ts';
 import type { FencedHost } from '../../../src/core/stored/eviction.ts';
+import type { Sight } from '../../../src/findings/sight.ts';
 import { step } from '../../judged.ts';
 import * as w from '../world.ts';
 

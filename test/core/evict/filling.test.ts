@@ -1,9 +1,9 @@
 /** Members whose memory for classes fills are replaced in good order before it is full, and people are told in time. */
 import { describe, expect, it } from 'vitest';
-import type { Sight } from '../../../src/adapters/hazelcast/judge/sight.ts';
+import { tellPeople } from '../../../src/core/alerts/notifications.ts';
 import type { Policy } from '../../../src/core/policy.ts';
 import { activeGroupState } from '../../../src/core/state.ts';
-import { tellPeople } from '../../../src/report/notifications.ts';
+import type { Sight } from '../../../src/findings/sight.ts';
 import * as w from '../world.ts';
 
 const { T0, POLICY } = w;

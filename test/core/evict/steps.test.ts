@@ -4,7 +4,7 @@ import { inFlightOf } from '../../../src/core/evictions.ts';
 import { settle } from '../../../src/core/settle.ts';
 import { evictionsOf, type State } from '../../../src/core/state.ts';
 import type { StepResult } from '../../../src/core/step.ts';
-import { describeTick } from '../../../src/report/tick-words.ts';
+import { describeTick } from '../../../src/text/tick-words.ts';
 import { step } from '../../judged.ts';
 import * as w from '../world.ts';
 

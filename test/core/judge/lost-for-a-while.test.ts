@@ -1,6 +1,6 @@
 /** A majority that comes back for a moment: for how long it was lost is remembered (ADR 0011). */
 import { describe, expect, it } from 'vitest';
-import type { Sight } from '../../../src/adapters/hazelcast/judge/sight.ts';
+import type { Sight } from '../../../src/findings/sight.ts';
 import * as w from '../world.ts';
 
 const { T0, POLICY } = w;

@@ -1,6 +1,6 @@
 /** Members that had to take the next port, because theirs was still held. */
 import { describe, expect, it } from 'vitest';
-import type { Sight } from '../../../src/adapters/hazelcast/judge/sight.ts';
+import type { Sight } from '../../../src/findings/sight.ts';
 import * as w from '../world.ts';
 
 const { T0 } = w;

@@ -1,8 +1,8 @@
 /** Several things at once, as on ordinary days: Auto Scaling, people, a zone that is cut off. None of them may cost a healthy member. */
 import { describe, expect, it } from 'vitest';
-import type { Sight } from '../../../src/adapters/hazelcast/judge/sight.ts';
 import type { PeerCheck } from '../../../src/core/observed/probes.ts';
 import { activeGroupState, type State } from '../../../src/core/state.ts';
+import type { Sight } from '../../../src/findings/sight.ts';
 import type { Round } from '../../judged.ts';
 import { play as playOrderly } from '../orderly.ts';
 import * as w from '../world.ts';
@@ -220,10 +220,9 @@ describe.each(['Standby', 'Detached'])(
         .play([{ fromMs: T0 + 1_000, scene: standing }], T0 + 30_000, { state: w.quorate() })
         .at(-1);
       const third = last?.nodes.find(({ instanceId }) => instanceId === 'i-3');
-      expect(third?.because).toMatch(
-        /does not answer, and the cluster waits for it: npx quorate evict i-3 --reason "\.\.\."$/,
-      );
-      expect(last?.plan).toMatchObject({ kind: 'hold', holds: [{ rail: 'I5' }] });
+      expect(third?.because).toMatch(/does not answer, and the cluster waits for it$/);
+      const holds = [{ rail: 'I5', instanceId: 'i-3', override: { name: 'evict' } }];
+      expect(last?.plan).toMatchObject({ kind: 'hold', holds });
     });
 
     it('is evicted when a person orders that', () => {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import type { Sight } from '../../../src/adapters/hazelcast/judge/sight.ts';
+import type { Sight } from '../../../src/findings/sight.ts';
 import { step } from '../../judged.ts';
 import * as w from '../world.ts';
 

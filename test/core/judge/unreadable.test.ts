@@ -1,10 +1,10 @@
 /** Members whose answers cannot be read: Hazelcast's REST API is off by default, and closes the connection then. */
 import { describe, expect, it } from 'vitest';
-import type { Sight, View } from '../../../src/adapters/hazelcast/judge/sight.ts';
 import type { Instance } from '../../../src/core/observed/inventory.ts';
 import type { Probe } from '../../../src/core/observed/probes.ts';
 import type { Policy } from '../../../src/core/policy.ts';
 import { INITIAL_STATE, type State } from '../../../src/core/state.ts';
+import type { Sight, View } from '../../../src/findings/sight.ts';
 import * as w from '../world.ts';
 
 const { T0 } = w;

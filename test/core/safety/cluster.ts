@@ -1,6 +1,5 @@
 /** A small cluster that obeys, second by second, for tests of the gate: each member is in one state, and lists follow from them. */
 
-import type { Canary, Sight } from '../../../src/adapters/hazelcast/judge/sight.ts';
 import { type ActionOutcome, blocksOf, type Situation } from '../../../src/core/acts.ts';
 import { withFacts } from '../../../src/core/facts/compute.ts';
 import type {
@@ -13,6 +12,7 @@ import type { Policy } from '../../../src/core/policy.ts';
 import { settle } from '../../../src/core/settle.ts';
 import { INITIAL_STATE } from '../../../src/core/state.ts';
 import type { StepResult } from '../../../src/core/step.ts';
+import type { Canary, Sight } from '../../../src/findings/sight.ts';
 import { judged, step } from '../../judged.ts';
 import { ANSWER_S, hostsThat } from '../hosts.ts';
 import * as w from '../world.ts';

@@ -4,12 +4,12 @@ import { InvokeCommand, type InvokeCommandOutput, type LambdaClient } from '@aws
 import type { InstanceId, Target } from '../../../core/observed/identity.ts';
 import type { ExtraProbes, Round } from '../../../core/observed/probes.ts';
 import type { Reading } from '../../../core/observed/reading.ts';
+import { findingsOf } from '../../../findings/findings.ts';
+import type { SightedRound, Sights } from '../../../findings/sight.ts';
 import type { LookRequest, Observer } from '../../../loop/ports.ts';
 import { parseJson } from '../../../text/parse-json.ts';
 import { quoted } from '../../../text/printable.ts';
 import { type JudgedReply, readJudged } from '../../findings-wire.ts';
-import { findingsOf } from '../../hazelcast/judge/findings.ts';
-import type { SightedRound, Sights } from '../../hazelcast/judge/sight.ts';
 import {
   BALANCER_ADDRESSES_MAX,
   CROSSINGS_MAX,

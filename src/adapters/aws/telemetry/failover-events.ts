@@ -2,7 +2,7 @@
 import type { Act, Performed } from '../../../core/acts.ts';
 import { type Failover, reasonToUndo } from '../../../core/stored/failover.ts';
 import type { Report } from '../../../loop/ports.ts';
-import { FAILOVER_WORDS } from '../../../report/tick-words.ts';
+import { FAILOVER_WORDS } from '../../../text/tick-words.ts';
 import { announcements, counted, sessionsOf } from './announcements.ts';
 import type { QuorateEvent } from './event-schemas.ts';
 

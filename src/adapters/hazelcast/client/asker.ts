@@ -1,6 +1,6 @@
 /** Puts questions to members, each through a connection to it alone. */
 import type { Address } from '../../../core/observed/identity.ts';
-import type { CanaryAbsence } from '../judge/sight.ts';
+import type { CanaryAbsence } from '../../../findings/sight.ts';
 import { type ClientSettings, isLine, type Outcome, openLine } from './line.ts';
 import { createLines, type Lines } from './lines.ts';
 

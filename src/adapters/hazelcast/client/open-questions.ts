@@ -4,7 +4,7 @@
  * One that a member does not answer stays queued on it, so while one is open no other is sent: but one
  * more every 30 s. Whatever answer comes later is the next look's answer.
  */
-import type { CanaryAbsence } from '../judge/sight.ts';
+import type { CanaryAbsence } from '../../../findings/sight.ts';
 import { within } from '../within.ts';
 import type { Asker, Asking, ClientQuestion } from './asker.ts';
 import { type Outcome, PATIENCE_MS } from './line.ts';

@@ -1,6 +1,6 @@
 /** The canary reads of one member that are unanswered or not yet reported, and what they say about the member. */
-import { SLOW_FROM_MS } from '../judge/latency.ts';
-import type { Canary } from '../judge/sight.ts';
+import { SLOW_FROM_MS } from '../../../findings/latency.ts';
+import type { Canary } from '../../../findings/sight.ts';
 import { type Line, type Outcome, PATIENCE_MS } from './line.ts';
 
 interface Read {

@@ -10,14 +10,14 @@
  * speaks against a process only when that process has answered the same probe well before (ways.ts). A
  * refused connection and silence need no such proof, unless others tell that the node is there (shut-port.ts).
  */
-import { REPLY_MAX_MS } from '../../../core/judge/round.ts';
+import { REPLY_MAX_MS } from '../core/judge/round.ts';
 import {
   type Answered,
   type Failure,
   type Judgement,
   type Probe,
   SILENT,
-} from '../../../core/observed/probes.ts';
+} from '../core/observed/probes.ts';
 import type { Canary, MemberHealth, Sight, View } from './sight.ts';
 import { evidenceIn, isUnreadable, namesOf, viewOf } from './ways.ts';
 

@@ -1,5 +1,5 @@
 /** What a node was asked and what came back, in words: for people. */
-import type { Finding, Memory, Pool, Probe } from '../../../core/observed/probes.ts';
+import type { Finding, Memory, Pool, Probe } from '../core/observed/probes.ts';
 import type { Canary, ClientSight, Sight } from './sight.ts';
 
 /** One clause for each thing that was asked, in the order of asking. */

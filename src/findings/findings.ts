@@ -1,19 +1,18 @@
 /** From the answers of one round to findings: all that the core is told of Hazelcast. Pure, so that the controller can do it for a prober that does not. */
 
-import type { InstanceId } from '../../../core/observed/identity.ts';
+import type { InstanceId } from '../core/observed/identity.ts';
 import type {
   Answered,
   Finding,
   Judgement,
   MemberProbeHistory,
   Round,
-} from '../../../core/observed/probes.ts';
-import { needsLogin } from '../login-backoff.ts';
+} from '../core/observed/probes.ts';
 import { judge, noListWords } from './judge.ts';
 import { latencyFailure, latencyOf } from './latency.ts';
 import type { Names, Sight, SightedRound, Sights } from './sight.ts';
 import { toldBy } from './told.ts';
-import { HOST_NAMES, healthOf, namesOf, viewOf, withNamedView } from './ways.ts';
+import { HOST_NAMES, healthOf, namesOf, needsLogin, viewOf, withNamedView } from './ways.ts';
 
 type KnownNodes = Readonly<Record<InstanceId, MemberProbeHistory>>;
 

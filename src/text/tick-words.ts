@@ -4,6 +4,7 @@ import {
   type ActionOutcome,
   blocksOf,
   type Outcome,
+  overrideCommand,
   type Plan,
   type SafetyBlock,
 } from '../core/acts.ts';
@@ -31,6 +32,7 @@ import {
   reasonToUndo,
   type SnapshotState,
 } from '../core/stored/failover.ts';
+import type { StoredBlock } from '../core/stored/history.ts';
 import type { DeregisteredMember } from '../core/stored/reversible-changes.ts';
 import type { GroupState } from '../core/stored/side.ts';
 import { IMPACT_WORDS } from './impact-words.ts';
@@ -286,9 +288,22 @@ export const heldWords = (holds: readonly SafetyBlock[], nowMs: number): readonl
   ...new Set(holds.map((hold) => describeHold(hold, nowMs))),
 ];
 
-export const describeHold = ({ rail, reason, untilMs }: SafetyBlock, nowMs: number): string => {
-  if (untilMs === null || untilMs <= nowMs) return describeBlock({ rail, reason });
-  // What a person can do about it comes last, to be copied.
-  const [why = '', command = ''] = reason.split(/(?=: npx quorate )/);
-  return `${ruleName(rail)}: ${why}, ${seconds(untilMs - nowMs)} more${command}`;
+type Block = Pick<StoredBlock, 'rail' | 'reason' | 'instanceId' | 'untilMs'> & {
+  readonly override?: { readonly name: string; readonly cause: string };
+};
+
+/** The command comes last, to be copied. */
+export const describeHold = (block: Block, nowMs: number): string => {
+  const { override, instanceId } = block;
+  const command = override && `: npx quorate ${overrideCommand(override.name, instanceId)}`;
+  return `${describeCause(block, nowMs)}${command ?? ''}`;
+};
+
+/** A block without the command that overrides it. */
+export const describeCause = (
+  { rail, reason, override, untilMs }: Block,
+  nowMs: number,
+): string => {
+  const left = untilMs === null || untilMs <= nowMs ? '' : `, ${seconds(untilMs - nowMs)} more`;
+  return `${ruleName(rail)}: ${override?.cause ?? reason}${left}`;
 };

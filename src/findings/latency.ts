@@ -1,5 +1,5 @@
 /** How long a member's canary replies took. A late reply is never a failure by itself: the core decides what lasting latency means. */
-import type { Failure, Finding } from '../../../core/observed/probes.ts';
+import type { Failure, Finding } from '../core/observed/probes.ts';
 import type { Canary } from './sight.ts';
 
 /** Healthy members reply within 10 ms (measured); full collections and migrations take up to 100 ms. */

@@ -2,7 +2,7 @@
  * A member can be read in two ways: by its REST API, which is off by default, and as a client of Hazelcast is told. What REST tells comes
  * first. Each way speaks against a process only after that process has answered it well.
  */
-import type { Answered, Probe, ViewMember } from '../../../core/observed/probes.ts';
+import type { Answered, Probe, ViewMember } from '../core/observed/probes.ts';
 import type { MemberHealth, Names, Sight, View } from './sight.ts';
 
 export const healthOf = ({ health, client }: Sight): Probe<MemberHealth> =>
@@ -76,6 +76,12 @@ const counted = <T>(
 
 /** What is wrong with a list that has nothing but host names, and no uuids to match them by. */
 export const HOST_NAMES = 'lists no member by an IPv4 address';
+
+/** Part of the probers' wire format, like `HOST_NAMES`: its list of causes is closed for earlier versions. */
+export const NEEDS_LOGIN = 'asks for a login';
+
+export const needsLogin = (probe: Probe<unknown> | null): boolean =>
+  probe?.answer === 'wrong' && probe.detail.includes(NEEDS_LOGIN);
 
 /** How long a list may be, and what it must tell, are our own limits: a cluster beyond them has done nothing wrong. */
 const isBeyondUs = (probe: Probe<unknown>): boolean =>

@@ -1,9 +1,9 @@
 /** Reminders of states that are harmless for a while and easy to forget. They belong to no incident and page nobody. */
-import { impactOf } from '../core/incidents/impact.ts';
-import type { Pause } from '../core/observed/commands.ts';
-import type { Policy } from '../core/policy.ts';
-import type { State } from '../core/state.ts';
-import type { Message } from '../loop/ports.ts';
+import { impactOf } from '../incidents/impact.ts';
+import type { Pause } from '../observed/commands.ts';
+import type { Policy } from '../policy.ts';
+import type { State } from '../state.ts';
+import type { Message } from './message.ts';
 
 interface Tick {
   readonly policy: Pick<Policy, 'mode'>;

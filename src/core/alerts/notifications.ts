@@ -6,23 +6,23 @@
  * doing. Alarms report that Quorate is not running (infra/alarms.cjs).
  */
 
-import { blocksOf, type Planned, type SafetyBlock } from '../core/acts.ts';
-import { impactOf, isScaledToZero } from '../core/incidents/impact.ts';
+import { blocksOf, type Planned, type SafetyBlock } from '../acts.ts';
+import { impactOf, isScaledToZero } from '../incidents/impact.ts';
 import {
   isFullyRecovered,
   NO_QUORUM_CONDITIONS,
   UNCERTAIN_CONDITIONS,
-} from '../core/incidents/incident.ts';
-import { isPartlyServed, requestsFailingSince } from '../core/judge/request-failures.ts';
-import type { Observation } from '../core/observation.ts';
-import type { Policy } from '../core/policy.ts';
-import { isLeftToAutoScaling } from '../core/reversible/protection.ts';
-import { activeGroupState, evictionsOf, type State } from '../core/state.ts';
-import type { StepResult } from '../core/step.ts';
-import type { NotificationState } from '../core/stored/history.ts';
-import type { NodeCondition } from '../core/stored/side.ts';
-import type { Message } from '../loop/ports.ts';
+} from '../incidents/incident.ts';
+import { isPartlyServed, requestsFailingSince } from '../judge/request-failures.ts';
+import type { Observation } from '../observation.ts';
+import type { Policy } from '../policy.ts';
+import { isLeftToAutoScaling } from '../reversible/protection.ts';
+import { activeGroupState, evictionsOf, type State } from '../state.ts';
+import type { StepResult } from '../step.ts';
+import type { NotificationState } from '../stored/history.ts';
+import type { NodeCondition } from '../stored/side.ts';
 import { alertsOf, type Concern, lostQuorum, memberKeys, PAGED, protectsData } from './alerts.ts';
+import type { Message } from './message.ts';
 import { remind } from './reminders.ts';
 
 /** A rail may hold for a tick or two, because a call to AWS was throttled or a member missed a probe. */

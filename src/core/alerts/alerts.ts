@@ -1,10 +1,10 @@
 /** Turns impact (core/incidents/impact.ts) into notifications and pages. Nothing here looks at the mode or the plan. */
 
-import { confirmedImpacts, impactOf } from '../core/incidents/impact.ts';
-import { failureOf, NO_QUORUM_CONDITIONS } from '../core/incidents/incident.ts';
-import { activeGroupState, type State } from '../core/state.ts';
-import type { Impact, NotificationState, Summary } from '../core/stored/history.ts';
-import type { Message } from '../loop/ports.ts';
+import { confirmedImpacts, impactOf } from '../incidents/impact.ts';
+import { failureOf, NO_QUORUM_CONDITIONS } from '../incidents/incident.ts';
+import { activeGroupState, type State } from '../state.ts';
+import type { Impact, NotificationState, Summary } from '../stored/history.ts';
+import type { Message } from './message.ts';
 
 /** A reason for a message. */
 export interface Concern
