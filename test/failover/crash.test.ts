@@ -100,3 +100,12 @@ describe.each(STORIES)('a controller that dies at every step: %s', (_name, story
     expect(wrong).toEqual([]);
   });
 });
+
+it('copies the sessions although a crash is followed by one refused request', async () => {
+  for (const call of [29, 32]) {
+    const diesAt = { call, when: 'before' } as const;
+    const script = { carriesRefused: 1, diesAt, happens: harmed(2, 'hung') };
+    const played = await drive({ ...script, untilMs: T0 + 5 * MINUTE_MS, isBrief: true });
+    expect(ended(played)).toEqual({ active: 'green', serving: 3, left: [] });
+  }
+});

@@ -30,8 +30,9 @@ export const isReplicationAbandoned = (
   if (begunBy !== 'loss' || policy.prefer === 'data' || courier?.silence === undefined)
     return false;
   const { sinceMs, retries } = courier.silence;
-  const wasRetried =
-    retries > 1 || (retries === 1 && nowMs - courier.heardAtMs >= RETRY_PATIENCE_MS);
+  // A request that AWS refused leaves `heardAtMs` at 0, and has started no worker.
+  const isOverdue = courier.heardAtMs > 0 && nowMs - courier.heardAtMs >= RETRY_PATIENCE_MS;
+  const wasRetried = retries > 1 || (retries === 1 && isOverdue);
   return wasRetried && nowMs - sinceMs >= SILENCE_LIMIT_MS;
 };
 
