@@ -151,6 +151,16 @@ export interface PeerCheck {
   readonly answer: 'ok' | 'silent' | 'none';
 }
 
+/** Data that the cluster cannot serve, for a cause that no member's finding shows. It is impact, and never evidence for an action. */
+export interface UnservedData {
+  /** The estimated share of the partitions, above 0 and at most 1. */
+  readonly share: number;
+  /** `noOwner`: no member holds them. `outsideOwner`: their owner is outside the group, and silent. `refused`: a session map refuses reads. */
+  readonly cause: 'noOwner' | 'outsideOwner' | 'refused';
+  /** The silent owners' addresses or the maps' names, for display. */
+  readonly names: readonly string[];
+}
+
 /** One prober's probe round: its findings by member, or why the round failed. */
 export type Round =
   | {
@@ -159,6 +169,8 @@ export type Round =
       readonly sighted: boolean;
       readonly findings: Readonly<Record<InstanceId, Finding>>;
       readonly crossings: readonly PeerCheck[];
+      /** Absent: the cluster serves its data, or the prober cannot tell. */
+      readonly unserved?: UnservedData;
       /** Why some members have no finding, if the prober could not probe all of them. */
       readonly missed?: string;
     }

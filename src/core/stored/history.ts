@@ -37,6 +37,18 @@ const Impact = v.looseObject({
 });
 export type Impact = DataOf<typeof Impact>;
 
+/** The load balancer's own counts for the active group in one minute, from CloudWatch. */
+export const BalancerCounts = v.looseObject({
+  /** The start of that minute. */
+  fromMs: Ms,
+  requests: v.number(),
+  /** Responses with a status of 5xx, from the targets or from the load balancer. */
+  errors: v.number(),
+  /** The mean response time; `null`: not reported. */
+  responseMs: MsOrNull,
+});
+export type BalancerCounts = DataOf<typeof BalancerCounts>;
+
 /** The result of the last tick, so that status is available without probing the cluster. */
 export const Summary = v.looseObject({
   /** The time of the tick. If it differs from `lastTickMs`, a version that writes no summary has run since. */
@@ -68,6 +80,8 @@ export const Summary = v.looseObject({
   lapsed: v.exactOptional(v.array(Impact)),
   /** Present from the first tick without quorum, because the incident that needs them opens later. */
   holders: v.exactOptional(Holders),
+  /** The counts of the latest complete minutes, newest last. Absent: the fleet does not read them. Empty: unknown. */
+  counts: v.exactOptional(v.array(BalancerCounts)),
   /** `ClusterDiagnosis.isStalled`. */
   isStalled: v.exactOptional(v.literal(true)),
   /** The group's desired capacity is 0. */
