@@ -101,7 +101,7 @@ export const step = (policy: Policy, stored: State, observed: Observation): Step
   };
 };
 
-/** Extends a failover's phase deadline by the time in which no controller ran, so that each phase gets its full time. */
+/** Extends a failover's deadlines by the time in which no controller ran, so that each phase gets its full time. */
 const withDeadlineExtendedByGap = (
   { blindGapMs }: Policy,
   state: State,
@@ -111,7 +111,12 @@ const withDeadlineExtendedByGap = (
   const { failover } = state;
   if (failover === null || gapMs <= blindGapMs) return state;
   const phaseSinceMs = failover.phaseSinceMs + gapMs;
-  return { ...state, failover: { ...failover, phaseSinceMs } };
+  const silence = failover.courier?.silence;
+  const courier = failover.courier && {
+    ...failover.courier,
+    ...(silence && { silence: { ...silence, sinceMs: silence.sinceMs + gapMs } }),
+  };
+  return { ...state, failover: { ...failover, phaseSinceMs, courier } };
 };
 
 /** The conditions that changed in this tick. A member seen for the first time changes from `null`. */
