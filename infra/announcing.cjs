@@ -79,7 +79,11 @@ const alarmRulesOf = ({ id, descriptionPrefix, raised, cleared }) =>
         Targets: [
           targetOf(id, {
             InputTransformer: {
-              InputPathsMap: { alarm: '$.detail.alarmName', region: '$.region' },
+              InputPathsMap: {
+                alarm: '$.detail.alarmName',
+                region: '$.region',
+                account: '$.account',
+              },
               InputTemplate: JSON.stringify(body),
             },
           }),
@@ -89,14 +93,14 @@ const alarmRulesOf = ({ id, descriptionPrefix, raised, cleared }) =>
   ]);
 
 const ALARM_TITLE = 'Alarm <alarm> in <region>';
-const ALARM_HELP =
-  'Quorate may not be protecting the cluster. Run npx quorate status, and see Alarms in docs/runbook.md.';
+const alarmHelpOf = (stack) =>
+  `Quorate may not be protecting the cluster. Run npx quorate status --stage ${stack.replace(/^quorate-/, '')} --region <region> --account <account> and see Alarms in docs/runbook.md.`;
 const ALARM_KEY = '<region>/<alarm>';
 
 const chatAlarmsOf = (stack) => ({
   id: 'Slack',
   descriptionPrefix: `[${stack}] `,
-  raised: { text: `*${ALARM_TITLE}* is firing. ${ALARM_HELP}` },
+  raised: { text: `*${ALARM_TITLE}* is firing. ${alarmHelpOf(stack)}` },
   cleared: { text: `${ALARM_TITLE} has cleared.` },
 });
 
@@ -111,7 +115,7 @@ const pagerAlarmsOf = (stack) => ({
       summary: ALARM_TITLE,
       source: 'quorate',
       severity: 'critical',
-      custom_details: { text: ALARM_HELP },
+      custom_details: { text: alarmHelpOf(stack) },
     },
   },
   cleared: { event_action: 'resolve', dedup_key: ALARM_KEY },

@@ -17,9 +17,15 @@ import { addDeploying } from './setup/deploy-commands.ts';
 import { addInit } from './setup/init/command.ts';
 import { guarded } from './shared/answer.ts';
 import type { BackendOptions } from './shared/backend.ts';
-import { DEFAULT_FLEETS, type GlobalOptions, WrongUsage } from './shared/options.ts';
+import { DEFAULT_FLEETS, WrongUsage } from './shared/options.ts';
 import { tellInvalid, tellRefusal } from './shared/refusal.ts';
-import { type GivenOptions, resolveOptions } from './shared/target.ts';
+import {
+  AccountUnconfirmed,
+  findFleetsFile,
+  type GivenOptions,
+  resolveOptions,
+  resolveTarget,
+} from './shared/target.ts';
 import { EXIT, type Exit, type Terminal } from './shared/terminal.ts';
 
 /** Where packaging leaves the template: in a repository of one's own, or in the checkout. */
@@ -51,14 +57,18 @@ export const run = async (
   }
 };
 
-export const createProgram = (about: Omit<Run, 'optionsOf'>): Command => {
+export const createProgram = (about: Pick<Run, 'terminal' | 'setExit'>): Command => {
   const { terminal, setExit } = about;
   const program = new Command('quorate')
     .description('Keeps a stateful cluster on EC2 quorate.')
     .option('--fleet <name>', 'fleet name; optional when there is only one')
-    .option('--fleets <file>', `fleets file (default: ${DEFAULT_FLEETS})`)
+    .option(
+      '--fleets <file>',
+      `fleets file (default: ${DEFAULT_FLEETS}, here or in a folder above)`,
+    )
     .option('--stage <name>', 'deployment stage (default: as in the fleets file, or prod)')
     .option('--region <name>', 'AWS region (default: as in the fleets file, or as for the AWS CLI)')
+    .option('--account <id>', 'refuse other accounts, or any (default: as in the fleets file)')
     .option(
       '--store <where>',
       'file:PATH or dynamodb:TABLE (default: dynamodb:quorate-STAGE-state)',
@@ -77,8 +87,12 @@ export const createProgram = (about: Omit<Run, 'optionsOf'>): Command => {
         if (terminal.isJson !== true) text.trimEnd().split('\n').forEach(terminal.error);
       },
     });
-  const optionsOf = (): GlobalOptions => resolveOptions(program.opts<GivenOptions>());
-  const running = { ...about, optionsOf };
+  const running: Run = {
+    ...about,
+    optionsOf: async (access) => await resolveTarget(program.opts<GivenOptions>(), access),
+    offlineOptionsOf: () => resolveOptions(program.opts<GivenOptions>()),
+  };
+  const { optionsOf } = running;
   program.commandsGroup('Set up:');
   addInit(program, running);
   addCheck(program, running);
@@ -88,7 +102,7 @@ export const createProgram = (about: Omit<Run, 'optionsOf'>): Command => {
     .description('check that each emergency path would work now')
     .action(async () => {
       const { doctor } = await import('./inspect/doctor.ts');
-      setExit(await doctor(optionsOf(), terminal));
+      setExit(await doctor(await optionsOf(), terminal));
     });
   addNotify(program, running);
   program.commandsGroup('Inspect (read-only):');
@@ -100,6 +114,11 @@ export const createProgram = (about: Omit<Run, 'optionsOf'>): Command => {
   program.commandsGroup('Take action:');
   addOrders(program, running);
   program.commandsGroup('More:').helpCommand('help [command]', 'show help for a command');
+  addMore(program, running);
+  return program;
+};
+
+const addMore = (program: Command, { terminal, setExit, optionsOf }: Run): void => {
   program
     .command('rehearse')
     .description('hang a member of a staging fleet and time the recovery')
@@ -109,7 +128,7 @@ export const createProgram = (about: Omit<Run, 'optionsOf'>): Command => {
     .option('--yes', 'skip the confirmation')
     .action(async (_: string, node: string | undefined, own: { for: string; yes?: boolean }) => {
       const { rehearse } = await import('./operate/rehearse.ts');
-      setExit(await rehearse({ ...optionsOf(), ...own, node }, terminal));
+      setExit(await rehearse({ ...(await optionsOf()), ...own, node }, terminal));
     });
   program
     .command('watch')
@@ -119,11 +138,10 @@ export const createProgram = (about: Omit<Run, 'optionsOf'>): Command => {
     .option('--recordings <folder>', 'for incident recordings (default: .quorate-recordings)')
     .action(async (own: { eventBus?: string; documents?: string; recordings?: string }) => {
       const { watch } = await import('./operate/watch.ts');
-      const options = optionsOf();
+      const options = await optionsOf();
       const names = { eventBus: `quorate-${options.stage}`, documents: `quorate-${options.stage}` };
       setExit(await watch({ ...options, ...names, ...own }, terminal));
     });
-  return program;
 };
 
 const addCheck = (program: Command, { terminal, setExit }: Run): void => {
@@ -136,7 +154,7 @@ const addCheck = (program: Command, { terminal, setExit }: Run): void => {
     .option('--template <file>', 'with --cost: the packaged template', packagedTemplate())
     .option('--nodes <count>', 'with --cost: nodes per fleet', '3')
     .action((file: string | undefined, own: Omit<CostOptions, 'region'> & { cost?: boolean }) => {
-      const { fleets = DEFAULT_FLEETS, region = 'eu-central-1' } = program.opts<GivenOptions>();
+      const { fleets = findFleetsFile(), region = 'eu-central-1' } = program.opts<GivenOptions>();
       setExit(
         own.cost === true
           ? cost(file ?? fleets, { ...own, region }, terminal)
@@ -151,13 +169,13 @@ const addLooks = (program: Command, running: Run): void => {
   program
     .command('status')
     .description('show fleet health, current actions and next steps')
-    .action(async () => setExit(await status(optionsOf(), terminal)));
+    .action(async () => setExit(await status(await optionsOf({ isStoreOnly: true }), terminal)));
   program
     .command('history')
     .description('list past incidents, their impact and who acted')
     .option('--since <when>', '12h, 7d or a time such as 2026-11-23T20:00Z', '24h')
     .action(async (own: { since: string }) =>
-      setExit(await history({ ...optionsOf(), ...own }, terminal)),
+      setExit(await history({ ...(await optionsOf({ isStoreOnly: true })), ...own }, terminal)),
     );
   addRounds(program, running);
   program
@@ -165,33 +183,38 @@ const addLooks = (program: Command, running: Run): void => {
     .description('find settings that slow recovery or lose sessions')
     .action(async () => {
       const { audit } = await import('./inspect/audit.ts');
-      setExit(await audit(optionsOf(), terminal));
+      setExit(await audit(await optionsOf(), terminal));
     });
 };
 
 /** Those that have the probers look. */
 const addRounds = (program: Command, { terminal, setExit, optionsOf }: Run): void => {
-  const optionsWith = (own: { local?: boolean }): BackendOptions => ({ ...optionsOf(), ...own });
+  const optionsWith = async (own: { local?: boolean }): Promise<BackendOptions> => ({
+    ...(await optionsOf()),
+    ...own,
+  });
   program
     .command('probe')
     .description("run one round of probes and show each prober's results")
     .argument('[node]', 'instance id (default: all nodes)')
     .option(...LOCAL)
     .action(async (node: string | undefined, own: { local?: boolean }) =>
-      setExit(await probe(optionsWith(own), terminal, node)),
+      setExit(await probe(await optionsWith(own), terminal, node)),
     );
   program
     .command('plan')
     .description('show planned actions and the rules that block them')
     .option(...LOCAL)
-    .action(async (own: { local?: boolean }) => setExit(await plan(optionsWith(own), terminal)));
+    .action(async (own: { local?: boolean }) =>
+      setExit(await plan(await optionsWith(own), terminal)),
+    );
   program
     .command('explain')
     .description("explain a node's condition and what happens next")
     .argument('[node]', 'instance id (default: all nodes)')
     .option(...LOCAL)
     .action(async (node: string | undefined, own: { local?: boolean }) =>
-      setExit(await explain(optionsWith(own), terminal, node)),
+      setExit(await explain(await optionsWith(own), terminal, node)),
     );
 };
 
@@ -218,7 +241,11 @@ const tell = (error: unknown, terminal: Terminal): Exit => {
   if (error instanceof WrongUsage) {
     return tellRefusal(refusal('wrong', error.message), terminal, '');
   }
-  if (error instanceof StoreUnavailable || error instanceof StateUnreadable) {
+  if (
+    error instanceof StoreUnavailable ||
+    error instanceof StateUnreadable ||
+    error instanceof AccountUnconfirmed
+  ) {
     return tellRefusal(refusal('unknown', error.message), terminal);
   }
   if (error instanceof QuorateError) {

@@ -9,7 +9,8 @@ import { type Deployment, deployField } from './deploy-field.ts';
 import { field } from './field.ts';
 import { readFleetsText } from './fleets-text.ts';
 import { readFleets } from './read-fleets.ts';
-import { readYaml } from './yaml-source.ts';
+import { typedText } from './typed-text.ts';
+import { readYaml, type YamlSource } from './yaml-source.ts';
 
 export type Place = Pick<Deployment, 'account' | 'region' | 'stage'>;
 
@@ -18,16 +19,29 @@ export const readPlace = (path: string): Place => {
   const text = readFleetsText(path);
   // A fleets file without these words means the default deployment, whatever else is wrong in it.
   if (/^\W*fleets\W/m.test(text) && !/deploy|stage|region|account/i.test(text)) return {};
-  const place = placeIn(text);
+  const source = readYaml(text);
+  const place = source.problems.length > 0 ? placeInBroken(text) : placeIn(source);
   if (place !== null) return place;
   // The full check reports each problem with its line.
   readFleets(text, path);
   throw fileInvalid(path, 'does not say which deployment it describes');
 };
 
-const placeIn = (text: string): Place | null => {
-  const source = readYaml(text);
-  if (source.problems.length > 0) return null;
+/** The line `deploy:` at the left margin, with the indented lines, comments and empty lines after it. */
+const DEPLOY_BLOCK = /^deploy:.*(?:\n(?:[ #].*)?$)*/m;
+const PLACE_KEY = /\b(deploy|stage|region|account)["']?\s*:/i;
+
+/** A file that is no valid YAML still names its deployment if `deploy:` is valid by itself, and no other line could belong to it. */
+const placeInBroken = (typed: string): Place | null => {
+  const text = typedText(typed);
+  const [block] = DEPLOY_BLOCK.exec(text) ?? [];
+  if (block === undefined) return null;
+  const others = text.replace(DEPLOY_BLOCK, '').replaceAll(/^ *#.*/gm, '');
+  const source = readYaml(`${block}\nfleets: {}`);
+  return PLACE_KEY.test(others) || source.problems.length > 0 ? null : placeIn(source);
+};
+
+const placeIn = (source: YamlSource): Place | null => {
   const value = asMeant(source);
   const deploy = field(value, 'deploy');
   const parsed = v.safeParse(deployField, deploy);

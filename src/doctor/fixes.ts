@@ -15,7 +15,7 @@ export const aws = ({ own }: Pick<Doctor, 'own'>, command: string): string =>
   `aws ${command} --region ${own.region}`;
 
 export const quorate = ({ own, fleet }: Deployment, command: string): string =>
-  `npx quorate ${command} --fleet ${fleet.name} --stage ${own.stage} --region ${own.region}`;
+  `npx quorate ${command} --fleet ${fleet.name} --stage ${own.stage} --region ${own.region} --account ${own.account}`;
 
 const tagOf = ({ fleet }: Deployment): string => `Key=${FLEET_TAG},Value=${fleet.name}`;
 

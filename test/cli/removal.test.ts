@@ -6,7 +6,7 @@ import type { Status } from '../../src/report/status.ts';
 import { FLEET } from '../adapters/wire-fleet.ts';
 import { firstAct, hung, play, quorate, T0, withVictim } from '../core/world.ts';
 
-const OPTIONS = { stage: 'prod', fleets: 'fleets.yml' } as GlobalOptions;
+const OPTIONS = { stage: 'prod', given: {}, fleets: 'fleets.yml' } as GlobalOptions;
 const { state, nowMs } = firstAct(withVictim(hung))!;
 const EVICTING: Status = { fleet: 'shop', nowMs, state, pause: null, lease: null, orders: [] };
 

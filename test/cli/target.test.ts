@@ -1,7 +1,12 @@
 /** A command reaches the deployment that was meant, or none. */
-import { describe, expect, it } from 'vitest';
+import { copyFileSync, mkdirSync, readFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import { join } from 'node:path';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { wrapped } from '../../src/cli/shared/layout.ts';
+import { listen } from '../adapters/listen.ts';
 import { newFile, quorate, quorateAt, watched } from './cli.ts';
+import { COMMANDS } from './commands.ts';
 import { ACCOUNT, startFunctions } from './functions.ts';
 
 const fleet = (name: string): string =>
@@ -64,21 +69,21 @@ describe('the deployment of a command', () => {
     expect(error).toContain(`npx quorate status --fleet api --fleets ${file}`);
   });
 
-  it.each([FAILOVER, ['pause'], ['resume'], ['status']])(
-    'is none with credentials of another account than the file names: %s',
-    async (...args) => {
-      const asked = await startDeployment();
+  it('is that of the fleets file above, in a subfolder', async () => {
+    const asked = await startDeployment();
+    const repository = newFile();
+    mkdirSync(join(repository, 'a/b'), { recursive: true });
+    copyFileSync(fileWith(STAGING), join(repository, 'fleets.yml'));
+    const before = process.cwd();
+    onTestFinished(() => process.chdir(before));
+    process.chdir(join(repository, 'a/b'));
 
-      const { exit, error } = await quorate(
-        ...args,
-        '--fleets',
-        fileWith('account: "999999999999"'),
-      );
+    const { exit, out } = await quorateAt({}, ['pause']);
 
-      expect([exit, asked]).toEqual([2, []]);
-      expect(error).toContain(`but the credentials are for account ${ACCOUNT}`);
-    },
-  );
+    expect([exit, asked[0]?.functionName]).toEqual([0, 'quorate-staging-pause']);
+    expect(out).not.toContain('--fleets');
+    expect((await quorateAt({}, ['check'])).exit).toBe(0);
+  });
 
   it('survives the wrapping of a printed command', () => {
     expect(wrapped('run npx quorate pause --fleet api --fleets staging.yml (why)', 32)).toEqual([
@@ -87,6 +92,89 @@ describe('the deployment of a command', () => {
       '--fleets staging.yml',
       '(why)',
     ]);
+  });
+});
+
+describe('credentials of another account', () => {
+  const OTHER = '999999999999';
+  const NODE = 'i-0a1b2c3d4e5f60002';
+  const CALLING_AWS: readonly (readonly string[])[] = [
+    ...COMMANDS.map(([, ...args]) => args),
+    ['doctor'],
+    ['deploy'],
+    ['deploy', '--dry-run'],
+    ['remove', '--yes'],
+    ['replace', NODE, '--reason', 'x', '--yes'],
+    ['evict', NODE, '--dry-run'],
+    ['report'],
+    ['replay', 'latest'],
+    ['init', '--standby', '--yes'],
+    [...FAILOVER, '--store', 'file:none'],
+  ];
+  const OFFLINE = ['check', 'package', 'demo', 'help'];
+  const file = newFile(`deploy: { ${STAGING}, account: "${OTHER}" }
+fleets:
+  api: { group: api, networks: [10.77.0.0/16], member: { service: a.service }, application: { port: 80, path: / } }`);
+
+  it('are tried with every command that there is', async () => {
+    const { out } = await quorate('--help');
+    const all = Array.from(out.matchAll(/^ {2}([a-z]+) {2,}\S/gm), ([, name]) => name);
+
+    expect(new Set([...CALLING_AWS.map(([name]) => name), ...OFFLINE])).toEqual(new Set(all));
+  });
+
+  it.each(CALLING_AWS.map((args) => [args.join(' '), args] as const))(
+    'stop %s before its first call',
+    async (_, args) => {
+      const asked = await startDeployment();
+      const others = newFile(readFileSync(file, 'utf8').replace(OTHER, ACCOUNT));
+
+      for (const flags of [
+        ['--fleets', file],
+        ['--fleets', file, ...PINNED],
+        ['--fleets', others, ...PINNED, '--account', OTHER],
+      ]) {
+        const { exit, error } = await quorate(...args, ...flags);
+
+        expect([exit, asked]).toEqual([2, []]);
+        expect(error).toContain(`account ${OTHER}, but the credentials are for account ${ACCOUNT}`);
+      }
+    },
+  );
+
+  it('stop init, which has only --account to go by', async () => {
+    const asked = await startDeployment();
+
+    const { exit } = await quorateAt({}, ['init', newFile(), '--yes', '--account', OTHER]);
+
+    expect([exit, asked]).toEqual([2, []]);
+  });
+
+  it.each([
+    ['--account names theirs', ['--account', ACCOUNT]],
+    ['--account is any', ['--account', 'any']],
+    ['the file is for another stage', ['--stage', 'prod']],
+    ['the file is for another region', ['--region', 'eu-west-1']],
+  ])('are accepted when %s', async (_, flags) => {
+    await startDeployment();
+
+    const { exit, error } = await quorate(...FAILOVER, '--fleets', file, ...flags);
+
+    expect(exit).toBe(0);
+    expect(error).toContain(flags.join(' '));
+  });
+
+  it('are assumed while STS fails, except by pause', async () => {
+    const asked = await startDeployment();
+    const failing = createServer((_, response) => void response.writeHead(500).end());
+    onTestFinished(() => void failing.close());
+    vi.stubEnv('AWS_ENDPOINT_URL_STS', `http://127.0.0.1:${await listen(failing)}`);
+
+    const { exit, error } = await quorate(...FAILOVER, '--fleets', file);
+
+    expect([exit, asked]).toEqual([3, []]);
+    expect(error).toContain('--account any skips this check');
+    expect((await quorate('pause', '--fleets', file)).out).toContain('account unknown');
   });
 });
 

@@ -66,6 +66,16 @@ describe('region and stage for other commands', () => {
     });
   });
 
+  it.each([
+    ['a duplicate key', 'fleets:\n  api:\n    mode: act\n    mode: act\n'],
+    ['an unclosed bracket', 'fleets:\n  api:\n    networks: [10.0.0.0/16\n'],
+    ['an unclosed quote', 'fleets:\n  api:\n    group: "api\n'],
+  ])('are read although a fleet has %s, before or after deploy', (_, fleets) => {
+    const deploy = 'deploy:\n  region: us-east-1\n\n# which one\n  stage: test\n';
+    for (const text of [`${deploy}${fleets}`, `${fleets}${deploy}`])
+      expect(readPlace(file(text))).toEqual({ region: 'us-east-1', stage: 'test' });
+  });
+
   it('are those of the default deployment when a broken fleets file does not mention them', () => {
     expect(readPlace(file('fleets: ["'))).toEqual({});
   });
@@ -76,6 +86,11 @@ describe('region and stage for other commands', () => {
     ['an unknown field under deploy', `deploy: { stge: test, region: us-east-1 }\n${FLEET}`],
     ['a misspelt deploy', `deplyo: { stage: test }\n${FLEET}`],
     ['a stage outside of deploy', `deploy: { region: us-east-1 }\nstage: test\n${FLEET}`],
+    ['deploy twice', `deploy: { stage: a }\ndeploy: { stage: b }\n${FLEET}`],
+    [
+      'a merge conflict',
+      `deploy:\n<<<<<<< a\n  stage: a\n=======\n  stage: b\n>>>>>>> b\n${FLEET}`,
+    ],
     ['deploy among the fleets', 'fleets:\n  deploy: { stage: test }'],
   ])('are refused with %s', (_, text) => {
     expect(() => readPlace(file(text))).toThrow(ConfigInvalid);

@@ -5,6 +5,7 @@ import { PROFILES } from '../../core/policy.ts';
 import type { Run } from '../operate/order-commands.ts';
 import { type GlobalOptions, WrongUsage } from '../shared/options.ts';
 import type { ReportOptions } from './report.ts';
+import { namesFile } from './subject.ts';
 
 /** Lab scenarios with a recording in assets/demo. `npm run demo:record` records them anew. */
 export const DEMOS = ['metaspace-zombie', 'quorum-loss'] as const;
@@ -20,7 +21,18 @@ const withSource = (command: Command): Command =>
     .option('--to <time>', 'end of the period')
     .option('--recordings <where>', "a folder or s3://BUCKET (default: the deployment's)");
 
-export const addIncidents = (program: Command, { terminal, setExit, optionsOf }: Run): void => {
+/** A recording file needs no AWS, and neither does a local store unless its recordings are in a bucket. */
+const optionsFor = async (
+  { optionsOf, offlineOptionsOf }: Run,
+  subject: string | undefined,
+  { recordings = '' }: Pick<ReportOptions, 'recordings'>,
+): Promise<GlobalOptions> =>
+  namesFile(subject)
+    ? offlineOptionsOf()
+    : await optionsOf({ isStoreOnly: !recordings.startsWith('s3://') });
+
+export const addIncidents = (program: Command, run: Run): void => {
+  const { terminal, setExit } = run;
   type Own = Omit<ReportOptions, keyof GlobalOptions>;
   withSource(program.command('report'))
     .description('write an incident report: cause, impact, timeline')
@@ -33,7 +45,9 @@ export const addIncidents = (program: Command, { terminal, setExit, optionsOf }:
     .option('--out <file>', 'default: named after the incident; stdout for markdown')
     .action(async (subject: string | undefined, own: Own) => {
       const { report } = await import('./report.ts');
-      setExit(await report({ ...optionsOf(), ...own, subject }, terminal));
+      setExit(
+        await report({ ...(await optionsFor(run, subject, own)), ...own, subject }, terminal),
+      );
     });
   withSource(program.command('replay'))
     .description('run a recording through this version, and compare')
@@ -51,7 +65,12 @@ export const addIncidents = (program: Command, { terminal, setExit, optionsOf }:
       // For every other command, and with any other name, `--profile` is an AWS profile.
       if (tolerances !== undefined) program.setOptionValue('profile', undefined);
       const { replay } = await import('./replay.ts');
-      setExit(await replay({ ...optionsOf(), ...own, subject, tolerances }, terminal));
+      setExit(
+        await replay(
+          { ...(await optionsFor(run, subject, own)), ...own, subject, tolerances },
+          terminal,
+        ),
+      );
     });
   program
     .command('demo')

@@ -23,6 +23,7 @@ import {
   recordingsFolder,
   WrongUsage,
 } from '../shared/options.ts';
+import { namesFile, TIME } from './subject.ts';
 
 export interface SourceOptions extends GlobalOptions {
   /** A file, or a time during an incident. Absent: the latest incident. */
@@ -37,12 +38,11 @@ export interface SourceOptions extends GlobalOptions {
 const MARGIN_MS = 60_000;
 /** An incident stays open this long after its recovery, and a time within that still names it. */
 const QUIET_MS = 300_000;
-const TIME = /^\d{4}-\d\d-\d\d[T ]\d\d:\d\d/;
 
 /** @throws WrongUsage, StoreUnavailable, RecordingRefused; reading the source throws the same. */
 export const openRecording = async (options: SourceOptions, nowMs: number): Promise<Source> => {
   const { subject } = options;
-  if (subject === undefined || subject === 'latest' || TIME.test(subject)) {
+  if (subject === undefined || !namesFile(subject)) {
     const fleet = chooseFleetName(options);
     return stored(options, fleet, await scopeOf(options, fleet, nowMs));
   }

@@ -1,6 +1,6 @@
 /** `quorate status`: what the last tick knew. Reads the table alone, so it works while everything else is down. */
 import { byHand } from '../../adapters/aws/sdk/failure.ts';
-import { describeTarget, type Target } from '../../config/target.ts';
+import { describeTarget } from '../../config/target.ts';
 import { readRecord } from '../../doctor/record.ts';
 import { StateUnreadable, StoreUnavailable } from '../../loop/errors.ts';
 import { situationOf } from '../../report/situation.ts';
@@ -17,7 +17,6 @@ import {
   openStore,
 } from '../shared/options.ts';
 import { withProgress } from '../shared/progress.ts';
-import { identifyTarget } from '../shared/target.ts';
 import { EXIT, type Exit, exitOf, type Terminal } from '../shared/terminal.ts';
 import { readIncidents, scoreOf, type Told } from './incidents.ts';
 import { overviewLines, statusLines, type Unreadable } from './status-lines.ts';
@@ -26,21 +25,16 @@ const DEADLINE_MS = 5_000;
 
 export const status = async (options: GlobalOptions, terminal: Terminal): Promise<Exit> => {
   const names = await fleetNames(options);
-  const asked = { ...options, target: await identifyTarget(options) };
   const [fleet = '', ...others] = names;
   return others.length === 0
-    ? await one(fleet, asked, terminal)
-    : await all(names, asked, terminal);
+    ? await one(fleet, options, terminal)
+    : await all(names, options, terminal);
 };
 
-interface Asked extends GlobalOptions {
-  readonly target: Target | null;
-}
-
-const targetLines = ({ target }: Asked): readonly string[] =>
+const targetLines = ({ target }: GlobalOptions): readonly string[] =>
   target === null ? [] : labelled('deployment', describeTarget(target));
 
-const one = async (fleet: string, options: Asked, terminal: Terminal): Promise<Exit> => {
+const one = async (fleet: string, options: GlobalOptions, terminal: Terminal): Promise<Exit> => {
   try {
     const [told] = await load([fleet], options, terminal, withScore);
     if (told === undefined || 'error' in told) throw new StateUnreadable(told?.error);
@@ -86,7 +80,11 @@ const reportOf = (told: Told) => ({
 });
 
 /** One line for each, the worst first. */
-const all = async (names: readonly string[], options: Asked, terminal: Terminal): Promise<Exit> => {
+const all = async (
+  names: readonly string[],
+  options: GlobalOptions,
+  terminal: Terminal,
+): Promise<Exit> => {
   const told = await load(names, options, terminal);
   const fleets = told.toSorted((a, b) => rankOf(a) - rankOf(b));
   const verdict = worstOf(fleets.map(verdictOf));

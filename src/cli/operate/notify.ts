@@ -27,7 +27,7 @@ export const addNotify = (program: Command, { terminal, setExit, optionsOf }: Ru
           'nobody was told: incidents are notified automatically; use --test to send a test',
         );
       }
-      setExit(await notify({ ...optionsOf(), ...own }, terminal));
+      setExit(await notify({ ...(await optionsOf()), ...own }, terminal));
     });
 };
 

@@ -2,6 +2,7 @@
 import type { Command } from 'commander';
 import { eviction, failover } from '../inspect/look.ts';
 import { type GlobalOptions, WrongUsage } from '../shared/options.ts';
+import type { Access } from '../shared/target.ts';
 import type { Exit, Session } from '../shared/terminal.ts';
 import { type Asked, type OrderOptions, order } from './order.ts';
 
@@ -13,8 +14,10 @@ export const LOCAL = [
 export interface Run {
   readonly terminal: Session;
   readonly setExit: (exit: Exit) => void;
-  /** The global options, once the command line is parsed. */
-  readonly optionsOf: () => GlobalOptions;
+  /** The global options, once the command line is parsed. Credentials of another account are refused here, for every command. */
+  readonly optionsOf: (access?: Access) => Promise<GlobalOptions>;
+  /** The same for a command that does not call AWS. */
+  readonly offlineOptionsOf: () => GlobalOptions;
 }
 
 /** What all orders have in common. */
@@ -45,7 +48,7 @@ export const addOrders = (program: Command, { terminal, setExit, optionsOf }: Ru
   const place = async (asked: Asked, { reason, ...own }: Own): Promise<void> => {
     if (reason === undefined)
       throw new WrongUsage('--reason is required unless --dry-run is given');
-    setExit(await order(asked, { ...optionsOf(), ...own, reason }, terminal));
+    setExit(await order(asked, { ...(await optionsOf()), ...own, reason }, terminal));
   };
   orderCommand(program, 'evict', 'kill a member, even a healthy one, and replace its instance')
     .argument('<node>', 'instance id')
@@ -53,7 +56,7 @@ export const addOrders = (program: Command, { terminal, setExit, optionsOf }: Ru
     .option(...REASON_UNLESS_DRY)
     .action(async (instanceId: string, { dryRun, ...own }: Dry) => {
       if (dryRun !== true) return await place({ kind: 'evict', instanceId }, own);
-      setExit(await eviction({ ...optionsOf(), ...own }, terminal, instanceId));
+      setExit(await eviction({ ...(await optionsOf()), ...own }, terminal, instanceId));
     });
   orderCommand(program, 'replace', 'replace an instance gracefully, launching a spare first')
     .argument('<node>', 'instance id')
@@ -69,7 +72,7 @@ export const addOrders = (program: Command, { terminal, setExit, optionsOf }: Ru
     .action(async ({ dryRun, planned, ...own }: Dry) => {
       const kind = planned === true ? 'move' : 'failover';
       if (dryRun !== true) return await place({ kind, instanceId: null }, own);
-      setExit(await failover({ ...optionsOf(), ...own }, terminal, kind));
+      setExit(await failover({ ...(await optionsOf()), ...own }, terminal, kind));
     });
   orderCommand(program, 'abort', 'roll back the failover in progress')
     .requiredOption(...REASON)

@@ -9,7 +9,7 @@ import { type BackendOptions, commandReplyIn, openBackend } from '../shared/back
 import { caller } from '../shared/caller.ts';
 import { chooseFleetName, flagsOf, WrongUsage } from '../shared/options.ts';
 import { tellRefusal } from '../shared/refusal.ts';
-import { identifyTarget, inTarget } from '../shared/target.ts';
+import { inTarget } from '../shared/target.ts';
 import { EXIT, type Exit, paint, type Session, type Terminal } from '../shared/terminal.ts';
 import { expectedLoss } from './expected-loss.ts';
 import { follow } from './follow.ts';
@@ -65,7 +65,7 @@ export const order = async (
   check(Reason, reason);
   check(RequestId, requestId);
   const verb = verbOf(asked);
-  const where = inTarget(await identifyTarget(options));
+  const where = inTarget(options.target);
   const what = `${verb}${instanceId === null ? ':' : ' of'} fleet ${fleet}${where}`;
   const name = instanceId ?? fleet;
   const isAsking = options.yes !== true && terminal.ask !== null;

@@ -33,7 +33,7 @@ export const addPauses = (program: Command, run: Run): void => {
     .option('--yes', 'lift all pauses without confirmation')
     .option(...ALL)
     .action(async (own: Omit<ResumeOptions, keyof GlobalOptions>) =>
-      setExit(await resume({ ...optionsOf(), ...own }, terminal)),
+      setExit(await resume({ ...(await optionsOf({ isStoreOnly: true })), ...own }, terminal)),
     );
 };
 
@@ -49,6 +49,6 @@ export const addKeep = (program: Command, { terminal, setExit, optionsOf }: Run)
     .action(async (node: string, own: Omit<KeepOptions, keyof GlobalOptions>) => {
       // Loading the client of EC2 takes half a second, which other commands need not wait for.
       const { keep } = await import('./keep.ts');
-      setExit(await keep(node, { ...optionsOf(), ...own }, terminal));
+      setExit(await keep(node, { ...(await optionsOf()), ...own }, terminal));
     });
 };

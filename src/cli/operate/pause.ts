@@ -9,8 +9,9 @@ import { tellAnswer } from '../shared/answer.ts';
 import { wrapped } from '../shared/layout.ts';
 import { flagsOf, type GlobalOptions, WrongUsage } from '../shared/options.ts';
 import { tellInvalid, tellRefusal } from '../shared/refusal.ts';
-import { identifyTarget, inTarget } from '../shared/target.ts';
+import { inTarget } from '../shared/target.ts';
 import { EXIT, type Exit, paint, type Terminal } from '../shared/terminal.ts';
+import type { Run } from './order-commands.ts';
 import { createPauseDesk } from './pause-desk.ts';
 import { elbWarning } from './pause-warning.ts';
 import {
@@ -33,15 +34,15 @@ type Wanted = Pick<Pause, 'by' | 'reason' | 'untilMs'>;
 
 /** @param optionsOf is called here, so that a wrong fleets file is also reported as NOT PAUSED */
 export const pause = async (
-  optionsOf: () => GlobalOptions,
+  optionsOf: Run['optionsOf'],
   own: Omit<PauseOptions, keyof GlobalOptions>,
   terminal: Terminal,
 ): Promise<Exit> => {
   try {
-    const options = { ...optionsOf(), ...own };
+    const options = { ...(await optionsOf({ isStoreOnly: true, isPause: true })), ...own };
     const desk = createPauseDesk(options, terminal);
     const wanted = wantedBy(options, terminal);
-    const where = inTarget(await identifyTarget(options));
+    const where = inTarget(options.target);
     const fleets = await fleetsOf(options, desk);
     if (!fleets.ok) return notPaused(fleets, terminal);
     const exits: Exit[] = [];

@@ -23,7 +23,7 @@ import {
 } from '../shared/options.ts';
 import { withProgress } from '../shared/progress.ts';
 import { tellRefusal } from '../shared/refusal.ts';
-import { identifyTarget, inTarget } from '../shared/target.ts';
+import { inTarget } from '../shared/target.ts';
 import { EXIT, type Exit, type Session } from '../shared/terminal.ts';
 import { confirm } from './order.ts';
 
@@ -104,7 +104,7 @@ const play = async (stand: Stand, seconds: number): Promise<Cured | Refusal> => 
     }
     const means = `holds ${victim} still for ${span(seconds * 1_000)} at most; Quorate will replace it`;
     const who = { name: fleet.name, options, terminal };
-    const where = inTarget(await identifyTarget(options));
+    const where = inTarget(options.target);
     if (!(await confirm(`rehearse a hung member in fleet ${fleet.name}${where}`, means, who))) {
       return refusal('refused', 'nothing was begun: not confirmed');
     }

@@ -6,7 +6,6 @@ import { type Refusal, refusal } from '../../requests/reply.ts';
 import { tellAnswer } from '../shared/answer.ts';
 import { wrapped } from '../shared/layout.ts';
 import { tellRefusal } from '../shared/refusal.ts';
-import { identifyTarget } from '../shared/target.ts';
 import { EXIT, type Exit, paint, type Session, type Terminal } from '../shared/terminal.ts';
 import { createPauseDesk, type PauseDesk } from './pause-desk.ts';
 import {
@@ -29,7 +28,6 @@ export interface ResumeOptions extends Which {
 
 export const resume = async (options: ResumeOptions, terminal: Session): Promise<Exit> => {
   const desk = createPauseDesk(options, terminal);
-  await identifyTarget(options);
   const fleets = await fleetsOf(options, desk);
   if (!fleets.ok) return notResumed(fleets, terminal);
   const exits: Exit[] = [];

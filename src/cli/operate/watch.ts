@@ -46,7 +46,7 @@ export const watch = async (options: WatchOptions, terminal: Session): Promise<E
     }
     const { eventBus, documents } = options;
     const log = createLog();
-    const names = { eventBus, documents, ...(await deployedParts(options)) };
+    const names = { eventBus, documents, ...deployedParts(options) };
     const writer = createRecordingFolder(options.recordings ?? recordingsFolder(options));
     const deps = {
       ...(await localDeps(fleet, { store, clients, log, ...names })),

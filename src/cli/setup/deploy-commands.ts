@@ -39,7 +39,8 @@ const withPackage = (command: Command): Command =>
     )
     .option('--verbose', 'show the output of the Serverless Framework');
 
-export const addDeploying = (program: Command, { terminal, setExit, optionsOf }: Run): void => {
+export const addDeploying = (program: Command, run: Run): void => {
+  const { terminal, setExit, optionsOf, offlineOptionsOf } = run;
   type Doing = 'packageFleets' | 'deploy' | 'remove';
   /** What fails begins with what did not happen; mistakes in a file say where they are. */
   const begin =
@@ -48,7 +49,8 @@ export const addDeploying = (program: Command, { terminal, setExit, optionsOf }:
       // Loading them takes longer than the answer of most commands.
       const commands = await import('./deploying.ts');
       try {
-        setExit(await commands[doing]({ ...optionsOf(), param: [], ...own }, terminal));
+        const options = doing === 'packageFleets' ? offlineOptionsOf() : await optionsOf();
+        setExit(await commands[doing]({ ...options, param: [], ...own }, terminal));
       } catch (error) {
         if (error instanceof QuorateError && !(error instanceof ConfigInvalid)) {
           error.message = `${lead}: ${error.message}`;

@@ -25,7 +25,7 @@ import { CONNECT_MS } from '../shared/deployed.ts';
 import { commandLine, type GlobalOptions, openStore, WrongUsage } from '../shared/options.ts';
 import { withProgress } from '../shared/progress.ts';
 import { tellRefusal } from '../shared/refusal.ts';
-import { identifyTarget, inTarget } from '../shared/target.ts';
+import { inTarget } from '../shared/target.ts';
 import { EXIT, type Exit, paint, type Session } from '../shared/terminal.ts';
 import { dryRunLines } from './dry-run-lines.ts';
 import { leftovers, reasonToWait } from './removal.ts';
@@ -167,7 +167,7 @@ export const remove = async (options: RemoveOptions, terminal: Session): Promise
   const [underWay] = before.flatMap(({ status }) => reasonToWait(status, options) ?? []);
   if (underWay !== undefined) return tellRefusal(refusal('refused', underWay), terminal);
   const means = `leaves its fleets unmonitored${options.state === true ? ', and deletes the state table and the recordings' : ''}`;
-  const where = inTarget(await identifyTarget(options));
+  const where = inTarget(options.target);
   if (!(await confirm(`remove ${name}${where}`, means, { name, options, terminal }))) {
     return tellRefusal(refusal('refused', 'not confirmed'), terminal);
   }

@@ -10,7 +10,6 @@ import { carryOut } from '../../requests/command.ts';
 import { answerQuery } from '../../requests/query.ts';
 import type { Backend } from './deployed.ts';
 import { chooseFleet, type GlobalOptions, openStore } from './options.ts';
-import { identifyTarget } from './target.ts';
 import type { Terminal } from './terminal.ts';
 
 /** Unique for each process that may hold the lease, and readable for people. */
@@ -29,11 +28,10 @@ interface LocalParts {
 }
 
 /** A courier runs in the VPC, also for local commands. A local state store holds no courier rows. */
-export const deployedParts = async (
+export const deployedParts = (
   options: GlobalOptions,
-): Promise<Pick<LocalParts, 'courier' | 'table' | 'target'>> => {
-  const { stage, store } = options;
-  const target = await identifyTarget(options);
+): Pick<LocalParts, 'courier' | 'table' | 'target'> => {
+  const { stage, store, target } = options;
   return {
     courier: `quorate-${stage}-courier`,
     table: /^dynamodb:(.+)$/.exec(store)?.[1] ?? `quorate-${stage}-state`,
@@ -67,7 +65,7 @@ export const local = async (options: GlobalOptions, terminal: Terminal): Promise
     log,
     eventBus: names,
     documents: names,
-    ...(await deployedParts(options)),
+    ...deployedParts(options),
   });
   const { name, policy, sessions } = fleet;
   const watchable = [{ name, policy, sessions, deps }];

@@ -3,23 +3,35 @@ import { existsSync } from 'node:fs';
 import { createFileStore } from '../../adapters/system/file-store.ts';
 import type { Fleet } from '../../config/fleet.ts';
 import { readFleetsFile } from '../../config/read-fleets.ts';
-import { StateUnreadable, StoreUnavailable } from '../../loop/errors.ts';
+import type { Target } from '../../config/target.ts';
+import { ConfigInvalid, StateUnreadable, StoreUnavailable } from '../../loop/errors.ts';
 import type { StateStore } from '../../loop/ports.ts';
 
-export interface GlobalOptions {
+/** The global options as they were typed. */
+export interface GivenOptions {
   readonly fleet?: string;
+  readonly fleets?: string;
+  readonly stage?: string;
+  readonly region?: string;
+  readonly account?: string;
+  readonly store?: string;
+  readonly profile?: string;
+}
+
+export interface GlobalOptions extends GivenOptions {
   readonly fleets: string;
   readonly store: string;
   /** Part of the name of every deployed resource. */
   readonly stage: string;
-  /** Set only by `--region`. */
-  readonly region?: string;
-  readonly profile?: string;
-  /** The account that the fleets file names for this stage. */
+  /** The account that `--account` names, or the fleets file if it describes this deployment. */
   readonly account?: string;
+  readonly given: GivenOptions;
   /** Both `--stage` and `--region` were given, so the deployment does not depend on a fleets file. */
-  readonly isPinned?: boolean;
-  readonly isStageGiven?: boolean;
+  readonly isPinned: boolean;
+  /** There is a fleets file, and its stage and region are the command's. */
+  readonly isOfFile: boolean;
+  /** Where the credentials lead. `null`: the command uses a local state store, or does not call AWS. */
+  readonly target: Target | null;
 }
 
 export const DEFAULT_FLEETS = 'fleets.yml';
@@ -82,18 +94,10 @@ export const troubleWith = async (
 };
 
 /** The flags with which a printed command reaches the same deployment. */
-const deploymentFlags = (options: GlobalOptions): readonly string[] => {
-  const { fleets, stage, region, profile } = options;
-  const flags = {
-    fleets: fleets === DEFAULT_FLEETS ? undefined : fleets,
-    stage: options.isStageGiven === true ? stage : undefined,
-    region,
-    profile,
-  };
-  return Object.entries(flags).flatMap(([name, value]) =>
-    value === undefined ? [] : `--${name} ${shellWord(value)}`,
+const deploymentFlags = ({ given }: GlobalOptions): readonly string[] =>
+  (['fleets', 'stage', 'region', 'account', 'profile'] as const).flatMap((name) =>
+    given[name] === undefined ? [] : `--${name} ${shellWord(given[name])}`,
   );
-};
 
 /** The flags with which a printed command reaches the same fleet of the same deployment. */
 export const flagsOf = (fleet: string, options: GlobalOptions): string =>
@@ -106,7 +110,8 @@ export const commandLine = (command: string, options: GlobalOptions): string =>
 const shellWord = (text: string): string =>
   /^[\w@%+=:,./-]+$/.test(text) ? text : `'${text.replaceAll("'", String.raw`'\''`)}'`;
 
-const readAllFleets = (file: string): readonly Fleet[] => readFleetsFile(file, { anyNumber: true });
+export const readAllFleets = (file: string): readonly Fleet[] =>
+  readFleetsFile(file, { anyNumber: true });
 
 /**
  * The fleet meant by `--fleet`, or the only one in the fleets file.
@@ -123,18 +128,21 @@ export const chooseFleet = ({ fleet, fleets }: GlobalOptions): Fleet => {
 
 /** The name alone is enough where only the store is asked: then no fleets file is needed. */
 export const chooseFleetName = (options: GlobalOptions): string =>
-  options.fleet !== undefined && (options.isPinned === true || !existsSync(options.fleets))
+  options.fleet !== undefined && (options.isPinned || !existsSync(options.fleets))
     ? options.fleet
     : chooseFleet(options).name;
 
 /**
- * The fleet named by `--fleet`, or all fleets of the file. With `--stage` and `--region` but no `--fleets`, all fleets of the store.
+ * The fleet named by `--fleet`, or all fleets of the file. With `--stage` and `--region` but no valid `--fleets`, all fleets of the store.
  * @throws WrongUsage, ConfigInvalid, StoreUnavailable
  */
 export const fleetNames = async (options: GlobalOptions): Promise<readonly string[]> => {
   if (options.fleet !== undefined) return [chooseFleetName(options)];
-  if (options.isPinned !== true || options.fleets !== DEFAULT_FLEETS) {
-    return readAllFleets(options.fleets).map(({ name }) => name);
+  try {
+    if (!options.isPinned || options.given.fleets !== undefined)
+      return readAllFleets(options.fleets).map(({ name }) => name);
+  } catch (error) {
+    if (!options.isPinned || !(error instanceof ConfigInvalid)) throw error;
   }
   const { fleets, close } = await openStore(options.store, false);
   const names = await fleets().finally(close);

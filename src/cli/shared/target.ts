@@ -1,77 +1,137 @@
 /** Decides which deployment a command goes to. In doubt the command is refused: it never falls back to another one. */
 import { existsSync } from 'node:fs';
+import { dirname, join, relative } from 'node:path';
 import { misnamed, readFleetsText } from '../../config/fleets-text.ts';
 import { type Place, readPlace } from '../../config/read-place.ts';
 import { followAwsCli } from '../../config/settings.ts';
 import { describeTarget, type Target } from '../../config/target.ts';
-import { ConfigInvalid } from '../../loop/errors.ts';
-import { DEFAULT_FLEETS, type GlobalOptions, WrongUsage } from './options.ts';
+import { ConfigInvalid, QuorateError } from '../../loop/errors.ts';
+import { DEFAULT_FLEETS, type GivenOptions, type GlobalOptions, WrongUsage } from './options.ts';
 
-/** The global options as they were typed. */
-export interface GivenOptions {
-  readonly fleet?: string;
-  readonly fleets?: string;
-  readonly stage?: string;
-  readonly region?: string;
-  readonly store?: string;
-  readonly profile?: string;
+export type { GivenOptions };
+
+/** As the value of `--account`, this skips the check. */
+const ANY_ACCOUNT = 'any';
+
+/** STS did not say which account the credentials belong to, and the command must reach a certain one. */
+export class AccountUnconfirmed extends QuorateError {
+  override readonly name = 'AccountUnconfirmed';
+}
+
+/** How a command uses AWS, where that differs from calling it in any case. */
+export interface Access {
+  /** The command calls AWS only for the state store, so not at all with a local one. */
+  readonly isStoreOnly?: boolean;
+  /** The command is the emergency stop, which an outage of STS must not prevent. */
+  readonly isPause?: boolean;
 }
 
 /**
- * Completes the options from the fleets file, and points the AWS SDK at the deployment's region.
- * @throws ConfigInvalid
+ * The options of every command that calls AWS: resolved, and checked against the credentials.
+ * @throws ConfigInvalid, WrongUsage, AccountUnconfirmed
+ */
+export const resolveTarget = async (
+  given: GivenOptions,
+  access: Access = {},
+): Promise<GlobalOptions> => {
+  const options = resolveOptions(given);
+  return { ...options, target: await identifyTarget(options, access) };
+};
+
+/** The nearest fleets file in this folder or above it, as npx finds the package. */
+export const findFleetsFile = (folder: string = process.cwd()): string => {
+  const file = join(folder, DEFAULT_FLEETS);
+  if (existsSync(file) || misnamed(file) !== undefined) return relative(process.cwd(), file);
+  return dirname(folder) === folder ? DEFAULT_FLEETS : findFleetsFile(dirname(folder));
+};
+
+/**
+ * Completes the options from the fleets file, and points the AWS SDK at the deployment's region. It calls nothing.
+ * @throws ConfigInvalid, WrongUsage
  */
 export const resolveOptions = (given: GivenOptions): GlobalOptions => {
-  const fleets = given.fleets ?? DEFAULT_FLEETS;
+  const fleets = given.fleets ?? findFleetsFile();
   const isPinned = given.stage !== undefined && given.region !== undefined;
   // Throws the usual error for a missing file.
   if (given.fleets !== undefined && !existsSync(fleets)) readFleetsText(fleets);
-  const place = isPinned ? {} : placeOf(fleets);
-  const fileStage = place.stage ?? 'prod';
-  const stage = given.stage ?? fileStage;
-  followAwsCli(given.profile, undefined, given.region ?? place.region);
-  // The file's account says nothing about another stage.
-  const account = stage === fileStage ? place.account : undefined;
-  const store = given.store ?? `dynamodb:quorate-${stage}-state`;
-  const isStageGiven = given.stage !== undefined;
+  const place = placeOf(fleets, isPinned);
+  const stage = given.stage ?? place?.stage ?? 'prod';
+  const region = given.region ?? place?.region;
+  followAwsCli(given.profile, undefined, region);
+  const isOfFile =
+    place !== null && stage === (place.stage ?? 'prod') && region === (place.region ?? region);
+  const account = accountIn(given) ?? (isOfFile ? place.account : undefined);
   return {
     ...given,
     fleets,
     stage,
-    store,
+    store: given.store ?? `dynamodb:quorate-${stage}-state`,
+    given,
     isPinned,
-    isStageGiven,
+    isOfFile,
+    target: null,
     ...(account !== undefined && { account }),
   };
 };
 
-const placeOf = (file: string): Place => {
-  if (!existsSync(file) && misnamed(file) === undefined) return {};
+/** @throws WrongUsage */
+const accountIn = ({ account }: GivenOptions): string | undefined => {
+  if (account === undefined || account === ANY_ACCOUNT || /^\d{12}$/.test(account)) return account;
+  throw new WrongUsage(`--account is an account id of 12 digits, or any, not ${account}`);
+};
+
+/** `null`: there is no file, or it is broken and the command does not depend on it. @throws ConfigInvalid */
+const placeOf = (file: string, isPinned: boolean): Place | null => {
+  if (!existsSync(file) && misnamed(file) === undefined) return null;
   try {
     return readPlace(file);
   } catch (error) {
     if (!(error instanceof ConfigInvalid)) throw error;
+    if (isPinned) return null;
     const message =
       'cannot tell which deployment is meant: fix the file, or pass both --stage and --region';
     throw new ConfigInvalid([...error.problems, { file, line: null, path: null, message }]);
   }
 };
 
+/** STS answers in about 100 ms, but a sign-in by SSO or a credential helper comes first. A pause must not wait long for either. */
+const IDENTITY_MS = { pause: 1_500, other: 10_000 } as const;
+
 /**
  * Asks AWS where the command goes.
  * @returns `null` for a local file store, which belongs to no deployment
- * @throws WrongUsage when the credentials belong to another account than the fleets file names
+ * @throws WrongUsage when the credentials belong to another account, AccountUnconfirmed
  */
-export const identifyTarget = async (options: GlobalOptions): Promise<Target | null> => {
-  if (options.store.startsWith('file:')) return null;
+export const identifyTarget = async (
+  options: Pick<GlobalOptions, 'given' | 'fleets' | 'stage' | 'store' | 'account'>,
+  { isStoreOnly = false, isPause = false }: Access = {},
+): Promise<Target | null> => {
+  const { given, fleets, stage } = options;
+  const expected = options.account === ANY_ACCOUNT ? undefined : options.account;
+  const isLocal = options.store.startsWith('file:');
+  if (isLocal && (isStoreOnly || expected === undefined)) return null;
   const { readIdentity } = await import('../../adapters/aws/sdk/identity.ts');
-  const { account, region } = await readIdentity();
-  if (account !== null && options.account !== undefined && account !== options.account) {
-    throw new WrongUsage(
-      `${options.fleets} is for account ${options.account}, but the credentials are for account ${account}: choose others with --profile`,
+  const isPatient = expected !== undefined && !isPause;
+  const { account, region, error } = await readIdentity(IDENTITY_MS[isPatient ? 'other' : 'pause']);
+  if (isPatient && error !== undefined) {
+    throw new AccountUnconfirmed(
+      `the credentials may not be for account ${expected}, so nothing was done; --account ${ANY_ACCOUNT} skips this check. ${error}`,
     );
   }
-  return { account, region, stage: options.stage };
+  if (expected !== undefined && account !== null && account !== expected) {
+    const source = given.account === undefined ? fleets : 'this command';
+    throw new WrongUsage(
+      `${source} is for account ${expected}, but the credentials are for account ${account}: choose others with --profile`,
+    );
+  }
+  return isLocal ? null : { account, region, stage };
+};
+
+/** For `init`, which has no fleets file yet. @throws WrongUsage, AccountUnconfirmed */
+export const assertAccount = async (given: GivenOptions): Promise<void> => {
+  const account = accountIn(given);
+  if (account !== undefined)
+    await identifyTarget({ given, account, fleets: DEFAULT_FLEETS, stage: '', store: '' });
 };
 
 /** For the end of a sentence: ` (account ..., region ..., stage ...)`. */

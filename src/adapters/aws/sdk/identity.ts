@@ -1,27 +1,31 @@
 /** Finds the AWS account and region that this process's calls go to. */
 import { GetCallerIdentityCommand, STSClient } from '@aws-sdk/client-sts';
-import { call, readingOf, within } from './call.ts';
-import { createConnections } from './connections.ts';
-
-/** STS answers in about 100 ms. A pause must not wait long for it. */
-const DEADLINE_MS = 1_500;
+import { CallFailed, call, isKeptOut, readingOf, within } from './call.ts';
+import { createConnections, RETRIED_ATTEMPTS } from './connections.ts';
 
 export interface Identity {
   readonly account: string | null;
   readonly region: string | null;
+  /** Why STS did not name the account. Absent without region or credentials too, because then no other call succeeds either. */
+  readonly error?: string;
 }
 
-/** Needs no IAM permission. What cannot be determined is `null`: the command's own calls then report why. */
-export const readIdentity = async (): Promise<Identity> => {
+/** Needs no IAM permission. What cannot be determined is `null`. */
+export const readIdentity = async (deadlineMs: number): Promise<Identity> => {
   const { options, destroy } = createConnections();
-  const sts = new STSClient(options(1));
+  const sts = new STSClient(options(RETRIED_ATTEMPTS));
+  const region = await readingOf(call('choosing a region', sts.config.region()));
   try {
-    const region = await readingOf(call('choosing a region', sts.config.region()));
     if (!region.ok) return { account: null, region: null };
-    const abortSignal = within(DEADLINE_MS);
-    const sent = sts.send(new GetCallerIdentityCommand({}), { abortSignal });
-    const caller = await readingOf(call('sts:GetCallerIdentity', sent));
-    return { account: caller.ok ? (caller.value.Account ?? null) : null, region: region.value };
+    const sent = sts.send(new GetCallerIdentityCommand({}), { abortSignal: within(deadlineMs) });
+    const { Account = '' } = await call('sts:GetCallerIdentity', sent);
+    return Account === ''
+      ? { account: null, region: region.value, error: 'sts:GetCallerIdentity named no account' }
+      : { account: Account, region: region.value };
+  } catch (error) {
+    if (!(error instanceof CallFailed)) throw error;
+    const why = !isKeptOut(error) && { error: error.message };
+    return { account: null, region: region.ok ? region.value : null, ...why };
   } finally {
     destroy();
   }

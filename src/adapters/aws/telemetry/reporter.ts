@@ -161,12 +161,13 @@ const sendOne = async (
   throwIfRefused((await call('events:PutEvents', sent)).Entries ?? []);
 };
 
-/** With stage and region, a command reaches this deployment from any folder, whatever fleets file is there. */
+/** With stage, region and account, a command reaches this deployment or none, whatever the folder and the credentials. */
 const senderOf = (fleet: string, { target, eventBus }: Settings): Sender => {
   // The bus is named after its stage (infra/telling.yml).
   const stage = target?.stage ?? /^quorate-(.+)$/.exec(eventBus)?.[1] ?? 'prod';
   const region = target?.region ?? null;
-  const place = region === null ? '' : ` --region ${region}`;
+  const account = target?.account ?? null;
+  const place = `${region === null ? '' : ` --region ${region}`}${account === null ? '' : ` --account ${account}`}`;
   const flags = `--fleet ${fleet}${stage === 'prod' && region === null ? '' : ` --stage ${stage}`}${place}`;
   return { flags, target: target ?? null };
 };

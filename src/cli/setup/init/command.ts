@@ -2,7 +2,7 @@
 import { type Command, Option } from 'commander';
 import { followAwsCli } from '../../../config/settings.ts';
 import type { Run } from '../../operate/order-commands.ts';
-import type { GivenOptions } from '../../shared/target.ts';
+import { assertAccount, type GivenOptions } from '../../shared/target.ts';
 import type { InitFlags } from './options.ts';
 
 export const addInit = (program: Command, { terminal, setExit }: Run): void => {
@@ -65,6 +65,7 @@ export const addInit = (program: Command, { terminal, setExit }: Run): void => {
       }
       const { init } = await import('./init.ts');
       followAwsCli(options.profile, undefined, options.region);
+      if (options.aws) await assertAccount(options);
       setExit(await init(folder, options, terminal));
     });
 };
