@@ -7,6 +7,13 @@ const PAUSES_MAX = 8;
 /** Of a pause without a reason. */
 export const NO_REASON = 'no reason given';
 
+/** A request from CI has this after its `by`, because deployed functions refuse fields that they do not know. Earlier ones stored it. */
+export const CI_MARK = ' (CI)';
+
+/** Takes the mark off a name, so that it never decides who owns a pause. */
+export const ownerOf = (by: string): Pick<Pause, 'by' | 'isCi'> =>
+  by.endsWith(CI_MARK) ? { by: by.slice(0, -CI_MARK.length), isCi: true } : { by };
+
 /** Those that are not over, the one that lasts longest first. */
 export const pausesInForce = (pause: Pause | null, nowMs: number): readonly Pause[] =>
   pause === null
@@ -17,7 +24,7 @@ export const pausesInForce = (pause: Pause | null, nowMs: number): readonly Paus
 
 /** One that was written by hand has those that were there before inside of it, with their own others (docs/runbook.md, "Pause with the AWS CLI"). */
 const each = ({ others = [], ...first }: Pause): readonly Pause[] => [
-  first,
+  { ...first, ...ownerOf(first.by) },
   ...others.flatMap(each),
 ];
 

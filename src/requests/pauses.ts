@@ -9,7 +9,7 @@ import type { Pause } from '../core/observed/commands.ts';
 import type { GroupColor } from '../core/observed/identity.ts';
 import { StoreUnavailable } from '../loop/errors.ts';
 import type { Clock, Row, StateStore } from '../loop/ports.ts';
-import { pauseOf, pausesInForce, withPause } from './pause-list.ts';
+import { ownerOf, pauseOf, pausesInForce, withPause } from './pause-list.ts';
 import { type Refusal, refusal, storeRefusal, wrongRequest } from './reply.ts';
 import { By, FleetName, Reason, RequestId } from './words.ts';
 
@@ -109,7 +109,7 @@ export const pause = async (
   }
   return await change(fleet, parts, (known, state) => {
     const isChecked = state?.summary?.hasElbHealthChecks === true;
-    const next = withPause(known, { by, reason, atMs, untilMs });
+    const next = withPause(known, { ...ownerOf(by), reason, atMs, untilMs });
     return next === 'tooMany'
       ? refusal('refused', `resume one first: fleet ${fleet} has the maximum number of pauses`)
       : {
@@ -132,7 +132,7 @@ export const resume = async (
     const isMeant = (each: Pause): boolean =>
       (pausedAtMs ?? each.atMs) === each.atMs &&
       (reason ?? each.reason) === each.reason &&
-      (own !== true || each.by === by);
+      (own !== true || each.by === ownerOf(by).by);
     // One that has ended by itself counts, too: the script that asked for it does not mean the one that is left.
     const isUnclear = own === true && pausesInForce(known, 0).filter(isMeant).length > 1;
     const lifted = isUnclear ? [] : pauses.filter(isMeant);

@@ -387,6 +387,28 @@ describe('in CI', () => {
     expect((await quorateInCi('resume', '--store', store)).exit).toBe(1);
   });
 
+  const ME = `${userInfo().username}@${hostname()}`;
+
+  it.each([
+    ['without the mark, in CI', ME, quorateInCi],
+    ['with the mark in its name, in CI', `${ME} (CI)`, quorateInCi],
+    ['with the mark in its name, outside CI', `${ME} (CI)`, quorate],
+  ])("resume lifts one's own pause that an earlier version stored %s", async (_, by, run) => {
+    const store = await pausedByAna({ by });
+
+    expect((await run('resume', '--store', store)).exit).toBe(0);
+    expect(await pauseIn(store)).toBeNull();
+  });
+
+  it('stores the owner as every version compares it, and the mark beside it', async () => {
+    const store = await watched();
+
+    await quorateInCi('pause', '--store', store);
+
+    expect(await pauseIn(store)).toMatchObject({ by: ME, isCi: true });
+    expect((await quorate('resume', '--store', store)).exit).toBe(0);
+  });
+
   it('a person is still asked before a pause of CI is lifted', async () => {
     const store = await pausedByAna(OTHER_RUNNER);
 

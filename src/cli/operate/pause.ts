@@ -2,7 +2,7 @@
 import { parseDuration } from '../../config/duration.ts';
 import type { Pause } from '../../core/observed/commands.ts';
 import { ConfigInvalid } from '../../loop/errors.ts';
-import { pausesInForce } from '../../requests/pause-list.ts';
+import { ownerOf, pausesInForce } from '../../requests/pause-list.ts';
 import type { Paused } from '../../requests/pauses.ts';
 import { type Refusal, refusal } from '../../requests/reply.ts';
 import { tellAnswer } from '../shared/answer.ts';
@@ -128,7 +128,8 @@ const tellPaused = (
 ): void =>
   tellAnswer({ fleet, pause: reply.pause }, terminal, () => {
     const nowMs = terminal.nowMs();
-    const isOwn = ({ by, reason }: Pause): boolean => by === wanted.by && reason === wanted.reason;
+    const isOwn = ({ by, reason }: Pause): boolean =>
+      by === ownerOf(wanted.by).by && reason === wanted.reason;
     const pauses = pausesInForce(reply.pause, nowMs);
     const own = pauses.find(isOwn);
     const end = options.for === undefined ? 'until resumed' : `for ${options.for}`;

@@ -1,7 +1,7 @@
 /** What `pause` and `resume` have in common: which fleets are meant, and a pause in a line. */
 import * as v from 'valibot';
 import type { Pause } from '../../core/observed/commands.ts';
-import { NO_REASON } from '../../requests/pause-list.ts';
+import { CI_MARK, NO_REASON } from '../../requests/pause-list.ts';
 import type { Fleets } from '../../requests/pauses.ts';
 import { type Refusal, refusal } from '../../requests/reply.ts';
 import { BY_MAX, REASON_MAX, Reason } from '../../requests/words.ts';
@@ -44,18 +44,13 @@ export const reasonOf = (given: string): string => {
   return [reason, printable(reason, REASON_MAX)].find((each) => v.is(Reason, each)) ?? NO_REASON;
 };
 
-/** CI jobs run on changing hosts, so their pauses are marked as those of CI. */
-const CI_MARK = ' (CI)';
-
-/** The name under which a pause is stored. */
+/** The caller as a request names it. CI jobs run on changing hosts, so their pauses are marked as those of CI. */
 export const pauser = ({ isCi }: Terminal): string =>
   isCi === true ? `${printable(caller(), BY_MAX - CI_MARK.length)}${CI_MARK}` : caller();
-
-export const isByCi = ({ by }: Pause): boolean => by.endsWith(CI_MARK);
 
 export const endOf = ({ untilMs }: Pause, nowMs: number): string =>
   untilMs === null ? 'until resumed' : `for ${span(untilMs - nowMs)} more`;
 
 /** Whose it is, for how long, and why. */
 export const describe = (pause: Pause, nowMs: number): string =>
-  `by ${quoted(pause.by)} ${endOf(pause, nowMs)}: ${quoted(pause.reason)}`;
+  `by ${quoted(pause.by)}${pause.isCi === true ? CI_MARK : ''} ${endOf(pause, nowMs)}: ${quoted(pause.reason)}`;

@@ -4,20 +4,12 @@ import { pausesInForce } from '../../requests/pause-list.ts';
 import type { Paused } from '../../requests/pauses.ts';
 import { type Refusal, refusal } from '../../requests/reply.ts';
 import { tellAnswer } from '../shared/answer.ts';
+import { caller } from '../shared/caller.ts';
 import { wrapped } from '../shared/layout.ts';
 import { tellRefusal } from '../shared/refusal.ts';
 import { EXIT, type Exit, paint, type Session, type Terminal } from '../shared/terminal.ts';
 import { createPauseDesk, type PauseDesk } from './pause-desk.ts';
-import {
-  describe,
-  fleetsOf,
-  isByCi,
-  pauser,
-  reasonOf,
-  refusedFor,
-  type Which,
-  worst,
-} from './pausing.ts';
+import { describe, fleetsOf, reasonOf, refusedFor, type Which, worst } from './pausing.ts';
 
 export interface ResumeOptions extends Which {
   /** Lift all without asking. */
@@ -47,14 +39,17 @@ const resumeOne = async (
   options: ResumeOptions,
   terminal: Session,
 ): Promise<Exit> => {
-  const by = pauser(terminal);
+  const by = caller();
   const which = options.reason === undefined ? {} : { reason: reasonOf(options.reason) };
   let reply = await desk.change({ kind: 'resume', fleet, by, own: true, ...which });
   if (!reply.ok) return notResumed(refusedFor(reply, fleet, options), terminal);
   const isMeant = ({ reason }: Pause): boolean => (which.reason ?? reason) === reason;
   const lifted = [...reply.lifted];
-  const ofCi = pausesInForce(reply.pause, terminal.nowMs()).filter(isMeant).filter(isByCi);
-  for (const { atMs } of terminal.isCi === true ? ofCi : []) {
+  // An earlier function does not recognise the caller's own pause from CI.
+  const ofCi = pausesInForce(reply.pause, terminal.nowMs())
+    .filter(isMeant)
+    .filter((each) => each.isCi === true && (terminal.isCi === true || each.by === by));
+  for (const { atMs } of ofCi) {
     reply = await desk.change({ kind: 'resume', fleet, by, pausedAtMs: atMs });
     if (!reply.ok) return notResumed(refusedFor(reply, fleet, options), terminal);
     lifted.push(...reply.lifted);

@@ -49,6 +49,8 @@ const OnePause = v.looseObject({
   reason: v.string(),
   atMs: v.number(),
   untilMs: v.nullable(v.number()),
+  /** A CI job set the pause, so any other CI job may lift it. */
+  isCi: v.exactOptional(v.literal(true)),
 });
 
 /** An operator's pause. It blocks actions until it is lifted or `untilMs` has passed. */
