@@ -1,6 +1,6 @@
 /** What Quorate itself is and remembers: its functions, and the fleet's row. */
-import { GetFunctionConcurrencyCommand } from '@aws-sdk/client-lambda';
-import { call, isAbsent } from '../adapters/aws/sdk/call.ts';
+import { readConcurrency } from '../adapters/aws/lambda/concurrency.ts';
+import { isAbsent } from '../adapters/aws/sdk/call.ts';
 import { activeGroupState } from '../core/state.ts';
 import type { Row } from '../loop/ports.ts';
 import { canaryCaveat } from '../report/caveats.ts';
@@ -34,13 +34,14 @@ export const readController = async (
   const side = told.state === null ? null : activeGroupState(told.state);
   return {
     isDeployed: true,
+    ...(told.state?.summary !== undefined && { mode: told.state.summary.mode }),
     idleFor: idle[0] ?? null,
     isMute: side !== null && canaryCaveat(side) !== null,
     bootsS: (side?.boots ?? []).map((ms) => ms / 1000),
   };
 };
 
-/** Without any of these it does not see, or does not act. */
+/** The audit's worst cases assume that these run. Doctor checks the whole stack. */
 const FUNCTIONS = ['schedule', 'alarm', 'probe-a', 'probe-b'];
 
 export const readSwitchedOff = async (
@@ -48,17 +49,14 @@ export const readSwitchedOff = async (
     clients,
     stage,
   }: { readonly clients: Pick<Sources['clients'], 'once'>; readonly stage: string },
-  abortSignal: AbortSignal,
+  signal: AbortSignal,
 ): Promise<readonly string[]> => {
   const asked = FUNCTIONS.map(async (part) => {
-    const FunctionName = `quorate-${stage}-${part}`;
+    const name = `quorate-${stage}-${part}`;
     try {
-      const command = new GetFunctionConcurrencyCommand({ FunctionName });
-      const answer = clients.once.lambda.send(command, { abortSignal });
-      const told = await call('lambda:GetFunctionConcurrency', answer);
-      return told.ReservedConcurrentExecutions === 0 ? [FunctionName] : [];
+      return (await readConcurrency(clients.once.lambda, name, signal)) === 0 ? [name] : [];
     } catch (error) {
-      // It may be watched by a process instead.
+      // The fleet may be watched by a process instead.
       if (isAbsent(error)) return [];
       throw error;
     }

@@ -6,9 +6,6 @@ import type { Reading } from '../core/observed/reading.ts';
 import type { StateStore } from '../loop/ports.ts';
 import type { Check } from './chain.ts';
 
-/** Of all that is found through the group, when that could not be read. */
-export const NO_GROUP = 'the group was not read';
-
 /** Where it is read from. */
 export interface Sources {
   readonly fleet: Fleet;
@@ -101,6 +98,8 @@ export interface ProtectionFacts {
 /** What Quorate itself remembers and is. */
 export interface ControllerFacts {
   readonly isDeployed: boolean;
+  /** The mode of the last tick, which may differ from the fleets file. Absent: unknown. */
+  readonly mode?: string;
   /** Why it does not watch; `null`: it does. */
   readonly idleFor: string | null;
   /** The canary gets no connection to any member. */

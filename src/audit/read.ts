@@ -24,14 +24,7 @@ import type { InstanceId } from '../core/observed/identity.ts';
 import type { Reading } from '../core/observed/reading.ts';
 import { QuorateError } from '../loop/errors.ts';
 import { readController } from './controller.ts';
-import {
-  type Facts,
-  type GroupFacts,
-  type HookFacts,
-  NO_GROUP,
-  type Sources,
-  type TargetGroupFacts,
-} from './facts.ts';
+import type { Facts, GroupFacts, HookFacts, Sources, TargetGroupFacts } from './facts.ts';
 import { readHosts } from './hosts.ts';
 
 /** Of everything but the hosts. */
@@ -84,7 +77,7 @@ export const readFacts = async (given: Sources): Promise<Facts> => {
   };
 };
 
-const unknown = { ok: false, error: NO_GROUP } as const;
+const unknown = { ok: false, error: 'the group was not read' } as const;
 const UNREAD = {
   tags: unknown,
   hooks: unknown,

@@ -2,14 +2,7 @@
 import type { Reading } from '../core/observed/reading.ts';
 import { seconds } from '../core/seconds.ts';
 import { type Chain, WELL_SET } from './chain.ts';
-import {
-  type ControllerFacts,
-  type Facts,
-  type GroupFacts,
-  type HookFacts,
-  NO_GROUP,
-  type TargetGroupFacts,
-} from './facts.ts';
+import type { ControllerFacts, Facts, GroupFacts, HookFacts, TargetGroupFacts } from './facts.ts';
 import { hostSettings, unreadHosts } from './host-settings.ts';
 import {
   flag,
@@ -36,13 +29,12 @@ export const settingsOf = (facts: Facts): Settings => {
   const unread: Unread[] = [];
   const take = <T>(what: string, reading: Reading<T>, read: (value: T) => Part): void => {
     if (reading.ok) parts.push(read(reading.value));
-    else if (reading.error !== NO_GROUP) unread.push({ what, why: reading.error });
+    // What is found through the group is not listed again when the group itself is unread.
+    else if (group.ok || reading === controller) unread.push({ what, why: reading.error });
   };
-  take(
-    `the Auto Scaling group${group.ok ? '' : ', and what is found through it'}`,
-    group,
-    (found) => groupSettings(found, fleet.name),
-  );
+  if (group.ok) parts.push(groupSettings(group.value, fleet.name));
+  else
+    unread.push({ what: 'the Auto Scaling group, and what is found through it', why: group.error });
   take('the tags of its instances', tags, (bare) => {
     if (bare.length === 0) return NOTHING;
     const words = `no tag quorate:fleet=${fleet.name} on ${listed(bare)}`;
@@ -93,8 +85,10 @@ const NAMELESS: Omit<Names, 'fleet' | 'group' | 'region'> = {
   ownPage: '/hazelcast/health/node-state',
 };
 
-const fleetSettings = ({ fleet: { policy, member } }: Facts): Part => {
-  const acts = flag('acts', policy.mode === 'act' ? [] : [policy.mode], `mode is ${policy.mode}`);
+const fleetSettings = ({ fleet: { policy, member }, controller }: Facts): Part => {
+  const mode = (controller.ok ? controller.value.mode : undefined) ?? policy.mode;
+  const drift = mode === policy.mode ? '' : ` as deployed, and ${policy.mode} in the fleets file`;
+  const acts = flag('acts', mode === 'act' ? [] : [mode], `mode is ${mode}${drift}`);
   // Of 3.x no person can change that.
   const hasNone = member.version === '3.x';
   const asksPeers = !hasNone && member.version !== '2.x';

@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { Argument, Command, CommanderError } from 'commander';
 import { HOME, versionOf } from '../deploy/home.ts';
-import { ConfigInvalid, QuorateError, StateUnreadable, StoreUnavailable } from '../loop/errors.ts';
+import { ConfigInvalid, QuorateError } from '../loop/errors.ts';
 import { type Refusal, refusal } from '../requests/reply.ts';
 import { addIncidents } from './incidents/commands.ts';
 import { history } from './inspect/history.ts';
@@ -18,9 +18,8 @@ import { addInit } from './setup/init/command.ts';
 import { guarded } from './shared/answer.ts';
 import type { BackendOptions } from './shared/backend.ts';
 import { DEFAULT_FLEETS, WrongUsage } from './shared/options.ts';
-import { tellInvalid, tellRefusal } from './shared/refusal.ts';
+import { refusalOfError, tellInvalid, tellRefusal } from './shared/refusal.ts';
 import {
-  AccountUnconfirmed,
   findFleetsFile,
   type GivenOptions,
   resolveOptions,
@@ -241,15 +240,9 @@ const tell = (error: unknown, terminal: Terminal): Exit => {
   if (error instanceof WrongUsage) {
     return tellRefusal(refusal('wrong', error.message), terminal, '');
   }
-  if (
-    error instanceof StoreUnavailable ||
-    error instanceof StateUnreadable ||
-    error instanceof AccountUnconfirmed
-  ) {
-    return tellRefusal(refusal('unknown', error.message), terminal);
-  }
   if (error instanceof QuorateError) {
-    return tellRefusal(refusal('refused', error.message), terminal, '');
+    const reply = refusalOfError(error);
+    return tellRefusal(reply, terminal, reply.why === 'refused' ? '' : undefined);
   }
   throw error;
 };

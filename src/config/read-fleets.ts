@@ -21,8 +21,11 @@ import { arnsElsewhere, foreignArns, noValues } from './text-rules.ts';
 import { isUnknownField } from './wording.ts';
 import { type Problem, readYaml, type Unplaced, type YamlSource } from './yaml-source.ts';
 
+/** The validator runs once more for each unknown field of a block, so thousands of them would take minutes. */
+const PROBLEMS_MAX = 100;
+
 interface ReadOptions {
-  /** The limit on the number of fleets comes from IAM, so it concerns only what is packaged and deployed. */
+  /** Skips the rules that concern only what is packaged and deployed: IAM's limit on the number of fleets, and the probers' subnets. */
   readonly anyNumber?: boolean;
 }
 
@@ -51,7 +54,10 @@ export const readFleets = (
     source.problems.length > 0 ? { fleets: [], problems: source.problems } : check(source, options);
   if (problems.length > 0) {
     const sorted = problems.toSorted((a, b) => a.line - b.line);
-    throw new ConfigInvalid(sorted.map((problem) => placedIn(file, problem)));
+    const shown = sorted.slice(0, PROBLEMS_MAX).map((problem) => placedIn(file, problem));
+    const message = `stopped after ${PROBLEMS_MAX} problems: is it the right file?`;
+    const more = sorted.length > PROBLEMS_MAX ? [{ file, line: null, path: null, message }] : [];
+    throw new ConfigInvalid([...shown, ...more]);
   }
   return fleets;
 };
@@ -86,6 +92,7 @@ const check = (
     ...arnsElsewhere(value),
     ...ingressProblems(value),
     ...regionProblems(value),
+    ...(options.anyNumber === true ? [] : sameSubnets(value)),
     ...sharedParts(entries),
   ]);
   return { fleets: sound.map(({ fleet }) => fleet), problems };
@@ -108,6 +115,14 @@ const toldOnce = (
   });
   // The first fleet is the one that is named.
   return [...new Map(problems.toReversed()).values()].toReversed();
+};
+
+const sameSubnets = (value: unknown): readonly Unplaced[] => {
+  const subnets = field(field(value, 'deploy'), 'subnets');
+  const message = 'found the same subnet twice; allowed: two subnets in different zones';
+  return Array.isArray(subnets) && subnets.length === 2 && subnets[0] === subnets[1]
+    ? [{ path: ['deploy', 'subnets'], message }]
+    : [];
 };
 
 /** One fleet as it stands in the file, checked or not. */
@@ -135,6 +150,7 @@ const shapeProblems = (value: unknown, { anyNumber = false }: ReadOptions): read
       ({ type, path }) => !(anyNumber && type === 'max_entries' && path?.length === 1),
     );
     const named = issues.filter(isUnknownField);
+    if (unknown.length > PROBLEMS_MAX) return unknown;
     if (named.length === 0) return [...unknown, ...issues.map(placed)];
     for (const issue of named) {
       unknown.push(placed(issue));

@@ -29,22 +29,29 @@ export interface YamlSource {
 /** A valid fleets file nests 5 levels deep. Thousands of levels would overflow the stack, or take minutes. */
 const DEPTH_MAX = 32;
 
-/** The line on which the nesting exceeds the limit. Parsing stops there. */
-const tooDeepAt = (text: string): number | null => {
+/** Twenty fleets with comments have about 10,000 tokens. The parser compares every key of a block with every other one. */
+const TOKENS_MAX = 100_000;
+
+/** The first limit that the text exceeds. Parsing stops there. */
+const excessIn = (text: string): Problem | null => {
   const parser = new Parser();
+  let tokens = 0;
   for (const lexeme of new Lexer().lex(text)) {
     Array.from(parser.next(lexeme));
-    if (parser.stack.length > DEPTH_MAX) return text.slice(0, parser.offset).split('\n').length;
+    tokens += 1;
+    if (parser.stack.length <= DEPTH_MAX && tokens <= TOKENS_MAX) continue;
+    const what =
+      tokens > TOKENS_MAX ? `${TOKENS_MAX} YAML tokens` : `${DEPTH_MAX} levels of nesting`;
+    const line = text.slice(0, parser.offset).split('\n').length;
+    return { line, path: [], message: `found more than ${what}: is it the right file?` };
   }
   return null;
 };
 
 export const readYaml = (typed: string): YamlSource => {
   const text = typedText(typed);
-  const line = tooDeepAt(text);
-  if (line === null) return parseYaml(text);
-  const message = `found more than ${DEPTH_MAX} levels of nesting: is it the right file?`;
-  return { ...parseYaml(''), value: null, problems: [{ line, path: [], message }] };
+  const excess = excessIn(text);
+  return excess === null ? parseYaml(text) : { ...parseYaml(''), value: null, problems: [excess] };
 };
 
 const parseYaml = (text: string): YamlSource => {

@@ -1,14 +1,10 @@
-/** What stands in the way of a deployment, by AWS's own words, and what helps. `NAME` is what `when` has found. */
+/** What stands in the way of a deployment, by AWS's own words, and what helps. */
 const REMEDIES: readonly (readonly [when: RegExp, remedy: string])[] = [
   [
     /credentials (were )?not found|Could not load credentials|missing credentials/i,
     'set AWS_PROFILE, or AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or sign in with `aws sso login`',
   ],
   [/security token .*(expired|invalid)|ExpiredToken/i, 'sign in again'],
-  [
-    /(?:([\w./-]+)'? )?already ?exists|ResourceExistenceCheck/i,
-    'look whose it is with `aws cloudformation describe-stack-resources --physical-resource-id NAME`: while that stack is there, go on with its own means, or deploy another --stage; a table without a stack, or with a deleted one, is left of an earlier deployment, and `npx quorate remove --state` deletes it',
-  ],
   [
     /ROLLBACK_COMPLETE|ROLLBACK_FAILED|REVIEW_IN_PROGRESS/,
     'the first deployment failed: `npx quorate remove`, then deploy again',
@@ -27,14 +23,20 @@ const REMEDIES: readonly (readonly [when: RegExp, remedy: string])[] = [
   [/ENOTFOUND|EAI_AGAIN/, 'is the region one, and is there a network?'],
 ];
 
+/** AWS's own sentence about a name that is taken has over 300 characters, and only the name matters. */
+const TAKEN = /already ?exists|ResourceExistenceCheck/i;
+
+const takenRemedy = (name: string | undefined): string =>
+  `${name ?? 'a resource'} already exists. After a remove, delete the state that it kept: npx quorate remove --state. If another stack owns it, deploy another --stage. To see the owner: aws cloudformation describe-stack-resources --physical-resource-id ${name ?? 'NAME'}`;
+
 /** @returns the same reason in one line, with a remedy where one is known */
 export const remedyFor = (reason: string): string => {
-  const found = REMEDIES.find(([when]) => when.test(reason));
-  const name = found?.[0].exec(reason)?.[1] ?? 'NAME';
+  if (TAKEN.test(reason)) return takenRemedy(/([\w./-]+)'? already ?exists/i.exec(reason)?.[1]);
+  const [, remedy] = REMEDIES.find(([when]) => when.test(reason)) ?? [];
   // The Serverless Framework names a page of its own where ours is nearer.
   const plain = reason
     .replace(/ Learn how to .*$/, '')
     .replace(/ \[[^\]]{200,}\]$/, '')
     .replace(/[.\s]+$/, '');
-  return found === undefined ? plain : `${plain}; ${found[1].replace('NAME', name)}`;
+  return remedy === undefined ? plain : `${plain}; ${remedy}`;
 };

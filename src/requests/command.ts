@@ -102,7 +102,7 @@ const notify = async (
     return { ok: true, answer: 'done', requestId, message: ON_ITS_WAY };
   } catch (error) {
     if (!(error instanceof QuorateError)) throw error;
-    return refusal('unknown', `nobody was told: ${error.message}`);
+    return { ...refusal('unknown', `nobody was told: ${error.message}`), statesOutcome: true };
   }
 };
 

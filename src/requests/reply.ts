@@ -7,6 +7,8 @@ export const Refusal = v.object({
   /** `wrong`: the request is invalid; `refused`: by the fleet's settings or a rail; `unknown`: it cannot be told now. */
   why: v.picklist(['wrong', 'refused', 'unknown']),
   message: v.string(),
+  /** The message begins with what did not happen, so the CLI puts nothing before it. */
+  statesOutcome: v.exactOptional(v.literal(true)),
 });
 export type Refusal = v.InferOutput<typeof Refusal>;
 

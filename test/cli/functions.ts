@@ -49,7 +49,9 @@ export const startFunctions = async (
     } else {
       response.writeHead(given.status, { 'x-amzn-errortype': given.code });
       const message = `Function not found: ${functionName}`;
-      response.end(isJson ? JSON.stringify({ message }) : xmlOf(given.code, message));
+      response.end(
+        isJson || body === '' ? JSON.stringify({ message }) : xmlOf(given.code, message),
+      );
     }
   };
   const server = createServer((request, response) => void reply(request, response));

@@ -265,3 +265,18 @@ describe('a look that fails', () => {
     expect(out).toContain('the inventory cannot be read');
   });
 });
+
+it.each([
+  [0, 'quorate-prod-query has a reserved concurrency of 0'],
+  [2, 'quorate-prod-query is throttled: try again'],
+])('says why Lambda throttles a function that reserves %i executions', async (reserved, words) => {
+  await startFunctions(({ functionName }) =>
+    functionName === ''
+      ? { returns: { ReservedConcurrentExecutions: reserved } }
+      : { status: 429, code: 'TooManyRequestsException' },
+  );
+
+  const { exit, error } = await quorate('explain');
+
+  expect([exit, error]).toEqual([3, expect.stringContaining(words)]);
+});

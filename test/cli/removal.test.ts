@@ -5,6 +5,8 @@ import type { GlobalOptions } from '../../src/cli/shared/options.ts';
 import type { Status } from '../../src/report/status.ts';
 import { FLEET } from '../adapters/wire-fleet.ts';
 import { firstAct, hung, play, quorate, T0, withVictim } from '../core/world.ts';
+import { quorate as typed } from './cli.ts';
+import { startFunctions } from './functions.ts';
 
 const OPTIONS = { stage: 'prod', given: {}, fleets: 'fleets.yml' } as GlobalOptions;
 const { state, nowMs } = firstAct(withVictim(hung))!;
@@ -41,4 +43,19 @@ it('prints the command that resumes suspended processes', () => {
   expect(leftovers(FLEET, { ...quorate(), still })).toEqual([
     expect.stringContaining('--auto-scaling-group-name shop-asg --scaling-processes HealthCheck'),
   ]);
+});
+
+it('leaves a table from which status says that the stack is gone, instead of advising resume', async () => {
+  const pause = { by: 'ann', reason: 'removal', atMs: T0, untilMs: null };
+  const Item = { pk: { S: 'fleet#api' }, version: { N: '1' }, pause: { S: JSON.stringify(pause) } };
+  await startFunctions(({ event }) =>
+    'TableName' in event
+      ? { returns: JSON.stringify(event).includes('"fleet#api"') ? { Item } : {} }
+      : { status: 404, code: 'ResourceNotFoundException' },
+  );
+
+  const { exit, out, error } = await typed('status');
+
+  expect([exit, out]).toEqual([3, '']);
+  expect(error).toMatch(/the stack quorate-prod is gone.*remove --state/);
 });

@@ -1,5 +1,6 @@
 /** `report`, `replay` and `demo` as an operator types them. */
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { gunzipSync, gzipSync } from 'node:zlib';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { createFileStore } from '../../src/adapters/system/file-store.ts';
 import { createRecordingFolder } from '../../src/adapters/system/recording-folder.ts';
@@ -130,6 +131,16 @@ describe('quorate replay', () => {
       const { exit, out } = await quorate('replay', subject);
       expect({ exit, out }).toEqual({ exit: 0, out: expect.stringContaining('No difference') });
     }
+  });
+
+  it('exits with 3 when ticks are missing from the recording', async () => {
+    const lines = gunzipSync(recorded.bytes).toString().split('\n');
+    const cut = newFile();
+    writeFileSync(cut, gzipSync(lines.toSpliced(3, 4).join('\n')));
+
+    const { exit, out } = await quorate('replay', cut);
+
+    expect({ exit, out }).toEqual({ exit: 3, out: expect.stringContaining('Incomplete') });
   });
 
   it('shows the first difference under another profile, and does not take it for an AWS profile', async () => {

@@ -191,6 +191,11 @@ describe('the limits of a fleets file', () => {
 
   it.each([
     ['larger than 1 MB', `# ${'x'.repeat(1024 * 1024)}`],
+    ['more than 100000 YAML tokens', '#\n'.repeat(500_000)],
+    [
+      'stopped after 100 problems',
+      Array.from({ length: 1_000 }, (_, at) => `f${at}: 1\n`).join(''),
+    ],
     ['more than 32 levels of nesting', `fleets: ${'['.repeat(500_000)}`],
     ['more than 32 levels of nesting', `fleets:\n${'- '.repeat(200_000)}x`],
   ])('refuse one that is %s', async (words, text) => {

@@ -52,6 +52,7 @@ describe('deploy', () => {
     ['logRetentionDays: 31', 'deploy.logRetentionDays: found 31; allowed: 1, 3, 5'],
     ['tags: { "quorate:fleet": api }', 'neither aws: nor quorate:'],
     ['region: il-central-1, slack: hook', 'deploy.slack: found in region il-central-1'],
+    ['subnets: [subnet-0000000c, subnet-0000000c]', 'found the same subnet twice'],
     ['region: ca-west-1, pagerduty: key', 'deploy.pagerduty: found in region ca-west-1'],
   ])('%s is refused, with what is allowed', (line, problem) => {
     expect(() => readDeployment(file(`deploy: { ${line} }\n${FLEET}`))).toThrow(problem);

@@ -7,7 +7,6 @@ it.each([
     'found; set AWS_PROFILE',
   ],
   ['The security token included in the request is expired', 'sign in again'],
-  ['StateTable: quorate-prod-state already exists', 'npx quorate remove --state'],
   ['Stack is in ROLLBACK_COMPLETE state and can not be updated.', 'npx quorate remove'],
   [
     "1 validation error detected: Value at 'templateBody' failed to satisfy constraint: Member must have length less than or equal to 51200",
@@ -26,9 +25,9 @@ it.each([
 it.each([
   'StateTable: quorate-prod-state already exists',
   "Resource of type 'AWS::DynamoDB::Table' with identifier 'quorate-prod-state' already exists.",
-])('%s: has a person look whose it is before anything is deleted', (reason) => {
+])('%s: gives the remedy first, and says when it does not apply', (reason) => {
   expect(remedyFor(reason)).toMatch(
-    /--physical-resource-id quorate-prod-state`.* with a deleted one, .*remove --state/,
+    /^quorate-prod-state already exists. After a remove, .*remove --state. If another stack .*-id quorate-prod-state$/,
   );
 });
 

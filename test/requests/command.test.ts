@@ -33,7 +33,12 @@ describe('a test message', () => {
   it('that was not taken is no success', async () => {
     const reply = await ask(async () => await Promise.reject(new QuorateError('access denied')));
 
-    expect(reply).toEqual({ ok: false, why: 'unknown', message: 'nobody was told: access denied' });
+    expect(reply).toEqual({
+      ok: false,
+      why: 'unknown',
+      statesOutcome: true,
+      message: 'nobody was told: access denied',
+    });
     expect(await ask()).toMatchObject({ ok: false, why: 'refused' });
   });
 });

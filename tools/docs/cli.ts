@@ -3,15 +3,15 @@ import type { Argument, Command, Option } from 'commander';
 import { createProgram } from '../../src/cli/program.ts';
 import { code, escaped, page, table } from './markdown.ts';
 
-const INTRODUCTION = `Run every command as \`npx quorate COMMAND\` in the folder that holds your \`fleets.yml\`.
+const INTRODUCTION = `Run every command as \`npx quorate COMMAND\` in the folder that holds your \`fleets.yml\`, or below it.
 Credentials and profiles work as for the AWS CLI; region and stage come from the fleets file.
 [IAM and security](security.md#policies-for-operators) has the permissions that each command needs.
 With \`--json\`, all output is JSON on stdout, errors included.`;
 
 const EXIT_CODES = [
   ['0', 'Success, or the fleet is healthy'],
-  ['1', 'The fleet is unhealthy, or the command was refused'],
-  ['2', 'Wrong usage, or an invalid fleets file'],
+  ['1', 'The fleet is unhealthy, the command was refused, or `check` found a problem'],
+  ['2', 'Wrong usage, an invalid fleets file, or credentials of another account'],
   ['3', 'Unknown: the answer could not be determined'],
 ];
 

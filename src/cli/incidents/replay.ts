@@ -24,8 +24,10 @@ export const replay = async (options: ReplayOptions, terminal: Terminal): Promis
     ...replayLines(shown, terminal),
   ]);
   if (result.difference !== null) return EXIT.unhealthy;
-  return result.ticks === 0 || result.unreadable > 0 ? EXIT.unknown : EXIT.fine;
+  return result.ticks === 0 || isIncomplete(result) ? EXIT.unknown : EXIT.fine;
 };
+
+const isIncomplete = ({ unreadable, gaps }: Replay): boolean => unreadable > 0 || gaps > 0;
 
 export const replayLines = (result: Replay, terminal: Terminal): readonly string[] => {
   const { ticks, identical, unreadable, gaps, difference } = result;
@@ -37,7 +39,7 @@ export const replayLines = (result: Replay, terminal: Terminal): readonly string
     ...(gaps > 0 ? [`${plural(gaps, 'gap')} in the recording: ticks there were not checked.`] : []),
   ];
   if (difference === null) {
-    const verdict = unreadable > 0 ? 'Incomplete' : paint(terminal, 'green', 'No difference');
+    const verdict = isIncomplete(result) ? 'Incomplete' : paint(terminal, 'green', 'No difference');
     return [`${verdict}: ${identical} of ${ticks} decisions are the same.`, ...notes];
   }
   const { atMs, recorded, replayed, situation, recordedLaterAtMs } = difference;

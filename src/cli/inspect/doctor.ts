@@ -1,6 +1,5 @@
 /** `quorate doctor`: if an emergency happened now, would each capability work? The deployed doctor function answers. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { CallFailed } from '../../adapters/aws/sdk/call.ts';
 import { byHand } from '../../adapters/aws/sdk/failure.ts';
 import { DoctorReport } from '../../doctor/report.ts';
 import type { DoctorRequest } from '../../doctor/request.ts';
@@ -8,7 +7,7 @@ import { worstOf } from '../../report/verdict.ts';
 import { refusal } from '../../requests/reply.ts';
 import { tellAnswer } from '../shared/answer.ts';
 import { reportIn } from '../shared/backend.ts';
-import { CONNECT_MS, unreached } from '../shared/deployed.ts';
+import { CONNECT_MS, isThrottled, refusalIfDisabled, unreached } from '../shared/deployed.ts';
 import { fleetNames, type GlobalOptions } from '../shared/options.ts';
 import { withProgress } from '../shared/progress.ts';
 import { tellRefusal } from '../shared/refusal.ts';
@@ -77,13 +76,12 @@ const invoke = async (
   const attempt = async (left: number): Promise<unknown> =>
     await caller.invoke(name, request, signal).catch(async (error: unknown) => {
       if (signal?.aborted === true) return refusal('unknown', INTERRUPTED);
-      if (!isBusy(error)) return unreached(name, error);
+      if (!isThrottled(error)) return await unreached(name, error);
+      const disabled = left === tries ? await refusalIfDisabled(name) : null;
+      if (disabled !== null) return disabled;
       if (left === 1) return refusal('unknown', `another run of ${name} is in progress`);
       await sleep(BUSY_WAIT_MS, undefined, { signal }).catch(() => null);
       return await attempt(left - 1);
     });
   return await attempt(tries).finally(caller.close);
 };
-
-const isBusy = (error: unknown): boolean =>
-  error instanceof CallFailed && error.failure.code === 'TooManyRequestsException';

@@ -3,6 +3,7 @@ import { byHand } from '../../adapters/aws/sdk/failure.ts';
 import { describeTarget } from '../../config/target.ts';
 import { readRecord } from '../../doctor/record.ts';
 import { StateUnreadable, StoreUnavailable } from '../../loop/errors.ts';
+import { isLive } from '../../loop/lease.ts';
 import { situationOf } from '../../report/situation.ts';
 import { type Status, statusOf, withUnwatched } from '../../report/status.ts';
 import { severityOf, statusReport, statusVerdict } from '../../report/status-report.ts';
@@ -10,6 +11,7 @@ import { type Verdict, worstOf } from '../../report/verdict.ts';
 import { tellAnswer } from '../shared/answer.ts';
 import { labelled } from '../shared/layout.ts';
 import {
+  commandLine,
   flagsOf,
   fleetNames,
   type GlobalOptions,
@@ -120,6 +122,21 @@ const verdictOf = (told: Status | Unreadable): Verdict =>
 
 const rankOf = (told: Status | Unreadable): number => severityOf('error' in told ? null : told);
 
+/** The table outlives its stack, and would go on describing a controller that no longer exists. @throws StoreUnavailable */
+const assertDeployed = async (
+  fleets: readonly (Status | Unreadable)[],
+  options: GlobalOptions,
+): Promise<void> => {
+  const stack = `quorate-${options.stage}`;
+  const isRunning = fleets.some((each) => 'lease' in each && isLive(each.lease, each.nowMs));
+  if (isRunning || options.store !== `dynamodb:${stack}-state`) return;
+  const { readFunctionState } = await import('../../adapters/aws/lambda/concurrency.ts');
+  if ((await readFunctionState(`${stack}-schedule`)) !== 'absent') return;
+  throw new StoreUnavailable(
+    `the stack ${stack} is gone, so no fleet is monitored. Only its state table is left: before you deploy again, run ${commandLine('remove --state', options)}`,
+  );
+};
+
 /** @throws StoreUnavailable */
 const load = async (
   names: readonly string[],
@@ -141,7 +158,9 @@ const load = async (
         }
       }),
     );
-    return await withProgress(options.store, rows, terminal);
+    const loaded = await withProgress(options.store, rows, terminal);
+    await assertDeployed(loaded, options);
+    return loaded;
   } finally {
     close();
   }

@@ -4,7 +4,7 @@
  */
 import { randomUUID } from 'node:crypto';
 import * as v from 'valibot';
-import { isAbsent } from '../../adapters/aws/sdk/call.ts';
+import { isAbsent, isKeptOut } from '../../adapters/aws/sdk/call.ts';
 import { Pause } from '../../core/observed/commands.ts';
 import { GroupColor } from '../../core/observed/identity.ts';
 import { QuorateError } from '../../loop/errors.ts';
@@ -49,20 +49,13 @@ export const createPauseDesk = (options: GlobalOptions, terminal: Terminal): Pau
   const ask = async (event: PauseEvent): Promise<PauseReply> => {
     if (isDeployed && detour === null) {
       const reply = await askFunction(`quorate-${stage}-pause`, event);
-      if (reply.ok || reply.why !== 'unknown') return reply;
-      detour = reply.message;
+      if (!('detour' in reply)) return reply;
+      detour = reply.detour;
     }
     const reply = await askStore(options, terminal, event);
-    const isLost = detour !== null && !reply.ok && reply.why === 'unknown';
-    if (!isLost) return reply;
-    // Without credentials both fail for the same reason.
-    const isSame = reply.message.endsWith(detour ?? '');
-    return {
-      ...reply,
-      message: isSame
-        ? (detour ?? '')
-        : `${detour}; writing to the state table also failed: ${reply.message}`,
-    };
+    return detour !== null && !reply.ok && reply.why === 'unknown'
+      ? { ...reply, message: `${detour}; writing to the state table also failed: ${reply.message}` }
+      : reply;
   };
   return {
     change: async (asked) => {
@@ -79,17 +72,23 @@ export const createPauseDesk = (options: GlobalOptions, terminal: Terminal): Pau
 
 const NONSENSE = refusal('unknown', 'unexpected response from the function');
 
-/** `unknown` whatever is wrong with it: the row may be written all the same. */
-const askFunction = async (name: string, event: PauseEvent): Promise<PauseReply> => {
+/** @returns a `detour`, with its reason, if the function failed and the row may be written all the same */
+const askFunction = async (
+  name: string,
+  event: PauseEvent,
+): Promise<PauseReply | { readonly detour: string }> => {
   // Loading takes half a second, which other commands need not wait for.
   const { createFunctionCaller } = await import('../../adapters/aws/lambda/function-call.ts');
   const { invoke, close } = createFunctionCaller(PATIENCE);
   try {
-    const reply = v.safeParse(Reply, await invoke(name, event));
-    return reply.success ? reply.output : NONSENSE;
+    const parsed = v.safeParse(Reply, await invoke(name, event));
+    const reply = parsed.success ? parsed.output : NONSENSE;
+    return !reply.ok && reply.why === 'unknown' ? { detour: reply.message } : reply;
   } catch (error) {
     if (!(error instanceof QuorateError)) throw error;
-    return refusal('unknown', isAbsent(error) ? `there is no function ${name}` : error.message);
+    // Without credentials the table is out of reach too.
+    if (isKeptOut(error)) return refusal('unknown', error.message);
+    return { detour: isAbsent(error) ? `there is no function ${name}` : error.message };
   } finally {
     close();
   }

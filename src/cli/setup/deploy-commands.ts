@@ -3,6 +3,7 @@ import { type Command, InvalidArgumentError } from 'commander';
 import { ConfigInvalid, QuorateError } from '../../loop/errors.ts';
 import type { Run } from '../operate/order-commands.ts';
 import type { GlobalOptions } from '../shared/options.ts';
+import { refusalOfError, tellRefusal } from '../shared/refusal.ts';
 import type { RemoveOptions } from './deploying.ts';
 
 /** Ignored by git. */
@@ -52,10 +53,9 @@ export const addDeploying = (program: Command, run: Run): void => {
         const options = doing === 'packageFleets' ? offlineOptionsOf() : await optionsOf();
         setExit(await commands[doing]({ ...options, param: [], ...own }, terminal));
       } catch (error) {
-        if (error instanceof QuorateError && !(error instanceof ConfigInvalid)) {
-          error.message = `${lead}: ${error.message}`;
-        }
-        throw error;
+        if (!(error instanceof QuorateError) || error instanceof ConfigInvalid) throw error;
+        const reply = refusalOfError(error);
+        setExit(tellRefusal({ ...reply, message: `${lead}: ${reply.message}` }, terminal, ''));
       }
     };
   withPackage(program.command('package'))

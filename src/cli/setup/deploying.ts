@@ -22,6 +22,7 @@ import { doctorLines } from '../inspect/doctor-lines.ts';
 import { confirm } from '../operate/order.ts';
 import { tellAnswer } from '../shared/answer.ts';
 import { CONNECT_MS } from '../shared/deployed.ts';
+import { labelled } from '../shared/layout.ts';
 import { commandLine, type GlobalOptions, openStore, WrongUsage } from '../shared/options.ts';
 import { withProgress } from '../shared/progress.ts';
 import { tellRefusal } from '../shared/refusal.ts';
@@ -88,6 +89,8 @@ export const packageFleets = async (options: PackageOptions, terminal: Session):
   return EXIT.fine;
 };
 
+const LABEL_WIDTH = 10;
+
 /** As the Serverless Framework prints it: when it deploys something, or is asked. */
 const TOPIC = /\bPeopleTopic: (arn:\S+)/;
 
@@ -97,7 +100,7 @@ export const deploy = async (options: PackageOptions, terminal: Session): Promis
   const unable = await whyNoAws(clients);
   clients.destroy();
   if (unable !== null) {
-    return tellRefusal(refusal('unknown', `nothing was deployed: ${unable}`), terminal);
+    return tellRefusal(refusal('unknown', `nothing was deployed: ${unable}`), terminal, '');
   }
   const watched = await packaged(options, terminal);
   const fleets = fleetsOf(watched);
@@ -124,6 +127,13 @@ export const deploy = async (options: PackageOptions, terminal: Session): Promis
   tellAnswer({ ok: true, stage, fleets, topic, doctor }, terminal, (shown) => [
     `${paint(terminal, 'green', 'deployed')}  stage ${stage}, ${fleets.join(', ')}`,
     ...subscriberLines(watched.deploy, topic),
+    ...options.param.flatMap((pair) =>
+      labelled(
+        'warning',
+        `the next deploy undoes --param ${pair}, unless the fleets file has that value under deploy`,
+        LABEL_WIDTH,
+      ),
+    ),
     `next      ${commandLine('status', options)}${isStarted ? '' : ', after a minute'}`,
     '',
     ...doctorLines(shown.doctor, terminal),

@@ -33,7 +33,7 @@ export const deployed = async (stage: string): Promise<Backend> => {
       try {
         return await callers.look.invoke(query, asked);
       } catch (error) {
-        const told = unreached(query, error);
+        const told = await unreached(query, error);
         const remedy = isSilent(error)
           ? ': try again; npx quorate status works without Lambda'
           : '';
@@ -44,7 +44,7 @@ export const deployed = async (stage: string): Promise<Backend> => {
       try {
         return await callers[command.kind === 'notify' ? 'look' : 'order'].invoke(orders, command);
       } catch (error) {
-        return unordered(unreached(orders, error), error, command);
+        return unordered(await unreached(orders, error), error, command);
       }
     },
     close: () => {
@@ -54,13 +54,27 @@ export const deployed = async (stage: string): Promise<Backend> => {
 };
 
 /** @throws whatever is a fault of the program */
-export const unreached = (name: string, error: unknown): Refusal => {
+export const unreached = async (name: string, error: unknown): Promise<Refusal> => {
   if (!(error instanceof QuorateError)) throw error;
   const { message } = error;
   if (isAbsent(error)) return refusal('unknown', notDeployed(`function ${name}`));
   if (isSilent(error)) return refusal('unknown', `function ${name} gave no answer in time`);
+  if (isThrottled(error)) {
+    const busy = `function ${name} is throttled: try again; if that lasts, its reserved concurrency is used up or 0`;
+    return (await refusalIfDisabled(name)) ?? refusal('unknown', busy);
+  }
   if (!(error instanceof CallFailed)) return refusal('unknown', message);
   return refusal('unknown', isKeptOut(error) ? message : `${name}: ${message}`);
+};
+
+export const isThrottled = (error: unknown): boolean =>
+  error instanceof CallFailed && error.failure.code === 'TooManyRequestsException';
+
+/** Lambda throttles a function that is switched off just as one that is busy. `null`: it is not known to be off. */
+export const refusalIfDisabled = async (name: string): Promise<Refusal | null> => {
+  const { readFunctionState } = await import('../../adapters/aws/lambda/concurrency.ts');
+  const message = `function ${name} has a reserved concurrency of 0, which switches it off. Turn it on: aws lambda delete-function-concurrency --function-name ${name}`;
+  return (await readFunctionState(name)) === 'disabled' ? refusal('unknown', message) : null;
 };
 
 const isSilent = (error: unknown): boolean => error instanceof CallFailed && isLate(error.failure);
@@ -71,10 +85,10 @@ const unordered = (told: Refusal, error: unknown, command: Command): Refusal => 
   const isCertain = error instanceof CallFailed && error.failure.kind !== 'lost';
   if (command.kind === 'notify') {
     const how = isCertain ? `nobody was told: ${message}` : `${message}; it may have been sent`;
-    return { ...told, message: how };
+    return { ...told, message: how, ...(isCertain && { statesOutcome: true }) };
   }
   return isCertain
-    ? { ...told, message: `nothing was begun: ${message}` }
+    ? { ...told, message: `nothing was begun: ${message}`, statesOutcome: true }
     : {
         ...told,
         message: `${message}; the command may have been accepted: retry with --request-id ${command.requestId}`,
