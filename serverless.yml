@@ -144,10 +144,9 @@ functions:
         ACTING_ROLES: !Join [',', [!GetAtt ScheduleRole.Arn, !GetAtt AlarmRole.Arn, !GetAtt CommandRole.Arn]]
         TOPIC: !Ref PeopleTopic
         MAIL: !GetAtt Mail.Arn
-        MAIL_RULE: !GetAtt PeopleRule.Arn
+        STACK: !Ref AWS::StackId
         DEAD_LETTERS: !Ref DeadLetters
         CONCURRENCY: ${file(infra/fleets.cjs):concurrency.kind}
-        CHANNELS: ${file(infra/fleets.cjs):channels}
       package: { patterns: ['dist/doctor/*'] }
     # Inside the VPC, one a zone: they reach the nodes, and have no rights.
     probe-a: &probe

@@ -125,6 +125,7 @@ const fleetAlarms = ({ fleets, idOf, stack }) =>
             Dimensions: [{ Name: 'Fleet', Value: fleet.name }],
             ...alarm,
           }),
+          Metadata: { fleet: fleet.name },
           // The schedule waits minutes for the functions in the VPC. This order also deletes the alarm before the heartbeats stop.
           DependsOn: [idOf('Schedule', fleet.name)],
         },

@@ -25,6 +25,7 @@ const webhookOf = ({ name, announce }, idOf) => ({
   address: announce.webhook,
   pattern: { 'detail-type': TOLD, detail: { fleet: [name], mode: ['act'] } },
   input: {},
+  marks: { Metadata: { fleet: name } },
 });
 
 /** EventBridge wants a header of its own; these two know their customers by the address, or by a key in what is posted. */
@@ -132,11 +133,12 @@ const targetOf = (destination, input) => ({
   DeadLetterConfig: { Arn: arnOf('DeadLetters') },
 });
 
-const resourcesOf = ({ ids, descriptions, auth, address, pattern, input }) => {
+const resourcesOf = ({ ids, descriptions, auth, address, pattern, input, marks }) => {
   const [connection, destination, rule] = ids;
   return {
     [connection]: {
       Type: 'AWS::Events::Connection',
+      ...marks,
       Properties: {
         Description: descriptions[0],
         AuthorizationType: 'API_KEY',
@@ -156,6 +158,7 @@ const resourcesOf = ({ ids, descriptions, auth, address, pattern, input }) => {
     },
     [rule]: {
       Type: 'AWS::Events::Rule',
+      ...marks,
       Properties: {
         Description: descriptions[2],
         EventBusName: { Ref: 'Bus' },

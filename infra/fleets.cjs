@@ -21,7 +21,8 @@ const arnOf = (id) => ({ 'Fn::GetAtt': [id, 'Arn'] });
 const scheduleOf = ({ name, policy }) => ({
   Type: 'AWS::Scheduler::Schedule',
   // `deploy --dry-run` reads the deployed modes from here and from the description (src/deploy/stack-changes.ts).
-  Metadata: { failover: policy.failover },
+  // Doctor checks a resource with `fleet` only for that fleet.
+  Metadata: { failover: policy.failover, fleet: name },
   Properties: {
     Description: `Quorate watches fleet ${name} (${policy.mode})`,
     ScheduleExpression: 'rate(1 minute)',
@@ -153,8 +154,6 @@ module.exports = async ({ resolveVariable }) => {
       subnets: [await resolveVariable('param:subnetA'), await resolveVariable('param:subnetB')],
     }),
     courierName: courierName(fleets),
-    /** The channels beside mail, for doctor. */
-    channels: [deploy.slack && 'Slack', deploy.pagerduty && 'PagerDuty'].filter(Boolean).join(','),
     watchers: watchersOf(deploy.watchers ?? [], await resolveVariable('param:watchers')),
     /** Whose hosts may be read. */
     known: fleets.length > 0 ? fleets.map(({ name }) => name) : [NO_FLEET],

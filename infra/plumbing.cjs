@@ -3,6 +3,7 @@
  * permissions boundary, and a trial without reserved concurrency. It is a plugin that changes the finished template, so that no new role or function can be forgotten.
  */
 const { createHash } = require('node:crypto');
+const doctorReads = require('./doctor-reads.cjs');
 const { readBuilt } = require('./refuse.cjs');
 
 const GROUP = 'ProbersSecurityGroup';
@@ -54,6 +55,7 @@ const addPlumbing = (resources, { deploy = {}, ingress = [] }) => {
   }
   if (vpc !== undefined) addSecurityGroup(resources, vpc, ingress);
   Object.assign(resources, Object.fromEntries(email.map(subscriptionOf)));
+  resources.DoctorRole.Properties.Policies.push(doctorReads(resources));
   if (permissionsBoundary === undefined) return;
   for (const role of ofType(resources, 'AWS::IAM::Role')) {
     role.Properties.PermissionsBoundary = permissionsBoundary;

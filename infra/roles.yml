@@ -200,15 +200,19 @@ Resources:
               - *see
               - *ask
               - *killOutcome
-              # group-setup.ts, launch-template.ts, security-groups.ts. `*`: these reads have no resource level.
+              # group-setup.ts, launch-history.ts, launch-template.ts, security-groups.ts, subnets.ts. `*`: these reads have no resource level.
               - Sid: SeeSetup
                 Effect: Allow
                 Action:
                   - autoscaling:DescribeLaunchConfigurations
+                  - autoscaling:DescribeScalingActivities
                   - ec2:DescribeImages
+                  - ec2:DescribeInstanceTypes
+                  - ec2:DescribeKeyPairs
                   - ec2:DescribeLaunchTemplateVersions
                   - ec2:DescribeManagedPrefixLists
                   - ec2:DescribeSecurityGroups
+                  - ec2:DescribeSubnets
                   - elasticloadbalancing:DescribeLoadBalancers
                   - elasticloadbalancing:DescribeTags
                 Resource: '*'
@@ -218,7 +222,7 @@ Resources:
                 Action: ec2:DescribeInstanceAttribute
                 Resource: !Sub 'arn:${AWS::Partition}:ec2:${AWS::Region}:${AWS::AccountId}:instance/*'
                 Condition: { StringEquals: { aws:ResourceTag/quorate:fleet: '${file(infra/fleets.cjs):known}' } }
-              # controller.ts readSwitchedOff, security-groups.ts readProberGroups.
+              # resource-kinds.ts, subnets.ts and the audit. infra/doctor-reads.cjs adds the stack's other resources.
               - Sid: SeeFunctions
                 Effect: Allow
                 Action: [lambda:GetFunctionConcurrency, lambda:GetFunctionConfiguration]
@@ -247,8 +251,8 @@ Resources:
               # channels.ts.
               - Sid: SeeChannels
                 Effect: Allow
-                Action: [events:DescribeRule, sns:ListSubscriptionsByTopic, sqs:GetQueueAttributes, states:ListExecutions]
-                Resource: [!GetAtt PeopleRule.Arn, !Ref PeopleTopic, !GetAtt DeadLetters.Arn, !GetAtt Mail.Arn]
+                Action: [sns:ListSubscriptionsByTopic, sqs:GetQueueAttributes, states:ListExecutions]
+                Resource: [!Ref PeopleTopic, !GetAtt DeadLetters.Arn, !GetAtt Mail.Arn]
               # reporter.ts: the notification about a newly failing check.
               - Sid: Advise
                 Effect: Allow

@@ -5,10 +5,13 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as autoScaling from '@aws-sdk/client-auto-scaling';
+import * as cloudWatch from '@aws-sdk/client-cloudwatch';
 import { type DynamoDBClient, GetItemCommand, UpdateItemCommand } from '@aws-sdk/client-dynamodb';
 import * as ec2 from '@aws-sdk/client-ec2';
 import * as balancing from '@aws-sdk/client-elastic-load-balancing-v2';
 import * as events from '@aws-sdk/client-eventbridge';
+import * as lambda from '@aws-sdk/client-lambda';
+import * as scheduler from '@aws-sdk/client-scheduler';
 import * as sns from '@aws-sdk/client-sns';
 import * as sqs from '@aws-sdk/client-sqs';
 import type { Clients } from './cloud/gateway/clients.ts';
@@ -71,6 +74,9 @@ const updateIn = async (command: string, pause: string | null) => {
 /** The SDK's commands and the client of each service, by its name in the AWS CLI. */
 const SERVICES: Readonly<Record<string, readonly [commands: object, client: string]>> = {
   autoscaling: [autoScaling, 'autoScaling'],
+  cloudwatch: [cloudWatch, 'cloudWatch'],
+  lambda: [lambda, 'lambda'],
+  scheduler: [scheduler, 'scheduler'],
   ec2: [ec2, 'ec2'],
   elbv2: [balancing, 'elb'],
   events: [events, 'events'],
@@ -100,7 +106,13 @@ export const carryOut = async (
 };
 
 /** Options that take a list of plain words. */
-const LISTS = ['Resources', 'ResourceArns', 'ScalingProcesses', 'MessageAttributeNames'];
+const LISTS = [
+  'Resources',
+  'ResourceArns',
+  'ScalingProcesses',
+  'MessageAttributeNames',
+  'AlarmNames',
+];
 
 const inputOf = (words: readonly string[]): Readonly<Record<string, unknown>> => {
   const input: Record<string, unknown> = {};
@@ -130,9 +142,9 @@ const pascal = (words: string): string =>
 const commandOf = (sdk: object, action: string): (new (input: object) => never) =>
   Object.entries(sdk).find(([name]) => name === `${pascal(action)}Command`)?.[1];
 
-/** A number, a word, a list in JSON, or one more pair of a list. */
+/** A number, a word, JSON, or one more pair of a list. */
 const argumentOf = (word: string, before: unknown): unknown => {
-  if (word.startsWith('[')) return JSON.parse(word);
+  if (/^[[{]/.test(word)) return JSON.parse(word);
   if (!/^\w+=/.test(word)) return /^\d+$/.test(word) ? Number(word) : word;
   const pairs = word.split(',').map((pair) => pair.split('='));
   return [...(Array.isArray(before) ? before : []), Object.fromEntries(pairs)];

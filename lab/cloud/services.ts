@@ -8,12 +8,13 @@ import type { EmitEvent } from './eventbridge/emit.ts';
 import { createEventTargets, type EventTargets } from './eventbridge/event-targets.ts';
 import { createOneOffs } from './eventbridge/one-off.ts';
 import { createSchedules } from './eventbridge/schedule.ts';
+import { createScheduleDefinitions } from './eventbridge/schedule-api.ts';
 import { createStateMachines } from './eventbridge/state-machines.ts';
 import { createWebhooks } from './eventbridge/webhooks.ts';
 import { formationHandlers } from './formation/api.ts';
 import { createInstall } from './formation/install.ts';
 import { createKinds, type KindParts } from './formation/kinds.ts';
-import { createStacks } from './formation/stacks.ts';
+import { createStacks, type Stacks } from './formation/stacks.ts';
 import { createStores } from './formation/stores.ts';
 import { deployTemplate } from './formation/template.ts';
 import { LAB_KEY, type Send } from './gateway/clients.ts';
@@ -75,7 +76,7 @@ export const createServices = (
   const lookup = createLookup(dispatch.moto, () => [...scaling.groups.values()]);
   const authority = createAuthority(lookup);
   front.enforce(authority);
-  dispatch.serve({ ...iamHandlers(authority), ...machines.handlers });
+  dispatch.serve({ ...iamHandlers(authority), ...machines.handlers, ...webhooks.handlers });
   const functions = createFunctionParts(options, { ...front, authority, deliver, emit });
   const { schedules, alarms } = functions;
   const ssm = createSsm({ ...options, sleep, settings: ssmSettings(options) });
@@ -84,23 +85,17 @@ export const createServices = (
   dispatch.serve(ssmHandlers({ ssm, instances, hypervisor, agent: () => agent }));
   dispatch.serve(eventHandlers(dispatch, options.deliversLater ? later(carry, onFailure) : carry));
   const oneOffs = createOneOffs({ clients: dispatch.clients, authority, lookup, onFailure });
-  dispatch.serve(oneOffs.handlers);
+  const definitions = createScheduleDefinitions(schedules, oneOffs.handlers);
+  for (const { handlers } of [oneOffs, definitions]) dispatch.serve(handlers);
   const sources = { moto: dispatch.moto, raw, targets: eventTargets };
   const stores = createStores({ ...sources, webhooks, machines });
   const zoneOfSubnet = createZoneOfSubnet(dispatch.moto);
   const functionParts = { lambda, authority, zoneOfSubnet, security, clients: dispatch.clients };
-  const deployParts = { ...functionParts, schedules, ssm, stores, alarms };
-  serveFormation(options, front, deployParts);
-  const tick = (): void => {
-    try {
-      scaling.tick();
-    } catch (error) {
-      onFailure('Auto Scaling', error);
-    }
-  };
+  const deployParts = { ...functionParts, schedules: definitions, ssm, stores, alarms };
+  const stacks = serveFormation(options, front, deployParts);
   return {
     dispatch,
-    tick,
+    tick: tickOf(scaling, onFailure),
     journal,
     faults,
     instances,
@@ -125,7 +120,7 @@ export const createServices = (
       agent = age;
     },
     deployTemplate: async (template, deployOptions) =>
-      await deployTemplate(template, deployOptions, deployParts),
+      await deployTemplate(template, deployOptions, deployParts, stacks),
     stop: () => {
       schedules.stop();
       oneOffs.stop();
@@ -136,11 +131,19 @@ export const createServices = (
   };
 };
 
+const tickOf = (scaling: Region['scaling'], onFailure: Front['onFailure']) => (): void => {
+  try {
+    scaling.tick();
+  } catch (error) {
+    onFailure('Auto Scaling', error);
+  }
+};
+
 const serveFormation = (
   options: RegionOptions,
   { dispatch, lambda, onFailure }: Front,
   parts: KindParts,
-): void => {
+): Stacks => {
   const { moto } = dispatch;
   const { python, usesNamespaces = true } = options;
   const folder = join(options.logFolder, 'code');
@@ -156,6 +159,7 @@ const serveFormation = (
     onFailure,
   });
   dispatch.serve(formationHandlers(stacks, moto));
+  return stacks;
 };
 
 /** An established account's quota. */

@@ -1,9 +1,10 @@
 /** `quorate doctor` on a fleet under load: it names planted mistakes, its fixes work, and it harms nothing. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync } from 'node:fs';
+import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { PATHS } from '../paths.ts';
+import { fleetsFileOf, PATHS } from '../paths.ts';
 import type { Stage } from '../stage/stage.ts';
 import { type Examined, IN_AWS, IN_NETWORK, playRound } from './mistakes.ts';
 import type { Played, Scenario } from './scenario.ts';
@@ -15,8 +16,8 @@ const GOAL_MS = 30_000;
 
 const problems: string[] = [];
 
-const examine = async (): Promise<Examined> => {
-  const { stdout, tookMs } = await type('doctor', '--json');
+const examine = async (fleets: string): Promise<Examined> => {
+  const { stdout, tookMs } = await type('doctor', '--json', '--fleets', fleets);
   if (tookMs > GOAL_MS) problems.push(`doctor took ${tookMs} ms`);
   return JSON.parse(stdout);
 };
@@ -24,12 +25,18 @@ const examine = async (): Promise<Examined> => {
 const plantAndFix = async (stage: Stage): Promise<void> => {
   const { region, world } = stage;
   const site = { region, world, prefix: PREFIX, folder: mkdtempSync('/run/lab/doctor-') };
+  const fleets = fleetsFileOf(region.lambda.find(`${PREFIX}-doctor`).spec.codeDirectory);
   for (const [index, inAws] of IN_AWS.entries()) {
     const mistakes = [...inAws, ...(IN_NETWORK[index] ?? [])];
-    problems.push(...(await playRound(site, mistakes, examine)));
+    problems.push(...(await playRound(site, mistakes, async () => await examine(fleets))));
   }
-  const { exitCode } = await type('doctor');
+  const { exitCode, tookMs } = await type('doctor', '--fleets', fleets);
   if (exitCode !== 0) problems.push(`doctor ends with ${exitCode} on the corrected fleet`);
+  if (tookMs > GOAL_MS) problems.push(`doctor took ${tookMs} ms`);
+  const changed = join(site.folder, 'fleets.yml');
+  writeFileSync(changed, readFileSync(fleets, 'utf8').replace('mode: act', 'mode: shadow'));
+  if (!(await type('doctor', '--fleets', changed)).stdout.includes('mode is shadow in the file'))
+    problems.push('doctor overlooked that the fleets file was changed but not deployed');
   await type('status');
   await type('failover', '--planned', '--dry-run');
   await interrupt(stage);
@@ -67,7 +74,7 @@ export const doctorFindsMistakes: Scenario = {
   name: 'doctor-finds-mistakes',
   title: 'Doctor names mistakes in the setup while users keep working',
   story:
-    'Mistakes are planted in tags, security groups, IAM policies, the standby and the fleets file. Doctor must name each, and its fixes ' +
+    'Mistakes are planted in tags, security groups, IAM policies, launch templates, the stack, the standby and the fleets file. Doctor must name each, and its fixes ' +
     'must work. It is then killed halfway through a run. No request may fail, and nothing may be left behind.',
   evidence: 'silence',
   removesItself: false,

@@ -15,53 +15,16 @@ import {
   RevokeSecurityGroupIngressCommand,
 } from '@aws-sdk/client-ec2';
 import { RemoveTagsCommand } from '@aws-sdk/client-elastic-load-balancing-v2';
-import { DisableRuleCommand } from '@aws-sdk/client-eventbridge';
-import { DeleteRolePolicyCommand, IAMClient, PutRolePolicyCommand } from '@aws-sdk/client-iam';
-import { SNSClient } from '@aws-sdk/client-sns';
-import { SendMessageCommand, SQSClient } from '@aws-sdk/client-sqs';
+import { DeleteRolePolicyCommand, PutRolePolicyCommand } from '@aws-sdk/client-iam';
+import { SendMessageCommand } from '@aws-sdk/client-sqs';
 import { carryOut } from '../aws-cli.ts';
-import { PERSON_KEY } from '../cloud/gateway/clients.ts';
-import type { Region } from '../cloud/region.ts';
-import { GROUP, STANDBY, type World } from '../cloud/world/world.ts';
+import { GROUP, STANDBY } from '../cloud/world/world.ts';
 import { toService } from '../cloud/world/world-security.ts';
 import { PLAN } from '../parts.ts';
-
-/** A deployment in the lab's region. */
-export interface Site {
-  readonly region: Region;
-  readonly world: World;
-  /** What the deployment's names begin with. */
-  readonly prefix: string;
-  /** A folder for changed copies of the functions. */
-  readonly folder: string;
-}
-
-type Undo = () => Promise<unknown>;
-
-export interface Mistake {
-  readonly name: string;
-  /** The checks that must fail, as `capability/id`. */
-  readonly fails: readonly string[];
-  /** @returns what a person does by the fix's text; nothing if the printed commands are the fix */
-  readonly plant: (site: Site) => Promise<Undo | object | undefined>;
-}
+import { clientsOf, instanceOf, type Mistake, type Site } from './mistake.ts';
+import { IN_LAUNCH, IN_SAFETY, IN_STACK } from './mistakes-unseen.ts';
 
 const TAG = 'quorate:fleet';
-
-const clientsOf = ({ region }: Site) => {
-  const credentials = { accessKeyId: PERSON_KEY, secretAccessKey: 'lab' };
-  const options = { region: PLAN.region, endpoint: region.endpoint, credentials };
-  return {
-    ...region.clients,
-    iam: new IAMClient(options),
-    sns: new SNSClient(options),
-    sqs: new SQSClient({ ...options, useQueueUrlAsEndpoint: false }),
-  };
-};
-
-const instanceOf = ({ region }: Site, index: number): string =>
-  region.instances.all().filter(({ group, state }) => group === GROUP && state === 'running')[index]
-    ?.id ?? '';
 
 const tcp = (GroupId: string, port: number): IpPermission[] => [
   { IpProtocol: 'tcp', FromPort: port, ToPort: port, UserIdGroupPairs: [{ GroupId }] },
@@ -127,6 +90,8 @@ export const NO_SUBSCRIBER: Mistake = {
 export const IN_AWS: readonly (readonly Mistake[])[] = [
   [
     NO_SUBSCRIBER,
+    ...IN_STACK,
+    ...IN_LAUNCH,
     {
       name: 'an instance has no tag',
       fails: ['evict/instance-tags', 'replace/instance-tags'],
@@ -162,15 +127,6 @@ export const IN_AWS: readonly (readonly Mistake[])[] = [
         ),
     },
     {
-      name: 'the rule for mail is disabled',
-      fails: ['notify/rule'],
-      plant: async ({ region, prefix }) => {
-        const arn = region.lambda.find(`${prefix}-doctor`).spec.variables['MAIL_RULE'] ?? '';
-        const rule = { Name: arn.replace(/.*\//, ''), EventBusName: prefix };
-        return await region.clients.events.send(new DisableRuleCommand(rule));
-      },
-    },
-    {
       name: 'a policy denies commands to hosts',
       fails: ['evict/permissions'],
       plant: deny('AlarmRole', 'ssm:SendCommand'),
@@ -182,6 +138,7 @@ export const IN_AWS: readonly (readonly Mistake[])[] = [
     },
   ],
   [
+    ...IN_SAFETY,
     {
       name: 'the fleets file names the wrong unit',
       fails: ['evict/unit'],
@@ -296,6 +253,7 @@ export interface Examined {
     readonly checks: readonly {
       readonly id: string;
       readonly status: string;
+      readonly fix?: string;
       readonly commands?: readonly string[];
     }[];
   }[];
@@ -304,7 +262,7 @@ export interface Examined {
 export const failuresIn = ({ capabilities }: Examined) =>
   capabilities.flatMap(({ name, checks }) =>
     checks
-      .filter(({ status }) => status === 'failed')
+      .filter(({ status, fix }) => status === 'failed' || fix !== undefined)
       .map(({ id, commands = [] }) => ({ key: `${name}/${id}`, commands })),
   );
 

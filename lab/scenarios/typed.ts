@@ -38,7 +38,7 @@ export const typeAndWait = async (extraMs: number, args: readonly string[]): Pro
   const beganAtMs = Date.now();
   const { exitCode, stdout, stderr } = await run(
     process.execPath,
-    [program, ...args, '--fleets', fleets],
+    [program, '--fleets', fleets, ...args],
     { environment: ENVIRONMENT, signal: AbortSignal.timeout(PATIENCE_MS + extraMs) },
   );
   const tookMs = Date.now() - beganAtMs;

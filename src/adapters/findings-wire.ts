@@ -115,6 +115,7 @@ const Packed = v.pipe(
         application: probeOf(v.null()),
         memory: v.nullable(probeOf(Memory)),
         remark: v.exactOptional(Words),
+        isPortSilent: v.exactOptional(v.literal(true)),
         told: v.array(v.object({ probe: Words, answer: Words })),
       }),
     ),

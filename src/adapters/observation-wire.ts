@@ -120,9 +120,6 @@ const PreviewSchema = v.object({
 /** How a prober begins when it does not understand a request: an older one does not know what a newer controller asks. */
 export const REFUSED = 'it refused the request';
 
-/** The detail of a verification request begins with this when the prober itself gave no usable answer. */
-export const PROBER_FAILED = 'the prober failed';
-
 /** The token is absent while there is no verification rule, and for the rule of an older version. */
 export interface TokenRequest extends PreviewRequest {
   readonly token?: string;

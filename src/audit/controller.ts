@@ -44,11 +44,8 @@ export const readController = async (
 /** The audit's worst cases assume that these run. Doctor checks the whole stack. */
 const FUNCTIONS = ['schedule', 'alarm', 'probe-a', 'probe-b'];
 
-export const readSwitchedOff = async (
-  {
-    clients,
-    stage,
-  }: { readonly clients: Pick<Sources['clients'], 'once'>; readonly stage: string },
+const readSwitchedOff = async (
+  { clients, stage }: Sources,
   signal: AbortSignal,
 ): Promise<readonly string[]> => {
   const asked = FUNCTIONS.map(async (part) => {

@@ -1,5 +1,6 @@
 /** Puts together what the doctor function needs for each fleet. */
 import { requestExercise } from '../adapters/aws/doctor/exercise-call.ts';
+import { bundledDeployment } from '../config/bundled-fleets.ts';
 import { withChecksAlias } from '../config/checks-alias.ts';
 import { readDoctorSettings } from '../config/settings.ts';
 import type { Doctor } from '../doctor/examination.ts';
@@ -10,6 +11,7 @@ export const composeDoctors = (): readonly (Doctor & { readonly name: string })[
   return composeFleets().map((each) => ({
     ...each,
     own,
+    deployment: bundledDeployment,
     exercise: async (request, signal) =>
       await requestExercise(
         each.clients,

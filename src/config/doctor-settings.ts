@@ -15,10 +15,9 @@ export const DoctorEnvironment = v.pipe(
     ACTING_ROLES: list,
     TOPIC: v.string(),
     MAIL: v.string(),
-    MAIL_RULE: v.string(),
+    STACK: v.string(),
     DEAD_LETTERS: v.string(),
     CONCURRENCY: v.optional(v.string()),
-    CHANNELS: v.optional(list, ''),
   }),
   v.transform((given) => ({
     region: given.AWS_REGION,
@@ -30,12 +29,10 @@ export const DoctorEnvironment = v.pipe(
     topic: given.TOPIC,
     /** ARN of the state machine that publishes to the topic. */
     mail: given.MAIL,
-    /** Name of the rule that starts the state machine. */
-    mailRule: given.MAIL_RULE.split('/').at(-1) ?? '',
+    /** ARN of the CloudFormation stack. */
+    stack: given.STACK,
     /** URL of the dead-letter queue. */
     deadLetters: given.DEAD_LETTERS,
-    /** `Slack` and `PagerDuty`, where they are configured. */
-    channels: given.CHANNELS,
     /** Whether the stack was deployed with `reserveConcurrency: false`. */
     isUnreserved: given.CONCURRENCY === 'shared',
   })),

@@ -34,9 +34,9 @@ export const readFleetsFile = (path: string, options: ReadOptions = {}): readonl
   readFleets(readFleetsText(path), path, options);
 
 /** Where Quorate itself runs. @throws ConfigInvalid as above */
-export const readDeployment = (path: string): Deployment => {
+export const readDeployment = (path: string, options: ReadOptions = {}): Deployment => {
   const text = readFleetsText(path);
-  readFleets(text, path);
+  readFleets(text, path, options);
   return v.parse(deployField, field(asMeant(readYaml(text)), 'deploy'));
 };
 

@@ -27,11 +27,12 @@ export const watchedFleets = (file: string, source = file): WatchedFleets => {
 
 /** `fleets.js` for each function in `dir`, and `fleets.json` for the template and the tool that deploys it. */
 export const putFleets = async (
-  watched: Omit<WatchedFleets, 'deploy'>,
+  watched: Omit<WatchedFleets, 'deploy'> & Partial<WatchedFleets>,
   dir: string,
 ): Promise<void> => {
   const module = [
     `exports.bundledFleets = ${JSON.stringify(watched.fleets)};`,
+    `exports.bundledDeployment = ${JSON.stringify(watched.deploy ?? {})};`,
     `exports.fleetsSource = ${JSON.stringify(watched.source)};`,
     '',
   ].join('\n');

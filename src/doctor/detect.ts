@@ -1,6 +1,6 @@
 /** Detect: the controller runs, and both probers reach every member's port, canary, application and metrics. */
+import { readProberPlaces } from '../adapters/aws/doctor/subnets.ts';
 import { networksOf } from '../adapters/hazelcast/networks.ts';
-import { readSwitchedOff } from '../audit/controller.ts';
 import { listed } from '../audit/part.ts';
 import type { Fleet } from '../config/fleet.ts';
 import type { Instance } from '../core/observed/inventory.ts';
@@ -9,7 +9,7 @@ import { UNRESERVED_WARNING } from '../deploy/concurrency.ts';
 import { observeOnce } from '../loop/evaluate-once.ts';
 import { isStale } from '../report/status.ts';
 import { attemptAll, count, type Examination } from './examination.ts';
-import { aws, openNodePort, REDEPLOY } from './fixes.ts';
+import { openNodePort, REDEPLOY } from './fixes.ts';
 import { type Check, failed, notApplicable, notChecked, orPassed } from './report.ts';
 import { checkSelfTest } from './self-test.ts';
 
@@ -20,25 +20,26 @@ const BETWEEN_ROUNDS_MS = 1_000;
 export const checkDetect = async (examination: Examination): Promise<readonly Check[]> => [
   ...(await attemptAll({
     probes: checkProbes(examination),
-    controller: checkController(examination),
+    zones: checkZones(examination),
     'self-test': checkSelfTest(examination),
   })),
+  ...controllerProblems(examination),
   ...(examination.own.isUnreserved ? [notApplicable('concurrency', UNRESERVED_WARNING)] : []),
 ];
 
-const checkController = async (examination: Examination): Promise<readonly Check[]> => {
-  const { clients, own, row, deps, signal } = examination;
-  const off = await readSwitchedOff({ clients, stage: own.stage }, signal);
-  if (off.length > 0) {
-    const commands = off.map((name) =>
-      aws(examination, `lambda delete-function-concurrency --function-name ${name}`),
-    );
-    const fix = { fix: 'remove the limit; npx quorate pause is the way to stop Quorate', commands };
-    return [failed('controller', `reserved concurrency is 0 for ${off.join(', ')}`, fix)];
-  }
+/** Two probers in one zone share its failures, and would confirm each other's wrong view. @throws CallFailed */
+const checkZones = async (examination: Examination): Promise<readonly Check[]> => {
+  const places = await readProberPlaces(examination, examination.signal);
+  const zones = places.flatMap(({ subnets }) => subnets.map(({ zone }) => zone));
+  if (new Set(zones).size > 1) return [];
+  const fix = `set deploy.subnets to two subnets in different zones, ${REDEPLOY}`;
+  return [failed('zones', `no prober runs outside of zone ${zones[0] ?? 'unknown'}`, fix)];
+};
+
+const controllerProblems = ({ own, row, deps }: Examination): readonly Check[] => {
   // Right after the first deploy there is no state yet. The alarm `silent` covers a controller that never starts.
   if (row.state === null || !isStale({ state: row.state, nowMs: deps.clock.nowMs() })) return [];
-  const fix = `enable the fleet's schedule in EventBridge Scheduler, and read the log of quorate-${own.stage}-schedule`;
+  const fix = `read the log of quorate-${own.stage}-schedule, unless its schedule or its function is reported too`;
   return [failed('controller', 'the controller has not probed this fleet for minutes', fix)];
 };
 
@@ -147,13 +148,10 @@ export const problemsIn = (
 };
 
 const memberProblems = ({ member }: Fleet, finding: Finding): readonly Problem[] => {
-  const { judgement, noList, work, told } = finding;
+  const { judgement, noList, work, isPortSilent } = finding;
   const id = 'member-port';
   // The judgement alone does not tell a closed port from a hung member while the application answers.
-  const isClosed = told.some(
-    ({ probe, answer }) => probe === 'tcp' && answer.startsWith('no connection'),
-  );
-  if (judgement.says === 'unreached' || isClosed)
+  if (judgement.says === 'unreached' || isPortSilent === true)
     return [{ id, what: `gives no connection on member port ${member.port}`, fix: member.port }];
   if (judgement.says === 'unreadable' || judgement.says === 'fails') {
     const { cause, remedy } = judgement;

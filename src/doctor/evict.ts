@@ -6,16 +6,19 @@ import { seconds } from '../core/seconds.ts';
 import { pausesInForce } from '../requests/pause-list.ts';
 import { attemptAll, count, type Examination } from './examination.ts';
 import { quorate } from './fixes.ts';
-import { instanceTagProblems, targetGroupTagProblems } from './groups.ts';
+import { groupTagProblems, instanceTagProblems, targetGroupTagProblems } from './groups.ts';
 import { AGENT_FIX, evaluateHost, type HostResult } from './hosts.ts';
 import { checkPermissions, evictionNeeds } from './permissions.ts';
 import { type Check, failed, notChecked, orPassed } from './report.ts';
+import { checkSafety } from './safety.ts';
 
 export const checkEvict = async (examination: Examination): Promise<readonly Check[]> => [
   ...pauseProblems(examination),
   ...instanceTagProblems(examination),
+  ...(examination.inventory.groupTagged ? [] : groupTagProblems(examination, examination.group)),
   ...targetGroupTagProblems(examination, examination.group),
   ...(await attemptAll({
+    safety: checkSafety(examination),
     hosts: checkAllHosts(examination),
     permissions: checkPermissions(examination, evictionNeeds(examination)),
   })),

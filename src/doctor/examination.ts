@@ -3,6 +3,7 @@ import type { GroupSetup } from '../adapters/aws/doctor/group-setup.ts';
 import type { Network } from '../adapters/aws/doctor/security-groups.ts';
 import type { FleetParts } from '../adapters/aws/sdk/clients.ts';
 import { byHand } from '../adapters/aws/sdk/failure.ts';
+import type { Deployment } from '../config/deploy-field.ts';
 import type { DoctorSettings } from '../config/doctor-settings.ts';
 import type { Fleet } from '../config/fleet.ts';
 import type { GroupColor } from '../core/observed/identity.ts';
@@ -19,6 +20,8 @@ export interface Patient extends FleetParts {
 
 export interface Doctor extends Patient {
   readonly own: DoctorSettings;
+  /** `deploy` of the deployed fleets file. */
+  readonly deployment: Deployment;
   /** Runs an exercise in the command function, so that it uses a role that acts in an emergency. @throws QuorateError */
   readonly exercise: (request: ExerciseRequest, signal: AbortSignal) => Promise<readonly Check[]>;
 }
@@ -43,6 +46,12 @@ export const membersOf = ({ instances }: Inventory): readonly Instance[] =>
     ({ lifecycle, ec2State }) => lifecycle === 'InService' && ec2State === 'running',
   );
 
+/** A check whose read has failed. */
+export const unread = (id: string, error: string): Check => ({
+  ...notChecked(id, byHand(error)),
+  isTransient: true,
+});
+
 /** An AWS call that fails costs only the check that made it, which is then reported as not checked. */
 export const attempt = async (
   id: string,
@@ -52,7 +61,7 @@ export const attempt = async (
     return await checks;
   } catch (error) {
     if (!(error instanceof QuorateError)) throw error;
-    return [notChecked(id, byHand(error.message))];
+    return [unread(id, error.message)];
   }
 };
 

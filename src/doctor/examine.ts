@@ -2,14 +2,13 @@
 import { readGroupSetup } from '../adapters/aws/doctor/group-setup.ts';
 import { readNetwork } from '../adapters/aws/doctor/security-groups.ts';
 import { readingOf, within } from '../adapters/aws/sdk/call.ts';
-import { byHand } from '../adapters/aws/sdk/failure.ts';
 import { BY_TAG, fleetOn, noSuchSide, withFollowed } from '../config/fleet.ts';
 import { followedIn, followingOf } from '../core/following.ts';
 import { activeGroupState, INITIAL_STATE } from '../core/state.ts';
 import type { Row } from '../loop/ports.ts';
 import { checkDetect } from './detect.ts';
 import { checkEvict } from './evict.ts';
-import { attempt, type Doctor, type Examination, membersOf } from './examination.ts';
+import { attempt, type Doctor, type Examination, membersOf, unread } from './examination.ts';
 import { checkFailover } from './failover.ts';
 import { quoted } from './fixes.ts';
 import { incidentIn } from './incident.ts';
@@ -27,16 +26,13 @@ import {
 } from './report.ts';
 import type { Trigger } from './request.ts';
 import { checkSessions } from './sessions.ts';
+import { checkStack } from './stack.ts';
 
 /** Every call ends by then, so that a person has the result within 30 s. */
 const DEADLINE_MS = 25_000;
 
 /** The adapters have the short deadlines of a tick. A capability that met one is checked again, if it has the time. */
 const REPEAT_UNTIL_MS = 13_000;
-
-/** sdk/failure.ts ends the message about a throttled or lost call with these words. */
-const isTransient = ({ status, detail }: Check): boolean =>
-  status === 'not-checked' && detail.includes('ask again');
 
 type OfGroup = Exclude<CapabilityName, 'notify'>;
 
@@ -66,14 +62,22 @@ export const examine = async (doctor: Doctor, trigger: Trigger): Promise<DoctorR
     prepared = undefined;
     return [examination];
   };
-  const patiently = async (name: CapabilityName): Promise<readonly Check[]> => {
-    const checks = await attempt(name, checksOf(name));
-    const mayRepeat = checks.some(isTransient) && deps.clock.nowMs() - atMs < REPEAT_UNTIL_MS;
-    return mayRepeat ? await attempt(name, checksOf(name)) : checks;
+  const patiently = async <C extends Check>(run: () => Promise<readonly C[]>) => {
+    const checks = await run();
+    const isOpen = checks.some(({ isTransient }) => isTransient === true);
+    return isOpen && deps.clock.nowMs() - atMs < REPEAT_UNTIL_MS ? await run() : checks;
   };
-  const names = trigger === 'dry-run' ? (['failover', 'sessions'] as const) : CAPABILITIES;
-  const capabilities = await Promise.all(
-    names.map(async (name) => capabilityOf(name, await patiently(name))),
+  const isDryRun = trigger === 'dry-run';
+  const names = isDryRun ? (['failover', 'sessions'] as const) : CAPABILITIES;
+  const [stack, ...own] = await Promise.all([
+    isDryRun ? [] : patiently(async () => await checkStack(doctor, signal)),
+    ...names.map(async (name) => await patiently(async () => await attempt(name, checksOf(name)))),
+  ]);
+  const capabilities = names.map((name, index) =>
+    capabilityOf(name, [
+      ...(own[index] ?? []),
+      ...stack.flatMap(({ capability, ...check }) => (capability === name ? [check] : [])),
+    ]),
   );
   return {
     fleet: fleet.name,
@@ -106,13 +110,13 @@ const prepare = async (
   if (!inventory.ok) {
     return inventory.isGone === true
       ? failed('group', inventory.error, fleet.group === BY_TAG ? TAG_FIX : GROUP_FIX)
-      : notChecked('group', byHand(inventory.error));
+      : unread('group', inventory.error);
   }
   const { group: followed, doubt = null } = followingOf(inventory.value) ?? {};
   if (doubt !== null) return failed('group', doubt, TAG_FIX);
   const active = withFollowed(there, followed);
   const group = await readingOf(readGroupSetup(clients, active, signal));
-  if (!group.ok) return notChecked('group', byHand(group.error));
+  if (!group.ok) return unread('group', group.error);
   if (followed !== undefined && group.value.targetGroups.length === 0) {
     const detail = `group ${followed} has no target group, so Quorate can neither deregister a member nor see the traffic move`;
     const fix = `let each deployment run: aws autoscaling attach-load-balancer-target-groups --auto-scaling-group-name ${quoted(followed)} --target-group-arns ARN`;

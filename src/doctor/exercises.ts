@@ -8,11 +8,10 @@ import { terminateDryRun } from '../adapters/aws/doctor/termination.ts';
 import { AnswerUnusable } from '../adapters/aws/inventory/group.ts';
 import type { Result } from '../adapters/aws/sdk/act-result.ts';
 import { within } from '../adapters/aws/sdk/call.ts';
-import { byHand } from '../adapters/aws/sdk/failure.ts';
 import { followedIn } from '../core/following.ts';
 import type { Inventory } from '../core/observed/inventory.ts';
 import { fleetIn, type Refusal, wrongRequest } from '../requests/reply.ts';
-import { attempt, membersOf, type Patient } from './examination.ts';
+import { attempt, membersOf, type Patient, unread } from './examination.ts';
 import { incidentIn } from './incident.ts';
 import { type Check, failed, notChecked, passed } from './report.ts';
 import { ExerciseRequest } from './request.ts';
@@ -64,7 +63,7 @@ const exerciseTermination = async (
 
 const checkOf = (id: string, what: string, { outcome, detail }: Result): Check => {
   if (outcome === 'done') return passed(id, what);
-  if (outcome !== 'failed') return notChecked(id, byHand(detail));
+  if (outcome !== 'failed') return unread(id, detail);
   const fix =
     "allow the call to the stack's roles: check their policies, the permissions boundary and service control policies";
   return failed(id, detail, fix);

@@ -1,20 +1,18 @@
 /** Fail over: traffic goes to the active group, the standby can launch, and the verification request passes the load balancer. */
 import { type GroupSetup, readGroupSetup } from '../adapters/aws/doctor/group-setup.ts';
 import { GroupGone } from '../adapters/aws/inventory/group.ts';
-import { byHand } from '../adapters/aws/sdk/failure.ts';
+import { createRouter } from '../adapters/aws/routing/router.ts';
+import { CallFailed } from '../adapters/aws/sdk/call.ts';
 import { type Fleet, fleetOn } from '../config/fleet.ts';
 import { oppositeGroup } from '../core/observed/identity.ts';
+import { QuorateError } from '../loop/errors.ts';
 import { attemptAll, type Examination } from './examination.ts';
 import { aws, missingRules, quorate, quoted, REDEPLOY, tagBalancing } from './fixes.ts';
-import {
-  checkLaunch,
-  groupTagProblems,
-  suspensionProblems,
-  targetGroupTagProblems,
-} from './groups.ts';
+import { groupTagProblems, suspensionProblems, targetGroupTagProblems } from './groups.ts';
 import { checkLastMove } from './last-move.ts';
+import { checkLaunch } from './launch.ts';
 import { checkPermissions, failoverNeeds } from './permissions.ts';
-import { type Check, failed, notApplicable, notChecked, orPassed } from './report.ts';
+import { type Check, failed, notApplicable, orPassed } from './report.ts';
 
 const NO_STANDBY =
   'no standby is configured, so a lost cluster is rebuilt in place, without its sessions';
@@ -31,16 +29,19 @@ export const checkFailover = async (examination: Examination): Promise<readonly 
 
 const checkRouting = async (examination: Examination): Promise<readonly Check[]> => {
   const { deps, side, group, signal } = examination;
-  const routing = await deps.move?.routing(signal);
-  if (routing?.ok !== true) {
-    const error = routing?.error ?? 'the fleet has no routing';
+  const router = createRouter({ ...examination, clock: deps.clock });
+  const routing = await router?.read(signal).catch((error: unknown) => {
     // Throttling and timeouts pass by themselves; every other error also blocks a failover.
-    return error.includes('asked again at the next tick')
-      ? [notChecked('routing', byHand(error))]
-      : [failed('routing', error, `correct the load balancer, or routing and ${REDEPLOY}`)];
+    const isPassing = error instanceof CallFailed && error.failure.kind !== 'refused';
+    if (isPassing || !(error instanceof QuorateError)) throw error;
+    return error.message;
+  });
+  if (typeof routing !== 'object') {
+    const fix = `correct the load balancer, or routing and ${REDEPLOY}`;
+    return [failed('routing', routing ?? 'the fleet has no routing', fix)];
   }
-  const { stranded = [], isHalf } = routing.value;
-  if (routing.value.side !== side || isHalf === true) {
+  const { stranded = [], isHalf } = routing;
+  if (routing.side !== side || isHalf === true) {
     const targets = group.targetGroups.map(({ arn }) => arn).join(' or ');
     const fix = `forward all traffic to ${targets || `group ${group.name}`} again, and let your infrastructure code ignore changes to it`;
     return [failed('routing', `not all traffic goes to the active group ${group.name}`, fix)];

@@ -42,6 +42,14 @@ export const tagBalancing = (deployment: Deployment, arns: readonly string[]): F
   ),
 });
 
+export const authorize = (
+  direction: 'ingress' | 'egress',
+  on: SecurityGroup,
+  peer: SecurityGroup,
+  port: number,
+): string =>
+  `ec2 authorize-security-group-${direction} --group-id ${on.id} --protocol tcp --port ${port} --source-group ${peer.id}`;
+
 /** The rules that are missing between the probers and the nodes or the load balancer; `null`: no rule is missing. */
 export const missingRules = (
   deployment: Pick<Doctor, 'own'>,
@@ -52,17 +60,12 @@ export const missingRules = (
   const [from] = network.probers;
   const [to] = network[target];
   if (from === undefined || to === undefined) return null;
-  const rule = (direction: string, on: SecurityGroup, peer: SecurityGroup): string =>
-    aws(
-      deployment,
-      `ec2 authorize-security-group-${direction} --group-id ${on.id} --protocol tcp --port ${port} --source-group ${peer.id}`,
-    );
   const isAdmitted = network[target].some((each) => each.admits(network.probers, port));
   const mayLeave = network.probers.some((each) => each.reaches(network[target], port));
   const commands = [
-    ...(isAdmitted ? [] : [rule('ingress', to, from)]),
-    ...(mayLeave ? [] : [rule('egress', from, to)]),
-  ];
+    ...(isAdmitted ? [] : [authorize('ingress', to, from, port)]),
+    ...(mayLeave ? [] : [authorize('egress', from, to, port)]),
+  ].map((command) => aws(deployment, command));
   return commands.length === 0
     ? null
     : { fix: `open port ${port} from the probers' security group to the ${target}`, commands };

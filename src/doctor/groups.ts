@@ -1,11 +1,10 @@
 /** Checks of an Auto Scaling group that the active group and the standby have in common. */
 import type { GroupSetup } from '../adapters/aws/doctor/group-setup.ts';
-import { findLaunchProblem } from '../adapters/aws/doctor/launch-template.ts';
 import { FLEET_TAG } from '../adapters/aws/inventory/group.ts';
 import { listed } from '../audit/part.ts';
 import type { Examination } from './examination.ts';
 import { aws, quoted, tagBalancing, tagGroup, tagInstances } from './fixes.ts';
-import { type Check, failed, passed } from './report.ts';
+import { type Check, failed } from './report.ts';
 
 const lacksTag = ({ fleet }: Examination): string => `no tag ${FLEET_TAG}=${fleet.name}`;
 
@@ -51,15 +50,4 @@ export const suspensionProblems = (
   const command = `autoscaling resume-processes --auto-scaling-group-name ${quoted(name)} --scaling-processes ${processes.join(' ')}`;
   const fix = { fix: 'resume the processes', commands: [aws(examination, command)] };
   return [failed('suspended', `group ${name} has ${processes.join(' and ')} suspended`, fix)];
-};
-
-/** @throws CallFailed */
-export const checkLaunch = async (
-  { clients, signal }: Examination,
-  group: GroupSetup,
-): Promise<readonly Check[]> => {
-  const problem = await findLaunchProblem(clients, group, signal);
-  if (problem === null) return [passed('launch', 'launch template and image exist')];
-  const fix = `point group ${group.name} to a launch template version that exists and has an available image`;
-  return [failed('launch', `group ${group.name} cannot launch: ${problem}`, fix)];
 };

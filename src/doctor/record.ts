@@ -9,8 +9,13 @@ const DoctorRecord = v.object({
   report: DoctorReport,
   notified: v.array(v.string()),
   lastMoveAtMs: v.exactOptional(v.number()),
+  /** When doctor first saw each launch hook, by the id of its check. */
+  hooksSeenAtMs: v.exactOptional(v.record(v.string(), v.number())),
 });
 type DoctorRecord = DataOf<typeof DoctorRecord>;
+
+/** The id of a launch hook's check begins with this. */
+export const HOOK_CHECK = 'launch-hook:';
 
 type Store = Pick<StateStore, 'notes'>;
 
@@ -43,6 +48,7 @@ export const record = async (
   const lastMoveAtMs =
     report.capabilities.flatMap(({ checks }) => checks).find(({ id }) => id === 'last-move')
       ?.atMs ?? before?.lastMoveAtMs;
+  const hooksSeenAtMs = hooksIn(report, before?.hooksSeenAtMs ?? {});
   const failures = report.capabilities.flatMap(({ name, checks }) =>
     checks
       .filter(({ status }) => status === 'failed')
@@ -55,7 +61,7 @@ export const record = async (
     await store.notes?.write(
       report.fleet,
       'doctor',
-      JSON.stringify({ report, notified, lastMoveAtMs }),
+      JSON.stringify({ report, notified, lastMoveAtMs, hooksSeenAtMs }),
     );
   // The result is stored first, so that `status` shows it even if the notification fails.
   await write(kept);
@@ -63,6 +69,19 @@ export const record = async (
   if (advise === undefined || fresh.length === 0) return;
   await advise(adviceOf(report.fleet, fresh));
   await write([...new Set([...kept, ...fresh.map(({ key }) => key)])]);
+};
+
+/** A hook that is gone is forgotten, unless this run may only have failed to read it. */
+const hooksIn = (
+  { capabilities }: DoctorReport,
+  known: Readonly<Record<string, number>>,
+): Readonly<Record<string, number>> => {
+  const checks = capabilities.flatMap((each) => each.checks);
+  const seen = checks.flatMap(({ id, atMs }) =>
+    id.startsWith(HOOK_CHECK) && atMs !== undefined ? [[id, atMs] as const] : [],
+  );
+  const isPartial = checks.some(({ id, isTransient }) => isTransient === true || id === 'group');
+  return { ...(isPartial && known), ...Object.fromEntries(seen) };
 };
 
 /** A failure may still exist if a part of its capability could not be checked. Shadow mode never checks permissions. */

@@ -3,12 +3,8 @@ import { findProtected } from '../adapters/aws/doctor/termination.ts';
 import { listed } from '../audit/part.ts';
 import { attemptAll, type Examination } from './examination.ts';
 import { aws } from './fixes.ts';
-import {
-  checkLaunch,
-  groupTagProblems,
-  instanceTagProblems,
-  suspensionProblems,
-} from './groups.ts';
+import { groupTagProblems, instanceTagProblems, suspensionProblems } from './groups.ts';
+import { checkLaunch } from './launch.ts';
 import { checkPermissions, replacementNeeds } from './permissions.ts';
 import { type Check, failed, orPassed } from './report.ts';
 

@@ -34,10 +34,12 @@ export const Check = v.object({
   fix: v.exactOptional(v.string()),
   /** Shell commands that apply the fix. */
   commands: v.exactOptional(v.array(v.string())),
-  /** In the check `last-move`: when that was. */
+  /** In the check `last-move`: when that was. In that of a launch hook: when doctor first saw it. */
   atMs: v.exactOptional(v.number()),
   /** The check was not run because the fleet is configured without the feature. This does not affect the verdict. */
   isNotApplicable: v.exactOptional(v.literal(true)),
+  /** The check was not run because a read failed, so another try may succeed. */
+  isTransient: v.exactOptional(v.literal(true)),
 });
 export type Check = DataOf<typeof Check>;
 
@@ -102,7 +104,7 @@ export const capabilityOf = (name: CapabilityName, checks: readonly Check[]): Ca
 export const verdictOf = (capabilities: readonly Capability[]): Verdict =>
   worstOf(capabilities.flatMap(({ checks }) => checks.map(verdictOfCheck)));
 
-const verdictOfCheck = ({ status, isNotApplicable }: Check): Verdict => {
+export const verdictOfCheck = ({ status, isNotApplicable }: Check): Verdict => {
   if (status === 'failed') return 'unhealthy';
   return status === 'ok' || isNotApplicable === true ? 'fine' : 'unknown';
 };

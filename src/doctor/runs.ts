@@ -3,6 +3,7 @@ import * as v from 'valibot';
 import { readingOf } from '../adapters/aws/sdk/call.ts';
 import { QuorateError } from '../loop/errors.ts';
 import { fleetIn, type Refusal, storeRefusal, wrongRequest } from '../requests/reply.ts';
+import { type Configuration, configurationOf } from './drift.ts';
 import type { Doctor } from './examination.ts';
 import { examine } from './examine.ts';
 import { incidentIn } from './incident.ts';
@@ -15,7 +16,10 @@ type Named = Doctor & { readonly name: string };
 export const answerDoctor = async (
   event: unknown,
   doctors: readonly Named[],
-): Promise<{ readonly ok: true; readonly report: DoctorReport } | Refusal> => {
+): Promise<
+  | { readonly ok: true; readonly report: DoctorReport; readonly configuration: Configuration }
+  | Refusal
+> => {
   const parsed = v.safeParse(DoctorRequest, event);
   if (!parsed.success) return wrongRequest(parsed.issues);
   const { fleet, trigger } = parsed.output;
@@ -26,7 +30,12 @@ export const answerDoctor = async (
     // A partial result must not replace a complete one. The caller gets the report even if it cannot be stored.
     if (trigger !== 'dry-run' && report.incident === null)
       await readingOf(record(doctor.deps.store, report));
-    return { ok: true, report };
+    const names = doctors.map(({ name }) => name);
+    return {
+      ok: true,
+      report,
+      configuration: configurationOf(doctor.fleet, doctor.deployment, names),
+    };
   } catch (error) {
     return storeRefusal(error);
   }

@@ -4,9 +4,9 @@
  */
 import { SELF_TEST_PORTS } from '../config/self-test-ports.ts';
 import type { Observer } from '../loop/ports.ts';
-import type { Examination } from './examination.ts';
+import { type Examination, unread } from './examination.ts';
 import { missingRules, REDEPLOY } from './fixes.ts';
-import { type Check, failed, notChecked } from './report.ts';
+import { type Check, failed } from './report.ts';
 
 /** One lost packet is no mistake in the setup. */
 const TRIES = 3;
@@ -21,7 +21,7 @@ export const checkSelfTest = async (examination: Examination): Promise<readonly 
   const isVerified = routing?.kind === 'application' && policy.verifyBy === 'balancer';
   if (isVerified && SELF_TEST_PORTS.includes(routing.port)) return [];
   if (balancerAddresses === null)
-    return [notChecked('self-test', 'the load balancer could not be read: ask again')];
+    return [unread('self-test', 'the load balancer could not be read: ask again')];
   if (balancerAddresses.length === 0) return [];
   const { probeDeadlineMs } = policy;
   const request = { fleet: fleet.name, side, nodes: [], balancerAddresses, probeDeadlineMs };

@@ -2,7 +2,7 @@
 import { byHand } from '../adapters/aws/sdk/failure.ts';
 import { describeMapSize, describeWrongMapNames } from '../core/map-sizes.ts';
 import type { ReplicationCheck } from '../core/replication-check.ts';
-import type { Examination } from './examination.ts';
+import { type Examination, unread } from './examination.ts';
 import { aws, missingRules, quoted, REDEPLOY } from './fixes.ts';
 import { type Check, type Fix, failed, notApplicable, notChecked, passed } from './report.ts';
 
@@ -12,14 +12,14 @@ export const checkSessions = async (examination: Examination): Promise<readonly 
   const { deps, side, members } = examination;
   if (deps.checkReplication === undefined) return [notApplicable('maps', NO_MAPS)];
   const reply = await deps.checkReplication(side, members);
-  if (!reply.ok) return [notChecked('courier', byHand(reply.error))];
+  if (!reply.ok) return [unread('courier', reply.error)];
   const { row, bucket } = reply.value;
   return [
     row.ok
       ? passed('table', 'state table reached')
       : failed(
           'table',
-          `session replication cannot reach DynamoDB: ${withoutRetry(row.error)}`,
+          `session replication cannot reach DynamoDB: ${byHand(row.error)}`,
           await openService(examination, 'dynamodb'),
         ),
     ...(bucket?.ok === true ? [passed('bucket', 'snapshot bucket listed')] : []),
@@ -28,14 +28,11 @@ export const checkSessions = async (examination: Examination): Promise<readonly 
   ];
 };
 
-/** A timeout here means a missing route, so the usual promise of another try is left out. */
-const withoutRetry = (error: string): string => error.replace(': asked again at the next tick', '');
-
 const bucketFailure = async (examination: Examination, error: string): Promise<Check> => {
   const fix = /NoSuchBucket|AccessDenied|PermanentRedirect|not authorized/.test(error)
     ? `set sessions.vault.bucket to a bucket of this region whose policy admits the courier's role, ${REDEPLOY}`
     : await openService(examination, 's3');
-  return failed('bucket', `the snapshot bucket cannot be listed: ${withoutRetry(error)}`, fix);
+  return failed('bucket', `the snapshot bucket cannot be listed: ${byHand(error)}`, fix);
 };
 
 const checkMaps = async (

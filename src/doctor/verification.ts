@@ -1,12 +1,11 @@
 /** Sends the verification request of a failover through the load balancer, but to the active group. */
 import { within } from '../adapters/aws/sdk/call.ts';
 import { byHand } from '../adapters/aws/sdk/failure.ts';
-import { PROBER_FAILED } from '../adapters/observation-wire.ts';
 import { judgeRequests } from '../core/failover/balancer-check.ts';
 import type { Preview, Routing } from '../core/observed/failover.ts';
 import type { GroupColor } from '../core/observed/identity.ts';
 import type { Inventory } from '../core/observed/inventory.ts';
-import type { Patient } from './examination.ts';
+import { type Patient, unread } from './examination.ts';
 import { REDEPLOY } from './fixes.ts';
 import { type Check, failed, notApplicable, notChecked, passed } from './report.ts';
 import type { ExerciseRequest } from './request.ts';
@@ -26,7 +25,7 @@ export const exerciseVerification = async (
   const { fleet, deps } = patient;
   const routing = await deps.move?.routing(within(CALL_DEADLINE_MS));
   if (routing?.ok !== true || balancerAddresses === null)
-    return [notChecked('verification', 'the load balancer could not be read: ask again')];
+    return [unread('verification', 'the load balancer could not be read: ask again')];
   const { obstacle, preview } = routing.value;
   // No failover is in progress during an exercise, so nothing needs a rule that exists now.
   if (preview !== null) return await reportLeftover(patient, preview, removesLeftover === true);
@@ -48,7 +47,7 @@ export const exerciseVerification = async (
   const problem =
     rule.outcome === 'failed'
       ? failed('rule', `the verification rule cannot be created: ${rule.detail}`, fix)
-      : notChecked('rule', byHand(rule.detail));
+      : unread('rule', rule.detail);
   return [problem, request, ...leftover];
 };
 
@@ -101,9 +100,9 @@ const checkOfRequests = (
   }
   if (judged.result === 'direct') return notChecked('verification', `${DIRECT}: ${judged.reason}`);
   const unsent = previews.find(({ isUnsent }) => isUnsent === true);
-  if (unsent !== undefined) return notChecked('verification', byHand(unsent.detail));
+  if (unsent !== undefined) return unread('verification', unsent.detail);
   const detail = `the verification request fails: ${judged.reason}`;
-  const broken = previews.filter((each) => each.detail.startsWith(PROBER_FAILED));
+  const broken = previews.filter(({ isProberFailure }) => isProberFailure === true);
   if (broken[0] !== undefined && broken.length === previews.length)
     return failed('prober', broken[0].detail, `read the log of ${broken[0].observer}, ${REDEPLOY}`);
   if (previews.every(({ answer }) => answer === 'silent'))

@@ -76,6 +76,8 @@ const findingOf = (given: Sight, sight: Sight, known: MemberProbeHistory | undef
     application,
     memory,
     ...(remark !== null && { remark }),
+    ...(given.tcp.answer === 'silent' &&
+      given.tcp.cause === 'connectTimeout' && { isPortSilent: true }),
     told: toldBy(given),
   };
 };

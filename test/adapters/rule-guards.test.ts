@@ -4,7 +4,7 @@ import { lambdaObserver } from '../../src/adapters/aws/lambda/lambda-observer.ts
 import { enclosingBlock } from '../../src/adapters/aws/routing/prober-source.ts';
 import { createRouter } from '../../src/adapters/aws/routing/router.ts';
 import { withToken } from '../../src/adapters/aws/routing/with-token.ts';
-import { PROBER_FAILED, REFUSED } from '../../src/adapters/observation-wire.ts';
+import { REFUSED } from '../../src/adapters/observation-wire.ts';
 import { judgeRequests } from '../../src/core/failover/balancer-check.ts';
 import { lambdaEndpoint } from './lambda-endpoint.ts';
 import { useWire } from './use-wire.ts';
@@ -58,7 +58,7 @@ it.each([
     'direct',
     'older prober',
   ],
-  ['a broken prober', 'garbage', 'failed', PROBER_FAILED],
+  ['a broken prober', 'garbage', 'failed', 'the prober failed'],
 ])('never takes the answer of %s for that of the new group', async (_, reply, result, words) => {
   const { client, invocations, stop } = await lambdaEndpoint(({ returns }) => returns(reply));
   const request = {
@@ -72,6 +72,7 @@ it.each([
   await stop();
 
   expect(invocations).toHaveLength(1);
+  expect(preview.isProberFailure === true).toBe(result === 'failed');
   expect(judgeRequests({ side: 'blue', preview: 'green' }, [preview])).toEqual({
     result,
     reason: expect.stringContaining(words),

@@ -1,5 +1,7 @@
 /** `quorate doctor`: what is asked of the deployed function, and what a person is told. */
 import { expect, it } from 'vitest';
+import { readFleetsFile } from '../../src/config/read-fleets.ts';
+import { configurationOf } from '../../src/doctor/drift.ts';
 import {
   type Check,
   capabilityOf,
@@ -8,18 +10,19 @@ import {
   passed,
   verdictOf,
 } from '../../src/doctor/report.ts';
-import { NOW_MS, quorate, TWO_FLEETS } from './cli.ts';
+import { FLEETS, NOW_MS, newFile, quorate, TWO_FLEETS } from './cli.ts';
 import { type Answer, startFunctions } from './functions.ts';
 
-const replyWith = (evict: readonly Check[]): Answer => {
+const DEPLOYED = configurationOf(readFleetsFile(FLEETS)[0]!, {}, ['api']);
+
+const replyWith = (evict: readonly Check[], configuration: object | null = DEPLOYED): Answer => {
   const capabilities = [
     capabilityOf('detect', [passed('probes', '2 probers reach 3 members')]),
     capabilityOf('evict', evict),
   ];
   const about = { fleet: 'api', atMs: NOW_MS, tookMs: 1, mode: 'act', incident: null };
-  return {
-    returns: { ok: true, report: { ...about, verdict: verdictOf(capabilities), capabilities } },
-  };
+  const report = { ...about, verdict: verdictOf(capabilities), capabilities };
+  return { returns: { ok: true, report, configuration } };
 };
 
 const HOSTS = passed('hosts', '3 hosts can kill and fence');
@@ -41,6 +44,7 @@ it('prints a line for each capability, and each command in one piece', async () 
     '               fix          tag it',
     `  ${COMMAND}`,
     '               passed       3 hosts can kill and fence',
+    'fleets file    OK           the deployment matches it',
   ]);
 });
 
@@ -67,4 +71,38 @@ it('checks every fleet of the file, also when one is not deployed', async () => 
     { verdict: 'unknown', because: expect.stringContaining('npx quorate deploy') },
     { verdict: 'unhealthy' },
   ]);
+});
+
+const CHANGED = newFile(`
+deploy: { watcherMemory: 320 }
+fleets:
+  api: { mode: act, group: api, networks: [10.77.0.0/16], member: { service: api.service }, policy: { cooldown: 1m } }
+  web: { group: web, networks: [10.77.0.0/16], member: { service: web.service } }
+`);
+const PINNED = ['--stage', 'prod', '--region', 'eu-central-1'];
+
+it('names each difference between the fleets file and the deployment', async () => {
+  await startFunctions(() => replyWith([HOSTS]));
+
+  const { exit, out } = await quorate('doctor', '--fleet', 'api', '--fleets', CHANGED, '--json');
+
+  expect(exit).toBe(1);
+  expect(JSON.parse(out).file.detail.split('; ').toSorted()).toEqual([
+    'deploy.watcherMemory is 320 in the file, but not set as deployed',
+    'fleets is api, web in the file, but api as deployed',
+    'mode is act in the file, but shadow as deployed',
+    'policy.cooldown is 1m in the file, but 30s as deployed',
+  ]);
+});
+
+it.each([
+  ['an earlier version', null, [], 3],
+  ['an invalid file', DEPLOYED, ['--fleets', newFile('fleets: { api: {} }'), ...PINNED], 3],
+  ["another stage's file", DEPLOYED, ['--fleets', CHANGED, ...PINNED.with(1, 'test')], 0],
+])('does not compare with %s', async (_, configuration, flags, code) => {
+  await startFunctions(() => replyWith([HOSTS], configuration));
+
+  const { exit, out } = await quorate('doctor', '--fleet', 'api', ...flags);
+
+  expect([exit, out]).toEqual([code, expect.stringMatching(/^fleets file +NOT CHECKED/m)]);
 });

@@ -169,7 +169,7 @@ describe.skipIf(skipWithoutMoto)('instances in trouble', () => {
       const [failure] = await failures();
       expect((await failures()).length).toBe(before + 1);
       expect(failure!.StatusMessage).toMatch(
-        /^We currently do not have sufficient t4g\.small capacity in the Availability Zone you requested \(eu-central-1.\)\..* or choosing .*\. Launching EC2 instance failed\.$/,
+        /^We currently do not have sufficient t3\.small capacity in the Availability Zone you requested \(eu-central-1.\)\..* or choosing .*\. Launching EC2 instance failed\.$/,
       );
     });
 

@@ -4,10 +4,13 @@ import {
   CreateRuleCommand,
   ModifyListenerCommand,
 } from '@aws-sdk/client-elastic-load-balancing-v2';
+import { ListSubscriptionsCommand, UnsubscribeCommand } from '@aws-sdk/client-sns';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { PLAN, ZONES } from '../../lab/parts.ts';
 import { surplusRights } from '../../lab/rights.ts';
-import { failuresIn, IN_AWS, playRound, type Site } from '../../lab/scenarios/mistakes.ts';
+import { clientsOf, type Site } from '../../lab/scenarios/mistake.ts';
+import { failuresIn, IN_AWS, playRound } from '../../lab/scenarios/mistakes.ts';
+import { IN_CHANNELS } from '../../lab/scenarios/mistakes-unseen.ts';
 import type { DoctorReport } from '../../src/doctor/report.ts';
 import { skipWithoutMoto, until } from './cloud-bench.ts';
 import { loopbackOf } from './ladder-hosts.ts';
@@ -37,7 +40,10 @@ describe.skipIf(skipWithoutMoto)('doctor', { timeout: 180_000 }, () => {
         report?: DoctorReport;
       };
       const checks = report?.capabilities.flatMap((each) => each.checks) ?? [];
-      const isOpen = checks.some((each) => each.status === 'not-checked' && !each.isNotApplicable);
+      const isOpen = checks.some(
+        ({ status, isNotApplicable, fix }) =>
+          status === 'not-checked' && !isNotApplicable && fix === undefined,
+      );
       return !isOpen && report;
     });
   const keysOf = (report: DoctorReport) => failuresIn(report).map(({ key }) => key);
@@ -45,7 +51,7 @@ describe.skipIf(skipWithoutMoto)('doctor', { timeout: 180_000 }, () => {
 
   beforeAll(async () => {
     fleet = await startPackagedFleet((text, port) =>
-      text
+      `deploy: { slack: lab/slack, pagerduty: lab/pagerduty, email: [ops@example.com] }${text}`
         .replace(`'${PLAN.listener}' }`, `'${PLAN.listener}', port: ${port} }`)
         // Members that a busy machine slows down are no incident here.
         .replace('tickEvery: 500ms', 'tickEvery: 2s\n      probeDeadline: 1500ms'),
@@ -69,8 +75,16 @@ describe.skipIf(skipWithoutMoto)('doctor', { timeout: 180_000 }, () => {
   });
 
   it('names each mistake in AWS, and none once its fixes are applied', async () => {
-    for (const mistakes of IN_AWS) expect(await playRound(site, mistakes, examine)).toEqual([]);
+    // The stack has subscribed the configured address. Its reader now unsubscribes.
+    const { sns } = clientsOf(site);
+    const { Subscriptions = [] } = await sns.send(new ListSubscriptionsCommand({}));
+    for (const { SubscriptionArn } of Subscriptions.filter((each) => each.Protocol === 'email'))
+      await sns.send(new UnsubscribeCommand({ SubscriptionArn }));
+    const [first = [], ...others] = IN_AWS;
+    for (const mistakes of [[...first, ...IN_CHANNELS], ...others])
+      expect(await playRound(site, mistakes, examine)).toEqual([]);
 
+    guards.clear();
     const from = fleet.bench.journal.find().length;
     const report = await examine();
     expect(report.capabilities.map(({ name, status }) => `${name} ${status}`)).toEqual([

@@ -79,15 +79,19 @@ it.each([
   expect(incidentIn(state, T0 + ageMs) !== null).toBe(expected);
 });
 
+const [ANA, NOBODY] = [['ana@example.com'], []];
+
 it.each([
-  [{ confirmed: 0, pending: ['ana@example.com'] }, [], false, 'failed'],
-  [{ confirmed: 1, pending: ['ana@example.com'] }, [], false, 'ok'],
-  [{ confirmed: 0, pending: [] }, ['Slack'], false, 'not-checked'],
-  [{ confirmed: 0, pending: [] }, ['Slack'], true, 'ok'],
-])('subscribers %j with channels %j, sent %s: %s', (subscribers, channels, isSent, status) => {
-  const own = { channels, topic: 'arn', stage: 'prod', region: 'eu-central-1' } as never;
+  [{ confirmed: NOBODY, pending: ANA }, {}, false, 'failed'],
+  [{ confirmed: ['https'], pending: ANA }, {}, false, 'ok'],
+  [{ confirmed: NOBODY, pending: NOBODY }, { slack: 'key' }, false, 'not-checked'],
+  [{ confirmed: NOBODY, pending: NOBODY }, { slack: 'key' }, true, 'ok'],
+  [{ confirmed: ['https'], pending: NOBODY }, { slack: 'key', email: ANA }, true, 'failed'],
+  [{ confirmed: ['Ana@Example.com'], pending: NOBODY }, { email: ANA }, false, 'ok'],
+])('subscribers %j with deploy %j, sent %s: %s', (subscribers, deployment, isSent, status) => {
+  const own = { topic: 'arn', stage: 'prod', region: 'eu-central-1' } as never;
   const value = isSent ? { arn: 'arn', status: 'SUCCEEDED', atMs: T0 } : null;
-  const check = checkReceivers({ own, fleet: FLEET }, subscribers, { ok: true, value });
+  const check = checkReceivers({ own, fleet: FLEET, deployment }, subscribers, { ok: true, value });
   expect(check.status).toBe(status);
 });
 

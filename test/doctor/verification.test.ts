@@ -1,6 +1,5 @@
 /** Doctor's diagnosis of a verification request that gets no response. */
 import { expect, it } from 'vitest';
-import { PROBER_FAILED } from '../../src/adapters/observation-wire.ts';
 import type { Inventory } from '../../src/core/observed/inventory.ts';
 import type { Patient } from '../../src/doctor/examination.ts';
 import { exerciseVerification } from '../../src/doctor/verification.ts';
@@ -26,10 +25,14 @@ it('leaves the check open when the rule could not be read', async () => {
 });
 
 it.each([
-  [`${PROBER_FAILED}: it failed (Unhandled)`, 'prober', 'read the log of probe-a'],
-  ['10.0.0.1: connectTimeout', 'balancer-port', 'let the probers reach the load balancer'],
-])('diagnoses "%s" as %s', async (detail, id, fix) => {
-  const checks = await checksOf({ detail });
+  [{ detail: 'it failed (Unhandled)', isProberFailure: true }, 'prober', 'read the log of probe-a'],
+  [
+    { detail: '10.0.0.1: connectTimeout' },
+    'balancer-port',
+    'let the probers reach the load balancer',
+  ],
+] as const)('diagnoses %j as %s', async (preview, id, fix) => {
+  const checks = await checksOf(preview);
 
   expect(checks).toMatchObject([{ id, status: 'failed', fix: expect.stringContaining(fix) }]);
 });

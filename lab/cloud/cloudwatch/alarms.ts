@@ -1,7 +1,7 @@
 /** CloudWatch alarms: a scenario says when one changes; what that sets off is CloudWatch's. */
 
 import type { EmitEvent } from '../eventbridge/emit.ts';
-import type { Handlers } from '../gateway/dispatch.ts';
+import type { Handler, Handlers } from '../gateway/dispatch.ts';
 import { type Parameters, texts } from '../gateway/parameters.ts';
 import { reply } from '../gateway/wire.ts';
 import type { Invocations } from '../lambda/invocations.ts';
@@ -43,6 +43,15 @@ export const createAlarms = (parts: AlarmsParts): Alarms & { readonly handlers: 
       parts.deliver(action, topicMessage(change)).catch(failed);
     }
   };
+  const setActions =
+    (actionsEnabled: boolean): Handler =>
+    async (call) => {
+      for (const name of texts(call.parameters, 'AlarmNames')) {
+        const alarm = alarms.get(name);
+        if (alarm) alarms.set(name, { ...alarm, actionsEnabled });
+      }
+      return reply(call, {});
+    };
   return {
     add: (name, arn, properties) => void alarms.set(name, readAlarm(name, arn, properties)),
     remove: (name) => void alarms.delete(name),
@@ -59,6 +68,8 @@ export const createAlarms = (parts: AlarmsParts): Alarms & { readonly handlers: 
     },
     handlers: {
       monitoring: {
+        EnableAlarmActions: setActions(true),
+        DisableAlarmActions: setActions(false),
         DescribeAlarms: async (call) => {
           const wanted = texts(call.parameters, 'AlarmNames');
           const found = [...alarms.values()].filter(
@@ -71,7 +82,17 @@ export const createAlarms = (parts: AlarmsParts): Alarms & { readonly handlers: 
   };
 };
 
-const describeAlarm = ({ name, arn, description, actions, state }: Alarm): object => ({
+const describeAlarm = ({
+  name,
+  arn,
+  description,
+  actions,
+  actionsEnabled,
+  state,
+  trigger,
+}: Alarm): object => ({
+  ...trigger,
+  ActionsEnabled: actionsEnabled,
   AlarmName: name,
   AlarmArn: arn,
   AlarmDescription: description,

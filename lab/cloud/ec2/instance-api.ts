@@ -101,7 +101,7 @@ const items = (tree: Parameters, name: string): readonly Parameters[] =>
   records(record(tree, name), 'item');
 
 /** Of the lab's launch template; the call itself names none. */
-const INSTANCE_TYPE = 't4g.small';
+const INSTANCE_TYPE = 't3.small';
 
 const stateName = (item: Parameters): unknown => record(item, 'instanceState')['name'];
 

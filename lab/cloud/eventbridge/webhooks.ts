@@ -1,6 +1,9 @@
 /** EventBridge's API destinations: what would be posted, where, and with which key. Nothing leaves the lab. */
 
+import { AwsError } from '../gateway/aws-error.ts';
+import type { Handlers } from '../gateway/dispatch.ts';
 import { asRecord, type Parameters, record, records, text } from '../gateway/parameters.ts';
+import { reply } from '../gateway/wire.ts';
 import type { ServiceAct } from '../iam/authority.ts';
 import type { EventTarget } from './event-targets.ts';
 
@@ -12,6 +15,7 @@ export interface Posted {
 
 export interface Webhooks {
   readonly posted: readonly Posted[];
+  readonly handlers: Handlers;
   connect: (connectionArn: string, properties: Parameters) => void;
   /** @throws Error for an address that EventBridge would not take. */
   add: (destinationArn: string, properties: Parameters) => void;
@@ -27,9 +31,29 @@ export const createWebhooks = (refusalOf: (act: ServiceAct) => string | null): W
   const added = new Map<string, Readonly<Record<string, string>>>();
   const destinations = new Map<string, { url: string; connectionArn: string }>();
   const posted: Posted[] = [];
+  /** Of each connection, by its name. */
+  const states = new Map<string, string>();
   return {
     posted,
+    handlers: {
+      events: {
+        DescribeConnection: async (call) => {
+          const ConnectionState = states.get(text(call.parameters, 'Name'));
+          if (ConnectionState !== undefined) return reply(call, { ConnectionState });
+          throw new AwsError('ResourceNotFoundException', 'The connection does not exist.');
+        },
+        DeauthorizeConnection: async (call) => {
+          states.set(text(call.parameters, 'Name'), 'DEAUTHORIZED');
+          return reply(call, {});
+        },
+        UpdateConnection: async (call) => {
+          states.set(text(call.parameters, 'Name'), 'AUTHORIZED');
+          return reply(call, {});
+        },
+      },
+    },
     connect: (arn, properties) => {
+      states.set(arn.split('/')[1] ?? '', 'AUTHORIZED');
       const key = record(record(properties, 'AuthParameters'), 'ApiKeyAuthParameters');
       keys.set(arn, { [text(key, 'ApiKeyName')]: text(key, 'ApiKeyValue') });
       const more = record(record(properties, 'AuthParameters'), 'InvocationHttpParameters');

@@ -2,9 +2,9 @@
 import type { Zone } from '../../parts.ts';
 import type { Alarms } from '../cloudwatch/alarms.ts';
 import type { Security } from '../ec2/security-groups.ts';
-import { parseRate, type Schedules } from '../eventbridge/schedule.ts';
+import type { ScheduleDefinitions } from '../eventbridge/schedule-api.ts';
 import type { Clients } from '../gateway/clients.ts';
-import { optionalText, type Parameters, record, text } from '../gateway/parameters.ts';
+import { text } from '../gateway/parameters.ts';
 import type { Authority } from '../iam/authority.ts';
 import { type Lambda, lambdaArn } from '../lambda/lambda.ts';
 import type { Ssm } from '../ssm/ssm.ts';
@@ -18,7 +18,7 @@ import type { Stores } from './stores.ts';
 export interface KindParts {
   readonly clients: Clients;
   readonly lambda: Lambda;
-  readonly schedules: Schedules;
+  readonly schedules: ScheduleDefinitions;
   readonly ssm: Ssm;
   readonly stores: Stores;
   readonly alarms: Alarms;
@@ -80,8 +80,7 @@ export const createKinds = (resolver: Resolver, options: KindOptions, parts: Kin
       exists: async (resource) => ssm.documents.has(nameOf(resource)),
     },
     'AWS::Scheduler::Schedule': {
-      create: async (resource, properties) =>
-        startSchedule(parts.schedules, nameOf(resource), properties),
+      create: async (resource, properties) => parts.schedules.put(nameOf(resource), properties),
       remove: async (resource) => parts.schedules.remove(nameOf(resource)),
     },
   };
@@ -92,17 +91,3 @@ const alarms = ({ alarms: all }: KindParts, { nameOf, arnOf }: Resolver): Kind =
   remove: async (resource) => all.remove(nameOf(resource)),
   exists: async (resource) => all.names().includes(nameOf(resource)),
 });
-
-const startSchedule = (schedules: Schedules, name: string, properties: Parameters): void => {
-  if (properties['State'] === 'DISABLED') return;
-  const target = record(properties, 'Target');
-  const input = target['Input'];
-  schedules.start({
-    name,
-    everyMs: parseRate(optionalText(properties, 'ScheduleExpression') ?? ''),
-    functionName: optionalText(target, 'Arn') ?? '',
-    roleArn: optionalText(target, 'RoleArn') ?? null,
-    deadLetterArn: optionalText(record(target, 'DeadLetterConfig'), 'Arn') ?? null,
-    input: typeof input === 'string' ? input : JSON.stringify(input ?? {}),
-  });
-};

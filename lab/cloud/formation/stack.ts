@@ -94,6 +94,15 @@ export const createStack = (name: string): Stack => {
   return stack;
 };
 
+/** With the name and ARN that a resolver has by default. */
+export const deployedAtOnce = (version: Version): Stack => {
+  const stack = { ...createStack('lab'), ...stackName('lab', 'lab'), version };
+  const status = 'CREATE_COMPLETE';
+  for (const each of version.resources) note(stack, each, version.resolver.idOf(each), { status });
+  enter(stack, status);
+  return stack;
+};
+
 export const changeSetArn = (name: string): string =>
   `arn:aws:cloudformation:${PLAN.region}:${PLAN.account}:changeSet/${name}/${randomUUID()}`;
 

@@ -10,6 +10,7 @@ import {
   type ChangeSet,
   changeSetArn,
   createStack,
+  deployedAtOnce,
   readVersion,
   type Stack,
   type Version,
@@ -25,6 +26,8 @@ export interface Stacks {
   propose: (proposal: Proposal) => { readonly stack: Stack; readonly changeSet: ChangeSet };
   execute: (stack: Stack, changeSetName: string) => void;
   remove: (stack: Stack) => void;
+  /** Makes what was deployed at once (template.ts) readable as a stack, by its ARN alone. */
+  adopt: (version: Version) => void;
 }
 
 export interface Proposal {
@@ -55,12 +58,13 @@ const NAME_TAKEN =
 
 export const createStacks = ({ kindsOf, onFailure }: StacksParts): Stacks => {
   const stacks: Stack[] = [];
+  let adopted: readonly Stack[] = [];
   const named = (name: string): Stack | undefined =>
     stacks.findLast((stack) => stack.name === name && stack.status !== 'DELETE_COMPLETE');
-  const find: Stacks['find'] = (nameOrArn) => {
-    const found = stacks.find(({ arn }) => arn === nameOrArn) ?? named(nameOrArn);
+  const find = (nameOrArn: string, words = `Stack with id ${nameOrArn} does not exist`): Stack => {
+    const found = [...stacks, ...adopted].find(({ arn }) => arn === nameOrArn) ?? named(nameOrArn);
     if (found) return found;
-    throw new AwsError('ValidationError', `Stack with id ${nameOrArn} does not exist`);
+    throw new AwsError('ValidationError', words);
   };
   const inBackground = (stack: Stack, work: Promise<void>): void =>
     void work.catch((error: unknown) => onFailure(`stack ${stack.name}`, error));
@@ -81,11 +85,10 @@ export const createStacks = ({ kindsOf, onFailure }: StacksParts): Stacks => {
   return {
     all: () => stacks,
     find,
-    reviewed: (nameOrArn) => {
-      const found = stacks.find(({ arn }) => arn === nameOrArn) ?? named(nameOrArn);
-      if (found) return found;
-      throw new AwsError('ValidationError', `Stack [${nameOrArn}] does not exist`);
+    adopt: (version) => {
+      adopted = [deployedAtOnce(version)];
     },
+    reviewed: (nameOrArn) => find(nameOrArn, `Stack [${nameOrArn}] does not exist`),
     propose: (proposal) => {
       const stack = stackFor(proposal);
       const { changeSetName, body, kept, tags, importsExisting } = proposal;

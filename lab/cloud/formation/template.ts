@@ -1,9 +1,10 @@
-/** Deploys a generated CloudFormation template into the lab at once, with its code from a folder: no stack, no bucket. */
+/** Deploys a generated CloudFormation template into the lab at once, with its code from a folder: no change set, no bucket. */
 
 import type { Parameters } from '../gateway/parameters.ts';
 import { createResolver, type Resolver, type Template } from './intrinsics.ts';
 import { createKinds, type KindParts } from './kinds.ts';
 import { inOrder } from './order.ts';
+import type { Stacks } from './stacks.ts';
 
 export interface DeployOptions {
   /** Where the handlers' paths start. */
@@ -30,16 +31,26 @@ export const deployTemplate = async (
   template: Template,
   { codeDirectory, parameters = {}, usesNamespaces = true }: DeployOptions,
   parts: KindParts,
+  stacks: Pick<Stacks, 'adopt'>,
 ): Promise<Deployment> => {
   const resolver = createResolver(template, parameters);
   const install = async (): Promise<string> => codeDirectory;
   const kinds = createKinds(resolver, { install, usesNamespaces }, parts);
   const inert: Deployment['inert'][number][] = [];
-  for (const resource of inOrder(template, resolver.resources)) {
+  const resources = inOrder(template, resolver.resources);
+  for (const resource of resources) {
     const kind = kinds[resource.type];
     if (kind === undefined) inert.push({ id: resource.id, type: resource.type });
     else await kind.create(resource, resolver.propertiesOf(resource));
   }
+  stacks.adopt({
+    body: JSON.stringify(template),
+    template,
+    parameters,
+    resolver,
+    resources,
+    kinds,
+  });
   return summary(resolver, inert);
 };
 

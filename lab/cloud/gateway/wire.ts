@@ -68,6 +68,13 @@ const REST_ACTIONS: readonly RestAction[] = [
     path: /^\/2016-08-19\/account-settings/,
     action: 'GetAccountSettings',
   },
+  {
+    ...FUNCTION,
+    method: 'PUT',
+    path: /^\/2017-10-31\/functions\/([^/]+)\/concurrency/,
+    action: 'PutFunctionConcurrency',
+  },
+  { ...SCHEDULE, method: 'GET', action: 'GetSchedule' },
   { ...SCHEDULE, method: 'POST', action: 'CreateSchedule' },
   { ...SCHEDULE, method: 'PUT', action: 'UpdateSchedule' },
   { ...SCHEDULE, method: 'DELETE', action: 'DeleteSchedule' },

@@ -53,13 +53,27 @@ const named =
   (name: string): Reader =>
   async (parameters) => [bare(text(parameters, name))];
 
+/** The ARN of a rule names its bus, unless that is the default one. */
+const rule =
+  (name: string): Reader =>
+  async (parameters) => {
+    const bus = optionalText(parameters, 'EventBusName') ?? 'default';
+    const path = bus === 'default' ? '' : `${bus}/`;
+    return [bare(arn('events', `rule/${path}${text(parameters, name)}`))];
+  };
+
 const BALANCING = ['TargetGroupArn', 'ListenerArn', 'RuleArn', 'LoadBalancerArn'];
 
 /** By service, then action; `*` for every action that is not listed. */
 const READERS: Readonly<Record<string, Readonly<Record<string, Reader>>>> = {
   autoscaling: { '*': group },
   dynamodb: { '*': table },
-  cloudwatch: { PutMetricData: async () => [bare('*')] },
+  cloudformation: { '*': named('StackName') },
+  cloudwatch: {
+    PutMetricData: async () => [bare('*')],
+    DescribeAlarms: async (parameters) =>
+      texts(parameters, 'AlarmNames').map((name) => bare(arn('cloudwatch', `alarm:${name}`))),
+  },
   ec2: {
     CreateTags: async (parameters, lookup) =>
       await instances(texts(parameters, 'ResourceId'), lookup),
@@ -79,8 +93,11 @@ const READERS: Readonly<Record<string, Readonly<Record<string, Reader>>>> = {
     },
   },
   events: {
-    // The lab's rule ARNs name no bus.
-    DescribeRule: async (parameters) => [bare(arn('events', `rule/${text(parameters, 'Name')}`))],
+    DescribeConnection: async (parameters) => [
+      bare(arn('events', `connection/${text(parameters, 'Name')}`)),
+    ],
+    DescribeRule: rule('Name'),
+    ListTargetsByRule: rule('Rule'),
     PutEvents: async (parameters) => {
       const buses = records(parameters, 'Entries').map(
         (entry) => optionalText(entry, 'EventBusName') ?? 'default',
@@ -114,6 +131,7 @@ const READERS: Readonly<Record<string, Readonly<Record<string, Reader>>>> = {
   },
   states: { ListExecutions: named('stateMachineArn') },
   ssm: {
+    DescribeDocument: async (parameters) => [bare(documentArn(text(parameters, 'Name')))],
     // The document, and every instance.
     SendCommand: async (parameters, lookup) => [
       bare(documentArn(text(parameters, 'DocumentName'))),

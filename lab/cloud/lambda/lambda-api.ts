@@ -58,6 +58,12 @@ export const lambdaHandlers = ({ lambda, events, concurrencyMax }: LambdaApiPart
         const { reservedConcurrency } = lambda.find(text(call.parameters, 'FunctionName')).spec;
         return reply(call, { ReservedConcurrentExecutions: reservedConcurrency ?? undefined });
       },
+      PutFunctionConcurrency: async (call) => {
+        const { spec } = lambda.find(text(call.parameters, 'FunctionName'));
+        const { ReservedConcurrentExecutions } = JSON.parse(call.request.body.toString());
+        lambda.create({ ...spec, reservedConcurrency: Number(ReservedConcurrentExecutions) });
+        return reply(call, { ReservedConcurrentExecutions });
+      },
       GetAccountSettings: async (call) => {
         const UnreservedConcurrentExecutions = concurrencyMax - lambda.reserved();
         const ConcurrentExecutions = concurrencyMax;

@@ -93,6 +93,7 @@ export const ssmHandlers = (parts: SsmApiParts): Handlers => {
   return {
     ssm: {
       SendCommand: send,
+      DescribeDocument: describeDocument(parts),
       GetCommandInvocation: get,
       ListCommandInvocations: listInvocations,
       CancelCommand: cancel,
@@ -100,6 +101,14 @@ export const ssmHandlers = (parts: SsmApiParts): Handlers => {
     },
   };
 };
+
+const describeDocument =
+  ({ ssm }: SsmApiParts): Handler =>
+  async (call) => {
+    const Name = text(call.parameters, 'Name');
+    if (ssm.documents.has(Name)) return reply(call, { Document: { Name, Status: 'Active' } });
+    throw new AwsError('InvalidDocument', `Document with name ${Name} does not exist.`);
+  };
 
 const readLimits = (
   parameters: Parameters,

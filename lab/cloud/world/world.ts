@@ -125,7 +125,7 @@ export const changeUserData = async (
 const templateData = (userData: UserData, securityGroups: readonly string[]) => ({
   ImageId: IMAGE,
   SecurityGroupIds: [...securityGroups],
-  InstanceType: 't4g.small' as const,
+  InstanceType: 't3.small' as const,
   UserData: Buffer.from(writeUserData(userData)).toString('base64'),
 });
 

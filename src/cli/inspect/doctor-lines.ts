@@ -10,9 +10,9 @@ import type { Refusal } from '../../requests/reply.ts';
 import { labelled, span } from '../shared/layout.ts';
 import { type Colour, paint, type Terminal } from '../shared/terminal.ts';
 
-/** A report, or why there is none. */
+/** A report, or why there is none. `file` compares the deployment with the caller's fleets file. */
 export type DoctorResult =
-  | DoctorReport
+  | (DoctorReport & { readonly file?: Check })
   | {
       readonly fleet: string;
       readonly verdict: 'unknown';
@@ -43,7 +43,14 @@ export const doctorLines = (
 export const resultLines = (result: DoctorResult, terminal: Terminal): readonly string[] =>
   'because' in result
     ? statusLines('doctor', 'not-checked', result.because, terminal)
-    : result.capabilities.flatMap((each) => capabilityLines(each, terminal)).map(withoutRepeats);
+    : [
+        ...result.capabilities.flatMap((each) =>
+          capabilityLines(CAPABILITY_LABELS[each.name], each, terminal),
+        ),
+        ...(result.file === undefined
+          ? []
+          : capabilityLines('fleets file', { ...result.file, checks: [result.file] }, terminal)),
+      ].map(withoutRepeats);
 
 const COMMAND = /^ {2}\S/;
 
@@ -52,7 +59,8 @@ const withoutRepeats = (line: string, index: number, lines: readonly string[]): 
   COMMAND.test(line) && lines.indexOf(line) < index ? '  # the same command as above' : line;
 
 const capabilityLines = (
-  { name, status, checks }: Capability,
+  label: string,
+  { status, checks }: Pick<Capability, 'status' | 'checks'>,
   terminal: Terminal,
 ): readonly string[] => {
   const having = (wanted: Status): readonly Check[] =>
@@ -60,7 +68,6 @@ const capabilityLines = (
   const summary = having('ok')
     .map(({ detail }) => detail)
     .join('; ');
-  const label = CAPABILITY_LABELS[name];
   if (status === 'ok') return statusLines(label, status, summary, terminal);
   return [
     ...[...having('failed'), ...having('not-checked')].flatMap((check, index) => [

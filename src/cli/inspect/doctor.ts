@@ -1,7 +1,7 @@
 /** `quorate doctor`: if an emergency happened now, would each capability work? The deployed doctor function answers. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { byHand } from '../../adapters/aws/sdk/failure.ts';
-import { DoctorReport } from '../../doctor/report.ts';
+import { DoctorReport, verdictOfCheck } from '../../doctor/report.ts';
 import type { DoctorRequest } from '../../doctor/request.ts';
 import { worstOf } from '../../report/verdict.ts';
 import { refusal } from '../../requests/reply.ts';
@@ -12,6 +12,7 @@ import { fleetNames, type GlobalOptions } from '../shared/options.ts';
 import { withProgress } from '../shared/progress.ts';
 import { tellRefusal } from '../shared/refusal.ts';
 import { type Exit, exitOf, type Session, type Terminal } from '../shared/terminal.ts';
+import { checkFile } from './doctor-file.ts';
 import { type DoctorResult, doctorLines } from './doctor-lines.ts';
 
 /** The function's checks end after 25 s, and it may start cold. */
@@ -24,7 +25,7 @@ const INTERRUPTED = 'interrupted: the function finishes its checks and cleans up
 
 export const doctor = async (options: GlobalOptions, terminal: Session): Promise<Exit> => {
   const fleets = await fleetNames(options);
-  const results = await examineFleets(options.stage, fleets, 'person', terminal);
+  const results = await examineFleets(options, fleets, 'person', terminal);
   const [first, ...others] = results;
   if (first !== undefined && others.length === 0) {
     if ('because' in first) return tellRefusal(refusal(first.why, first.because), terminal);
@@ -38,14 +39,14 @@ export const doctor = async (options: GlobalOptions, terminal: Session): Promise
 
 /** Never rejects for what AWS answers. */
 export const examineFleets = async (
-  stage: string,
+  options: GlobalOptions,
   fleets: readonly string[],
   trigger: DoctorRequest['trigger'],
   terminal: Session,
 ): Promise<readonly DoctorResult[]> => {
   const results: DoctorResult[] = [];
   for (const fleet of fleets) {
-    const asked = askDoctor(stage, { fleet, trigger }, terminal);
+    const asked = askDoctor(options, { fleet, trigger }, terminal);
     results.push(await withProgress(`the checks of fleet ${fleet}`, asked, terminal));
   }
   return results;
@@ -53,12 +54,21 @@ export const examineFleets = async (
 
 /** Never rejects for what AWS answers. */
 export const askDoctor = async (
-  stage: string,
+  options: GlobalOptions,
   request: DoctorRequest,
   { signal }: Terminal & Partial<Session>,
 ): Promise<DoctorResult> => {
-  const reply = reportIn(await invoke(stage, request, signal), DoctorReport);
-  if (reply.ok) return reply.report;
+  const answer = await invoke(options.stage, request, signal);
+  const reply = reportIn(answer, DoctorReport);
+  if (reply.ok && request.trigger !== 'person') return reply.report;
+  if (reply.ok) {
+    const file = checkFile(options, request.fleet, answer);
+    return {
+      ...reply.report,
+      file,
+      verdict: worstOf([reply.report.verdict, verdictOfCheck(file)]),
+    };
+  }
   const { why, message } = reply;
   return { fleet: request.fleet, verdict: 'unknown', why, because: byHand(message) };
 };

@@ -12,12 +12,13 @@ type CheckedReport = FailoverReport & { readonly doctor?: DoctorResult };
 /** A failed check makes the verdict unhealthy. In an emergency the operator is not kept waiting for the checks. */
 export const withChecks = async (
   report: FailoverReport,
-  { stage, local }: BackendOptions,
+  options: BackendOptions,
   terminal: Terminal,
 ): Promise<CheckedReport> => {
   const hasStandby = report.path === 'move' || report.against.length > 0;
-  if (!hasStandby || local === true || report.cluster.condition !== 'Quorate') return report;
-  const asked = askDoctor(stage, { fleet: report.fleet, trigger: 'dry-run' }, terminal);
+  if (!hasStandby || options.local === true || report.cluster.condition !== 'Quorate')
+    return report;
+  const asked = askDoctor(options, { fleet: report.fleet, trigger: 'dry-run' }, terminal);
   const doctor = await withProgress("doctor's checks", asked, terminal);
   return { ...report, doctor, ...(doctor.verdict === 'unhealthy' && { verdict: 'unhealthy' }) };
 };

@@ -123,7 +123,7 @@ export const deploy = async (options: PackageOptions, terminal: Session): Promis
   const topic = (TOPIC.exec(output) ?? TOPIC.exec(await told()))?.[1] ?? null;
   const isStarted = await startControllers(stage, fleets, terminal.nowMs());
   // The deploy has succeeded whatever the checks find, so they do not change the exit code.
-  const doctor = await examineFleets(stage, fleets, 'deploy', terminal);
+  const doctor = await examineFleets(options, fleets, 'deploy', terminal);
   tellAnswer({ ok: true, stage, fleets, topic, doctor }, terminal, (shown) => [
     `${paint(terminal, 'green', 'deployed')}  stage ${stage}, ${fleets.join(', ')}`,
     ...subscriberLines(watched.deploy, topic),

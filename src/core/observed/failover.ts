@@ -38,6 +38,8 @@ export interface Preview {
   readonly status?: number;
   /** The rule's token could not be read, so no request was sent. */
   readonly isUnsent?: true;
+  /** The prober itself gave no usable answer. */
+  readonly isProberFailure?: true;
 }
 
 /** How a sample of the copied entries compares with what was written. */

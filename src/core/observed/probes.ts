@@ -139,6 +139,8 @@ export interface Finding {
   readonly memory: Probe<Memory> | null;
   /** A warning for operators about a member that is otherwise healthy. */
   readonly remark?: string;
+  /** The TCP handshake with the member's port timed out. */
+  readonly isPortSilent?: true;
   /** Each probe and its response, for display. */
   readonly told: readonly { readonly probe: string; readonly answer: string }[];
 }

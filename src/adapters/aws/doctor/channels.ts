@@ -1,5 +1,4 @@
 /** Reads the parts that deliver notifications. Each function throws CallFailed. */
-import { DescribeRuleCommand, type DescribeRuleRequest } from '@aws-sdk/client-eventbridge';
 import { ListExecutionsCommand, SFNClient } from '@aws-sdk/client-sfn';
 import { paginateListSubscriptionsByTopic, SNSClient } from '@aws-sdk/client-sns';
 import { GetQueueAttributesCommand, SQSClient } from '@aws-sdk/client-sqs';
@@ -9,9 +8,9 @@ import { RETRIED_ATTEMPTS } from '../sdk/connections.ts';
 
 type Clients = FleetParts['clients'];
 
+/** Email addresses, and the protocols of other endpoints, whose URLs may hold a secret. */
 export interface Subscribers {
-  readonly confirmed: number;
-  /** The email addresses, or the protocols of other endpoints, whose URLs may hold a secret. */
+  readonly confirmed: readonly string[];
   readonly pending: readonly string[];
 }
 
@@ -26,12 +25,14 @@ export const readSubscribers = async (
     paginateListSubscriptionsByTopic({ client }, { TopicArn }, { abortSignal }),
   );
   const all = pages.flatMap(({ Subscriptions = [] }) => Subscriptions);
+  const having = (isMeant: (arn: string) => boolean): readonly string[] =>
+    all
+      .filter(({ SubscriptionArn = '' }) => isMeant(SubscriptionArn))
+      .map(({ Protocol = '', Endpoint = '' }) => (Protocol === 'email' ? Endpoint : Protocol));
   // SNS puts `PendingConfirmation` or `Deleted` in place of the ARN.
   return {
-    confirmed: all.filter(({ SubscriptionArn = '' }) => SubscriptionArn.startsWith('arn:')).length,
-    pending: all
-      .filter(({ SubscriptionArn }) => SubscriptionArn === 'PendingConfirmation')
-      .map(({ Protocol = '', Endpoint = '' }) => (Protocol === 'email' ? Endpoint : Protocol)),
+    confirmed: having((arn) => arn.startsWith('arn:')),
+    pending: having((arn) => arn === 'PendingConfirmation'),
   };
 };
 
@@ -54,15 +55,6 @@ export const readLastMail = async (
   if (last === undefined) return null;
   const { executionArn = '', status = '', startDate } = last;
   return { arn: executionArn, status, atMs: startDate?.getTime() ?? 0 };
-};
-
-export const isRuleEnabled = async (
-  { retried }: Clients,
-  rule: DescribeRuleRequest,
-  abortSignal: AbortSignal,
-): Promise<boolean> => {
-  const answer = retried.events.send(new DescribeRuleCommand(rule), { abortSignal });
-  return (await call('events:DescribeRule', answer)).State !== 'DISABLED';
 };
 
 export const countDeadLetters = async (

@@ -1,5 +1,5 @@
 /** How an Auto Scaling group is set up, beyond what a tick reads. */
-import type { LaunchTemplateSpecification } from '@aws-sdk/client-auto-scaling';
+import type { AutoScalingGroup, LaunchTemplateSpecification } from '@aws-sdk/client-auto-scaling';
 import { DescribeTagsCommand } from '@aws-sdk/client-elastic-load-balancing-v2';
 import type { Fleet } from '../../../config/fleet.ts';
 import { describeGroup, FLEET_TAG, targetGroupArnsOf } from '../inventory/group.ts';
@@ -11,19 +11,32 @@ export interface GroupSetup {
   readonly name: string;
   readonly arn: string;
   readonly max: number;
+  /** The group has fewer instances than its desired capacity. */
+  readonly isShort: boolean;
+  readonly subnets: readonly string[];
   /** `unpropagated`: the group has the fleet's tag, but its new instances do not get it. */
   readonly tag: 'propagated' | 'unpropagated' | 'missing';
   readonly suspended: readonly string[];
   /** The attached target groups that still exist. */
   readonly targetGroups: readonly TargetGroupSetup[];
-  readonly launchTemplate: LaunchTemplateSpecification | null;
+  readonly launchTemplates: readonly TemplateUse[];
   readonly launchConfiguration: string | null;
+}
+
+interface TemplateUse {
+  readonly template: LaunchTemplateSpecification;
+  /** Those of the overrides. Absent: the template's own. */
+  readonly instanceTypes?: readonly string[];
 }
 
 interface TargetGroupSetup {
   readonly name: string;
   readonly arn: string;
   readonly isTagged: boolean;
+  /** The ports of its requests and of its health check. */
+  readonly ports: readonly number[];
+  /** The ARNs of its load balancers. */
+  readonly balancers: readonly string[];
 }
 
 /** @throws CallFailed, GroupGone */
@@ -37,14 +50,16 @@ export const readGroupSetup = async (
   const isOurs = (tag: { Key?: string | undefined; Value?: string | undefined }): boolean =>
     tag.Key === FLEET_TAG && tag.Value === fleet.name;
   const described = await readTargetGroups(balancing, targetGroupArnsOf(found), abortSignal);
-  const targetGroups = described.map(async ({ TargetGroupArn = '', TargetGroupName = '' }) => {
+  const targetGroups = described.map(async (each) => {
+    const { TargetGroupArn = '', TargetGroupName = '', LoadBalancerArns: balancers = [] } = each;
+    const ports = [each.Port, each.HealthCheckPort].map(Number).filter(Number.isInteger);
     const command = new DescribeTagsCommand({ ResourceArns: [TargetGroupArn] });
     const { TagDescriptions = [] } = await call(
       'elasticloadbalancing:DescribeTags',
       balancing.send(command, { abortSignal }),
     );
     const isTagged = TagDescriptions.some(({ Tags = [] }) => Tags.some(isOurs));
-    return { name: TargetGroupName, arn: TargetGroupArn, isTagged };
+    return { name: TargetGroupName, arn: TargetGroupArn, isTagged, ports, balancers };
   });
   const tag = found.Tags?.find(isOurs);
   const present = tag?.PropagateAtLaunch === true ? 'propagated' : 'unpropagated';
@@ -52,13 +67,28 @@ export const readGroupSetup = async (
     name: found.AutoScalingGroupName ?? fleet.group,
     arn: found.AutoScalingGroupARN ?? '',
     max: found.MaxSize ?? 0,
+    isShort: (found.Instances ?? []).length < (found.DesiredCapacity ?? 0),
+    subnets: found.VPCZoneIdentifier?.match(/subnet-\w+/g) ?? [],
     tag: tag === undefined ? 'missing' : present,
     suspended: (found.SuspendedProcesses ?? []).map(({ ProcessName = '' }) => ProcessName),
     targetGroups: await Promise.all(targetGroups),
-    launchTemplate:
-      found.LaunchTemplate ??
-      found.MixedInstancesPolicy?.LaunchTemplate?.LaunchTemplateSpecification ??
-      null,
+    launchTemplates: templatesOf(found),
     launchConfiguration: found.LaunchConfigurationName ?? null,
   };
+};
+
+/** Each template once. The group's own is launched only by overrides that have none, or where there are no overrides. */
+const templatesOf = (group: AutoScalingGroup): readonly TemplateUse[] => {
+  const { LaunchTemplateSpecification, Overrides = [] } =
+    group.MixedInstancesPolicy?.LaunchTemplate ?? {};
+  const base = group.LaunchTemplate ?? LaunchTemplateSpecification;
+  if (base === undefined) return [];
+  if (Overrides.length === 0) return [{ template: base }];
+  const byTemplate = Map.groupBy(Overrides, (each) =>
+    JSON.stringify(each.LaunchTemplateSpecification ?? base),
+  );
+  return [...byTemplate.values()].map((overrides) => ({
+    template: overrides[0]?.LaunchTemplateSpecification ?? base,
+    instanceTypes: overrides.flatMap(({ InstanceType }) => InstanceType ?? []),
+  }));
 };

@@ -18,7 +18,7 @@ import { call, readingOf } from '../sdk/call.ts';
 import { untilTag } from './until-tag.ts';
 
 /** Set on the group by a deployment: its end. */
-const DEPLOYING_TAG = 'quorate:deploying-until';
+export const DEPLOYING_TAG = 'quorate:deploying-until';
 
 /** Statuses of a refresh that changes instances, or is about to. The others are over. */
 const ACTIVE: ReadonlySet<string> = new Set([

@@ -14,7 +14,6 @@ import {
   BALANCER_ADDRESSES_MAX,
   CROSSINGS_MAX,
   type LookReply,
-  PROBER_FAILED,
   type ProberQuestion,
   REFUSED,
   readPreview,
@@ -81,7 +80,11 @@ export const lambdaObserver = (functionName: string, client: LambdaClient): Obse
         observer: functionName,
         ...(reply.ok
           ? reply.value
-          : { answer: 'silent', detail: `${PROBER_FAILED}: ${reply.error}` }),
+          : {
+              answer: 'silent',
+              detail: `the prober failed: ${reply.error}`,
+              isProberFailure: true,
+            }),
       };
     },
   };

@@ -1,0 +1,39 @@
+/**
+ * What doctor needs to compare the stack with its template (src/adapters/aws/doctor/resource-kinds.ts). The statements only read, and
+ * name patterns: the doctor's role cannot refer to schedules that depend on its function, and a list of every ARN would exceed IAM's limit.
+ */
+
+/** CloudFormation shortens the stack's name in the names that it generates (src/deploy/deployer-policy.ts). */
+const KEPT_CHARS = 23;
+
+const arnOf = (service, rest) => ({
+  'Fn::Sub': `arn:\${AWS::Partition}:${service}:\${AWS::Region}:\${AWS::AccountId}:${rest}`,
+});
+
+const allow = (Sid, Action, Resource) => ({ Sid, Effect: 'Allow', Action, Resource });
+
+/** @param resources of the finished template */
+module.exports = (resources) => {
+  const stack = resources.Bus.Properties.Name;
+  const generated = [
+    `\${AWS::StackName}-*`,
+    ...(stack.length > KEPT_CHARS ? [`${stack.slice(0, KEPT_CHARS)}*`] : []),
+  ];
+  const connections = Object.keys(resources)
+    .filter((id) => resources[id].Type === 'AWS::Events::Connection')
+    .map((id) => arnOf('events', `connection/\${${id}}*`));
+  const rules = [`${stack}/*`, ...generated].map((name) => arnOf('events', `rule/${name}`));
+  const schedules = generated.map((name) => arnOf('scheduler', `schedule/default/${name}`));
+  const reads = ['cloudformation:GetTemplate', 'cloudformation:ListStackResources'];
+  const Statement = [
+    allow('SeeStack', reads, { Ref: 'AWS::StackId' }),
+    allow('SeeRules', ['events:DescribeRule', 'events:ListTargetsByRule'], rules),
+    allow('SeeSchedules', 'scheduler:GetSchedule', schedules),
+    allow('SeeAlarms', 'cloudwatch:DescribeAlarms', arnOf('cloudwatch', `alarm:${stack}-*`)),
+    allow('SeeDocuments', 'ssm:DescribeDocument', arnOf('ssm', `document/${stack}-*`)),
+    ...(connections.length > 0
+      ? [allow('SeeConnections', 'events:DescribeConnection', connections)]
+      : []),
+  ];
+  return { PolicyName: 'stack', PolicyDocument: { Version: '2012-10-17', Statement } };
+};

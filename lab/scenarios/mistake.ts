@@ -1,0 +1,49 @@
+/** What a planted mistake is, and where it is planted. */
+import { CloudWatchClient } from '@aws-sdk/client-cloudwatch';
+import { IAMClient } from '@aws-sdk/client-iam';
+import { LambdaClient } from '@aws-sdk/client-lambda';
+import { SchedulerClient } from '@aws-sdk/client-scheduler';
+import { SNSClient } from '@aws-sdk/client-sns';
+import { SQSClient } from '@aws-sdk/client-sqs';
+import { PERSON_KEY } from '../cloud/gateway/clients.ts';
+import type { Region } from '../cloud/region.ts';
+import { GROUP, type World } from '../cloud/world/world.ts';
+import { PLAN } from '../parts.ts';
+
+/** A deployment in the lab's region. */
+export interface Site {
+  readonly region: Region;
+  readonly world: World;
+  /** What the deployment's names begin with. */
+  readonly prefix: string;
+  /** A folder for changed copies of the functions. */
+  readonly folder: string;
+}
+
+type Undo = () => Promise<unknown>;
+
+export interface Mistake {
+  readonly name: string;
+  /** The checks that must fail, or be left open with a fix, as `capability/id`. */
+  readonly fails: readonly string[];
+  /** @returns what a person does by the fix's text; nothing if the printed commands are the fix */
+  readonly plant: (site: Site) => Promise<Undo | object | undefined>;
+}
+
+export const clientsOf = ({ region }: Site) => {
+  const credentials = { accessKeyId: PERSON_KEY, secretAccessKey: 'lab' };
+  const options = { region: PLAN.region, endpoint: region.endpoint, credentials };
+  return {
+    ...region.clients,
+    cloudWatch: new CloudWatchClient(options),
+    lambda: new LambdaClient(options),
+    scheduler: new SchedulerClient(options),
+    iam: new IAMClient(options),
+    sns: new SNSClient(options),
+    sqs: new SQSClient({ ...options, useQueueUrlAsEndpoint: false }),
+  };
+};
+
+export const instanceOf = ({ region }: Site, index: number): string =>
+  region.instances.all().filter(({ group, state }) => group === GROUP && state === 'running')[index]
+    ?.id ?? '';

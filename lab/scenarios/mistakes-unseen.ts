@@ -1,0 +1,183 @@
+/** Mistakes that no probe and no running member shows: in the stack, in what the group would launch, and in what blocks an eviction. */
+import { CreateOrUpdateTagsCommand, PutLifecycleHookCommand } from '@aws-sdk/client-auto-scaling';
+import { DisableAlarmActionsCommand } from '@aws-sdk/client-cloudwatch';
+import {
+  CreateLaunchTemplateVersionCommand,
+  CreateSecurityGroupCommand,
+  CreateTagsCommand,
+  DescribeLaunchTemplateVersionsCommand,
+  type RequestLaunchTemplateData,
+} from '@aws-sdk/client-ec2';
+import {
+  DeauthorizeConnectionCommand,
+  DisableRuleCommand,
+  UpdateConnectionCommand,
+} from '@aws-sdk/client-eventbridge';
+import { PutFunctionConcurrencyCommand } from '@aws-sdk/client-lambda';
+import { GetScheduleCommand, UpdateScheduleCommand } from '@aws-sdk/client-scheduler';
+import { GROUP, STANDBY } from '../cloud/world/world.ts';
+import { clientsOf, instanceOf, type Mistake, type Site } from './mistake.ts';
+
+/** The name that the lab gives a resource of a template that it deploys at once. */
+const nameOf = (logicalId: string): string => `lab-${logicalId}`;
+
+const disabledRule = (id: string): Mistake => ({
+  name: `the rule ${id} is disabled`,
+  fails: [`notify/stack:${id}`],
+  plant: async ({ region, prefix }) =>
+    await region.clients.events.send(
+      new DisableRuleCommand({ Name: nameOf(id), EventBusName: prefix }),
+    ),
+});
+
+const switchedOff = (name: string, key: string): Mistake => ({
+  name: `the function ${name} has a reserved concurrency of 0`,
+  fails: [key],
+  plant: async (site) => {
+    const input = { FunctionName: `${site.prefix}-${name}`, ReservedConcurrentExecutions: 0 };
+    return await clientsOf(site).lambda.send(new PutFunctionConcurrencyCommand(input));
+  },
+});
+
+export const IN_STACK: readonly Mistake[] = [
+  disabledRule('PeopleRule'),
+  switchedOff('query', 'detect/stack:QueryLambdaFunction'),
+  switchedOff('pause', 'evict/stack:PauseLambdaFunction'),
+  {
+    name: "an alarm's actions are disabled",
+    fails: ['notify/stack:SilentAlarmApi'],
+    plant: async (site) =>
+      await clientsOf(site).cloudWatch.send(
+        new DisableAlarmActionsCommand({ AlarmNames: [`${site.prefix}-api-silent`] }),
+      ),
+  },
+  {
+    name: 'a schedule is disabled',
+    fails: ['detect/stack:AwakeQueryLambdaFunction'],
+    plant: async (site) => {
+      const { scheduler } = clientsOf(site);
+      const Name = nameOf('AwakeQueryLambdaFunction');
+      const { ScheduleExpression, FlexibleTimeWindow, Target } = await scheduler.send(
+        new GetScheduleCommand({ Name }),
+      );
+      const kept = { Name, ScheduleExpression, FlexibleTimeWindow, Target };
+      return await scheduler.send(new UpdateScheduleCommand({ ...kept, State: 'DISABLED' }));
+    },
+  },
+  {
+    name: 'an SSM document was deleted',
+    fails: ['evict/stack:FenceDocument'],
+    plant: async ({ region: { ssm }, prefix }) => {
+      const name = `${prefix}-fence-peer`;
+      const document = ssm.documents.get(name);
+      ssm.documents.delete(name);
+      return async () => document && ssm.documents.set(name, document);
+    },
+  },
+  {
+    name: 'both probers are in one zone',
+    fails: ['detect/zones'],
+    plant: async ({ region: { lambda }, prefix, world }) => {
+      const { spec } = lambda.find(`${prefix}-probe-b`);
+      lambda.create({ ...spec, subnets: [world.balancerSubnets.a] });
+      return async () => lambda.create(spec);
+    },
+  },
+];
+
+/** For a deployment with Slack and PagerDuty. */
+export const IN_CHANNELS: readonly Mistake[] = [
+  disabledRule('SlackRule'),
+  disabledRule('PagerDutyRule'),
+  {
+    name: "PagerDuty's connection is deauthorized",
+    fails: ['notify/stack:PagerDutyKey'],
+    plant: async ({ region: { clients } }) => {
+      const Name = nameOf('PagerDutyKey');
+      await clients.events.send(new DeauthorizeConnectionCommand({ Name }));
+      return async () => await clients.events.send(new UpdateConnectionCommand({ Name }));
+    },
+  },
+];
+
+/** Adds a version that differs from the first one by `change`. The groups launch the latest. */
+const changeTemplate = async (
+  { region: { clients } }: Site,
+  LaunchTemplateName: string,
+  change: RequestLaunchTemplateData,
+): Promise<object> => {
+  const { LaunchTemplateVersions: [first] = [] } = await clients.ec2.send(
+    new DescribeLaunchTemplateVersionsCommand({ LaunchTemplateName, Versions: ['1'] }),
+  );
+  const { ImageId, InstanceType, SecurityGroupIds, UserData } = first?.LaunchTemplateData ?? {};
+  const LaunchTemplateData = { ImageId, InstanceType, SecurityGroupIds, UserData, ...change };
+  return await clients.ec2.send(
+    new CreateLaunchTemplateVersionCommand({ LaunchTemplateName, LaunchTemplateData }),
+  );
+};
+
+export const IN_LAUNCH: readonly Mistake[] = [
+  {
+    name: "a new launch template version's security group admits nobody",
+    fails: ['replace/launch-network'],
+    plant: async (site) => {
+      const group = { VpcId: site.world.vpcId, GroupName: 'closed', Description: 'No rules' };
+      const { GroupId = '' } = await site.region.clients.ec2.send(
+        new CreateSecurityGroupCommand(group),
+      );
+      return await changeTemplate(site, GROUP, { SecurityGroupIds: [GroupId] });
+    },
+  },
+  {
+    name: 'nothing completes a launch hook',
+    fails: ['replace/launch-hook:orphan'],
+    plant: async ({ region }) =>
+      await region.clients.autoScaling.send(
+        new PutLifecycleHookCommand({
+          AutoScalingGroupName: GROUP,
+          LifecycleHookName: 'orphan',
+          LifecycleTransition: 'autoscaling:EC2_INSTANCE_LAUNCHING',
+          HeartbeatTimeout: 3_600,
+          DefaultResult: 'ABANDON',
+        }),
+      ),
+  },
+  {
+    name: "the standby's template has a deleted key pair, another architecture, and a profile that never ran",
+    fails: ['failover/launch', 'failover/launch-profile'],
+    plant: async (site) => {
+      const IamInstanceProfile = { Name: 'new' };
+      await changeTemplate(site, STANDBY, {
+        KeyName: 'gone',
+        InstanceType: 't4g.small',
+        IamInstanceProfile,
+      });
+      return async () => await changeTemplate(site, STANDBY, {});
+    },
+  },
+];
+
+export const IN_SAFETY: readonly Mistake[] = [
+  {
+    name: 'every instance is kept until "tomorrow"',
+    fails: ['evict/safety:I5'],
+    plant: async (site) =>
+      await site.region.clients.ec2.send(
+        new CreateTagsCommand({
+          Resources: [0, 1, 2].map((index) => instanceOf(site, index)),
+          Tags: [{ Key: 'quorate:keep-until', Value: 'tomorrow' }],
+        }),
+      ),
+  },
+  {
+    name: 'a deployment tag never expires',
+    fails: ['evict/safety:I5'],
+    plant: async ({ region }) => {
+      const on = { ResourceId: GROUP, ResourceType: 'auto-scaling-group' };
+      const Tags = [
+        { ...on, Key: 'quorate:deploying-until', Value: 'soon', PropagateAtLaunch: false },
+      ];
+      return await region.clients.autoScaling.send(new CreateOrUpdateTagsCommand({ Tags }));
+    },
+  },
+];

@@ -1,0 +1,40 @@
+/** Compares the fleets file on this machine with what the deployed doctor function runs with. */
+import { existsSync } from 'node:fs';
+import * as v from 'valibot';
+import { readDeployment } from '../../config/read-fleets.ts';
+import { Configuration, configurationOf, differencesOf } from '../../doctor/drift.ts';
+import { type Check, failed, notApplicable, notChecked, passed } from '../../doctor/report.ts';
+import { ConfigInvalid } from '../../loop/errors.ts';
+import { commandLine, type GlobalOptions, readAllFleets } from '../shared/options.ts';
+
+const ID = 'fleets-file';
+const Reply = v.object({ configuration: Configuration });
+
+/** @param reply of the doctor function */
+export const checkFile = (options: GlobalOptions, fleet: string, reply: unknown): Check => {
+  const { fleets: file, isOfFile, isPinned } = options;
+  // With `--stage` alone, one file serves several stages.
+  if (!isOfFile && (isPinned || !existsSync(file)))
+    return notApplicable(ID, 'there is no fleets file of this deployment here to compare it with');
+  const deploy = commandLine('deploy', options);
+  const parsed = v.safeParse(Reply, reply);
+  if (!parsed.success) return notChecked(ID, `an earlier version is deployed: ${deploy}`);
+  try {
+    const all = readAllFleets(file);
+    const own = all.find(({ name }) => name === fleet);
+    const names = all.map(({ name }) => name);
+    const differences =
+      own === undefined
+        ? [`fleet ${fleet} is deployed, but not in the file`]
+        : differencesOf(
+            parsed.output.configuration,
+            configurationOf(own, readDeployment(file, { anyNumber: true }), names),
+          );
+    if (differences.length === 0) return passed(ID, 'the deployment matches it');
+    const fix = { fix: `deploy ${file}, or undo its changes`, commands: [deploy] };
+    return failed(ID, differences.join('; '), fix);
+  } catch (error) {
+    if (!(error instanceof ConfigInvalid)) throw error;
+    return notChecked(ID, `${file} is invalid: ${commandLine('check', options)}`);
+  }
+};

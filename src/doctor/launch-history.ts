@@ -1,0 +1,52 @@
+/** What only a real launch can show: that a launch hook is completed, and that EC2 accepts what doctor cannot read. */
+import type { GroupSetup } from '../adapters/aws/doctor/group-setup.ts';
+import { readLaunchFailure, readLaunchHooks } from '../adapters/aws/doctor/launch-history.ts';
+import { seconds } from '../core/seconds.ts';
+import type { Examination } from './examination.ts';
+import { aws, quoted } from './fixes.ts';
+import { HOOK_CHECK, readRecord } from './record.ts';
+import { type Check, failed, notChecked, passed } from './report.ts';
+
+export const PROVE_LAUNCH =
+  'prove it with one launch: npx quorate replace, or npx quorate failover --planned for a standby';
+
+/**
+ * AWS tells neither who completes a hook nor when it was created. So a hook is proven once an instance has entered service that was
+ * launched after doctor first saw the hook. @throws QuorateError
+ */
+export const checkHooks = async (
+  examination: Examination,
+  group: GroupSetup,
+): Promise<readonly Check[]> => {
+  const { clients, deps, fleet, members, signal } = examination;
+  const hooks = (await readLaunchHooks(clients, group.name, signal)).filter(
+    ({ abandons, timeoutMs }) => abandons || timeoutMs > fleet.policy.startupGraceMs,
+  );
+  if (hooks.length === 0) return [];
+  const seenAtMs = (await readRecord(deps.store, fleet.name))?.hooksSeenAtMs ?? {};
+  return hooks.map(({ name, timeoutMs, abandons }) => {
+    const id = `${HOOK_CHECK}${name}`;
+    const atMs = seenAtMs[id] ?? deps.clock.nowMs();
+    if (members.some(({ launchedAtMs }) => launchedAtMs > atMs))
+      return { ...passed(id, `an instance has passed launch hook ${name}`), atMs };
+    const outcome = abandons ? 'is terminated after' : 'waits for';
+    const detail = `launch hook ${name} of group ${group.name}: unless something completes it, every new instance ${outcome} ${seconds(timeoutMs)}`;
+    const command = `autoscaling delete-lifecycle-hook --auto-scaling-group-name ${quoted(group.name)} --lifecycle-hook-name ${quoted(name)}`;
+    const fix = `if the hook is in use, ${PROVE_LAUNCH}. Only if it is not, delete it`;
+    return { ...notChecked(id, detail), atMs, fix, commands: [aws(examination, command)] };
+  });
+};
+
+/** @throws CallFailed */
+export const checkLastLaunch = async (
+  { clients, signal }: Examination,
+  { name, isShort }: GroupSetup,
+): Promise<readonly Check[]> => {
+  const reason = await readLaunchFailure(clients, name, signal);
+  if (reason === null) return [];
+  const detail = `the last launch of group ${name} failed: ${reason}`;
+  // A group that needs no instance does not try again, so the cause may be gone.
+  return isShort
+    ? [failed('last-launch', detail, 'remove that cause; Auto Scaling keeps trying')]
+    : [{ ...notChecked('last-launch', detail), fix: `remove that cause, and ${PROVE_LAUNCH}` }];
+};

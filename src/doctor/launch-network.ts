@@ -1,0 +1,151 @@
+/** The next instance's security groups must allow every connection that Quorate and the cluster need and a running member has. */
+import type { Instance as Described } from '@aws-sdk/client-ec2';
+import type { GroupSetup } from '../adapters/aws/doctor/group-setup.ts';
+import type { LaunchSettings } from '../adapters/aws/doctor/launch-template.ts';
+import {
+  readBalancerGroups,
+  readSecurityGroups,
+  type SecurityGroup,
+} from '../adapters/aws/doctor/security-groups.ts';
+import { readProberPlaces, type Subnet } from '../adapters/aws/doctor/subnets.ts';
+import { listed } from '../audit/part.ts';
+import type { Examination } from './examination.ts';
+import { authorize, aws } from './fixes.ts';
+import { type Check, failed } from './report.ts';
+
+interface Next {
+  readonly group: GroupSetup;
+  readonly source: string;
+  readonly settings: LaunchSettings;
+  readonly subnets: readonly Subnet[];
+  readonly running: readonly Described[];
+}
+
+/** One end of a connection. An end without security groups filters nothing. */
+interface End {
+  readonly name: string;
+  readonly groups: readonly SecurityGroup[];
+  /** Addresses or CIDR blocks. */
+  readonly addresses: readonly string[];
+}
+
+type Connection = readonly [from: End, to: End, port: number];
+
+/** SSM is reached by HTTPS, on the internet or at a VPC endpoint. Only a rule for all addresses is recognised. */
+const SSM: End = { name: 'SSM', groups: [], addresses: [] };
+const HTTPS_PORT = 443;
+
+const groupIdsOf = ({ SecurityGroups = [] }: Described): readonly string[] =>
+  SecurityGroups.flatMap(({ GroupId }) => GroupId ?? []);
+
+/** @throws CallFailed */
+export const securityGroupProblems = async (
+  examination: Examination,
+  next: Next,
+): Promise<readonly Check[]> => {
+  const { clients, signal } = examination;
+  const { group, source, settings, subnets, running } = next;
+  // Without a subnet, which is reported, the VPC is unknown.
+  if (subnets.length === 0) return [];
+  const wanted = settings.securityGroups.length > 0 ? settings.securityGroups : ['default'];
+  const key = wanted.every((each) => each.startsWith('sg-')) ? 'group-id' : 'group-name';
+  const found = await readSecurityGroups(clients, [{ Name: key, Values: [...wanted] }], signal);
+  const groups = found.filter(({ vpc }) => subnets.some((subnet) => subnet.vpc === vpc));
+  const gone = wanted.filter((each) => !groups.some(({ id, name }) => [id, name].includes(each)));
+  if (gone.length > 0) {
+    const detail = `group ${group.name} cannot launch ${source}: its VPC has no security group ${listed(gone)}`;
+    return [failed('launch', detail, 'correct that in a new version, and point the group to it')];
+  }
+  const ids = groups.map(({ id }) => id);
+  const [model] = running;
+  if (model === undefined) return [];
+  // With a running member's groups, only a rule for a range of addresses can treat the next instance differently.
+  const isAlike = running.every(
+    (each) => groupIdsOf(each).toSorted().join() === ids.toSorted().join(),
+  );
+  if (isAlike && subnets.every(({ id }) => running.some(({ SubnetId }) => SubnetId === id)))
+    return [];
+  const self = { name: 'the next instance', groups, addresses: subnets.map(({ cidr }) => cidr) };
+  const lost = await lostConnections(examination, group, self, model);
+  if (lost.length === 0) return [];
+  const named = lost.map(([from, to, port]) => `${from.name} to ${to.name} on port ${port}`);
+  const detail = `with ${source}, the security groups (${listed(ids)}) block ${[...new Set(named)].join(', ')}`;
+  const fix = `give it the running members' groups (${listed(groupIdsOf(model))}), or open these ports`;
+  const commands = [...new Set(lost.flatMap((each) => commandsFor(examination, each)))];
+  return [failed('launch-network', detail, { fix, commands })];
+};
+
+/** The connections that `model`, a running member, has and the next instance would not. @throws CallFailed */
+const lostConnections = async (
+  examination: Examination,
+  group: GroupSetup,
+  next: End,
+  model: Described,
+): Promise<readonly Connection[]> => {
+  const { clients, fleet, inventory, members, signal } = examination;
+  const endOf = async (name: string, ids: readonly string[], addresses: readonly string[]) => {
+    const filter = { Name: 'group-id', Values: [...ids] };
+    return { name, groups: await readSecurityGroups(clients, [filter], signal), addresses };
+  };
+  const places = await readProberPlaces(examination, signal);
+  const blocks = places.flatMap(({ subnets }) => subnets.map(({ cidr }) => cidr));
+  const [probers, member, ...balancers] = await Promise.all([
+    endOf('the probers', places[0]?.securityGroups ?? [], blocks),
+    endOf(
+      'the members',
+      groupIdsOf(model),
+      members.map(({ address }) => address),
+    ),
+    ...examination.group.targetGroups.map(async ({ balancers: arns, ports }) => {
+      const ids = await readBalancerGroups(clients, arns, signal);
+      return {
+        ...(await endOf('the load balancer', ids, inventory.balancerAddresses ?? [])),
+        ports,
+      };
+    }),
+  ]);
+  const { port } = fleet.member;
+  const probed = [fleet.member, fleet.application, fleet.memory].flatMap(
+    (each) => each?.port ?? [],
+  );
+  // A standby forms a cluster of its own.
+  const joins = group.name === examination.group.name;
+  const needsOf = (self: End): readonly Connection[] => [
+    ...probed.map((each): Connection => [probers, self, each]),
+    ...balancers.flatMap((from) => from.ports.map((each): Connection => [from, self, each])),
+    [joins ? member : self, self, port],
+    [self, joins ? member : self, port],
+    [self, self, port],
+    [self, SSM, HTTPS_PORT],
+  ];
+  const ofMember = needsOf(member).map(isOpen);
+  return needsOf(next).filter((each, index) => ofMember[index] === true && !isOpen(each));
+};
+
+const mayLeave = ([from, to, port]: Connection): boolean =>
+  from.groups.length === 0 ||
+  from.groups.some((each) => each.reaches(to.groups, port, to.addresses));
+
+const mayEnter = ([from, to, port]: Connection): boolean =>
+  to.groups.length === 0 ||
+  to.groups.some((each) => each.admits(from.groups, port, from.addresses));
+
+const isOpen = (connection: Connection): boolean => mayLeave(connection) && mayEnter(connection);
+
+/** An end without a security group gets no command, because only its owner knows the right range of addresses. */
+const commandsFor = (examination: Examination, connection: Connection): readonly string[] => {
+  const [
+    {
+      groups: [from],
+    },
+    {
+      groups: [to],
+    },
+    port,
+  ] = connection;
+  if (from === undefined || to === undefined) return [];
+  return [
+    ...(mayEnter(connection) ? [] : [authorize('ingress', to, from, port)]),
+    ...(mayLeave(connection) ? [] : [authorize('egress', from, to, port)]),
+  ].map((command) => aws(examination, command));
+};

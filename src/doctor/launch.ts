@@ -1,0 +1,116 @@
+/** Would the next instance work? What a group would launch is compared with the running members and the fleets file. */
+import type { Instance as Described } from '@aws-sdk/client-ec2';
+import type { GroupSetup } from '../adapters/aws/doctor/group-setup.ts';
+import {
+  findLaunchRefusals,
+  type Launch,
+  type LaunchSettings,
+  profileNameOf,
+  readLaunches,
+} from '../adapters/aws/doctor/launch-template.ts';
+import { contains } from '../adapters/aws/doctor/security-groups.ts';
+import { readSubnets, type Subnet } from '../adapters/aws/doctor/subnets.ts';
+import { instancesById } from '../adapters/aws/inventory/instances.ts';
+import { listed } from '../audit/part.ts';
+import { attemptAll, type Examination } from './examination.ts';
+import { REDEPLOY } from './fixes.ts';
+import { checkHooks, checkLastLaunch, PROVE_LAUNCH } from './launch-history.ts';
+import { securityGroupProblems } from './launch-network.ts';
+import { type Check, failed, notChecked, orPassed } from './report.ts';
+
+export const checkLaunch = async (
+  examination: Examination,
+  group: GroupSetup,
+): Promise<readonly Check[]> =>
+  await attemptAll({
+    launch: checkSettings(examination, group),
+    'launch-hooks': checkHooks(examination, group),
+    'last-launch': checkLastLaunch(examination, group),
+  });
+
+/** @throws CallFailed */
+const checkSettings = async (
+  examination: Examination,
+  group: GroupSetup,
+): Promise<readonly Check[]> => {
+  const { clients, members, signal } = examination;
+  const ids = members.map(({ instanceId }) => instanceId);
+  const [launches, subnets, described] = await Promise.all([
+    readLaunches(clients, group, signal),
+    readSubnets(clients, group.subnets, signal),
+    instancesById(clients.retried.ec2, ids, signal),
+  ]);
+  const running = [...described.values()];
+  const problemsOf = async ({ source, settings }: Launch): Promise<readonly Check[]> => {
+    const cannotLaunch = (why: string): Check =>
+      failed(
+        'launch',
+        `group ${group.name} cannot launch ${source}: ${why}`,
+        'correct that in a new version, and point the group to it',
+      );
+    if (settings === null) return [cannotLaunch('it does not exist')];
+    const next = { group, source, settings, subnets, running };
+    const [refusals, network] = await Promise.all([
+      findLaunchRefusals(clients, settings, signal),
+      securityGroupProblems(examination, next),
+    ]);
+    return [...refusals.map(cannotLaunch), ...hostProblems(source, settings, running), ...network];
+  };
+  const problems = [
+    ...subnetProblems(examination, group, subnets),
+    ...(await Promise.all(launches.map(problemsOf))).flat(),
+  ];
+  const detail = 'launch template, image, subnets, security groups and instance profile';
+  return orPassed(problems, 'launch', detail);
+};
+
+const subnetProblems = (
+  { fleet }: Examination,
+  { name, subnets: ids }: GroupSetup,
+  subnets: readonly Subnet[],
+): readonly Check[] => {
+  const gone = ids.filter((id) => subnets.every((each) => each.id !== id));
+  const full = subnets.filter(({ freeAddresses }) => freeAddresses === 0).map(({ id }) => id);
+  const outside = subnets
+    .filter(({ cidr }) => !fleet.networks.some((network) => contains(network, cidr)))
+    .map(({ cidr }) => cidr);
+  const problems: readonly (readonly [readonly string[], string, string, string])[] = [
+    [gone, 'gone', 'which does not exist', 'take it out of the group'],
+    [full, 'full', 'which has no free address', 'free addresses, or give the group another subnet'],
+    [outside, 'outside', "outside the fleet's networks", `add it to networks, ${REDEPLOY}`],
+  ];
+  return problems
+    .filter(([which]) => which.length > 0)
+    .map(([which, id, why, fix]) =>
+      failed(`subnet-${id}`, `group ${name} launches into subnet ${listed(which)}, ${why}`, fix),
+    );
+};
+
+/** The running members are the proof of what works, because doctor has just run a command on them. */
+const hostProblems = (
+  source: string,
+  { profile, hasMetadata, isTerminationProtected }: LaunchSettings,
+  running: readonly Described[],
+): readonly Check[] => {
+  const profiles = running.map(({ IamInstanceProfile }) => profileNameOf(IamInstanceProfile?.Arn));
+  const isNew = running.length > 0 && !profiles.includes(profile);
+  const change = (id: string, what: string, how: string): Check =>
+    failed(id, `${source} ${what}`, `${how} in a new version, and point the group to it`);
+  const noSsm = 'so SSM could not reach the next instance';
+  const unproven = `${source} has the instance profile ${profile}, which no running member has, so SSM may not reach the next instance`;
+  return [
+    isNew &&
+      profile === undefined &&
+      change('launch-profile', `has no instance profile, ${noSsm}`, `set it to ${profiles[0]}`),
+    isNew &&
+      profile !== undefined && { ...notChecked('launch-profile', unproven), fix: PROVE_LAUNCH },
+    !hasMetadata &&
+      change('launch-metadata', `turns instance metadata off, ${noSsm}`, 'turn it on'),
+    isTerminationProtected &&
+      change(
+        'launch-protection',
+        'sets termination protection, which blocks a forced termination',
+        'turn it off',
+      ),
+  ].filter((check) => check !== false);
+};

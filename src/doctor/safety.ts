@@ -1,0 +1,151 @@
+/** Would the safety rules allow it now? The permit is asked about each member as if that one had just failed. */
+import { KEEP_TAG } from '../adapters/aws/inventory/kept-tag.ts';
+import { DEPLOYING_TAG } from '../adapters/aws/inventory/other-actors.ts';
+import { listed } from '../audit/part.ts';
+import type { Fleet } from '../config/fleet.ts';
+import type { SafetyBlock, Situation } from '../core/acts.ts';
+import { MIN_MEMBERS_FOR_QUORUM } from '../core/diagnosis.ts';
+import { withFacts } from '../core/facts/compute.ts';
+import type { InstanceId } from '../core/observed/identity.ts';
+import type { OtherActor } from '../core/observed/inventory.ts';
+import { ruleName } from '../core/safety/names.ts';
+import { refusalsOf } from '../core/safety/permit.ts';
+import { seconds } from '../core/seconds.ts';
+import { activeGroupState } from '../core/state.ts';
+import { evaluateOnce, type FleetEvaluation } from '../loop/evaluate-once.ts';
+import { describeHold } from '../text/tick-words.ts';
+import { count, type Examination, unread } from './examination.ts';
+import { aws, quoted, REDEPLOY } from './fixes.ts';
+import { type Check, type Fix, failed, notChecked, orPassed } from './report.ts';
+
+type Subject = Pick<Examination, 'fleet' | 'own' | 'members'> & {
+  readonly group: { readonly name: string };
+};
+
+/** Twice the time after which backups are assumed to be in sync (core/judge/backups.ts). */
+const SETTLING_MS = 600_000;
+const BETWEEN_EVALUATIONS_MS = 1_000;
+
+/** The pause and shadow mode are lifted, because both have a check of their own. @throws QuorateError */
+export const checkSafety = async (examination: Examination): Promise<readonly Check[]> => {
+  const { fleet, deps, members } = examination;
+  if (members.length === 0) return [];
+  const ask = async (): Promise<readonly Check[]> =>
+    safetyChecks(examination, await evaluateOnce({ ...fleet, deps }, NO_FAILOVER_READS));
+  const first = await ask();
+  if (first.every(({ status }) => status === 'ok')) return first;
+  // A cold prober or one lost packet is no mistake in the setup.
+  await deps.clock.sleep(BETWEEN_EVALUATIONS_MS);
+  return await ask();
+};
+
+const NO_FAILOVER_READS = { move: false, preview: false };
+
+export const safetyChecks = (subject: Subject, evaluation: FleetEvaluation): readonly Check[] => {
+  const { policy, observation, stepped } = evaluation;
+  const { inventory, nowMs } = observation;
+  if (!inventory.ok) return [unread('safety', inventory.error)];
+  // Suspended processes are reported with their fix, and an instance refresh ends by itself.
+  const byKind = Map.groupBy(inventory.value.otherActors, ({ kind }) => kind);
+  const otherActors: readonly OtherActor[] = byKind.get('deployment') ?? [];
+  const situation = withFacts({
+    ...stepped,
+    policy: { ...policy, mode: 'act' },
+    observation: {
+      ...observation,
+      pause: null,
+      inventory: { ok: true, value: { ...inventory.value, otherActors } },
+    },
+  });
+  const blocks = subject.members
+    .flatMap(({ instanceId }) => blocksAgainst(subject.fleet, situation, instanceId))
+    // The checks of the tags report I11. A block that is over already concerns only this evaluation.
+    .filter(({ rail, untilMs }) => rail !== 'I11' && (untilMs ?? Infinity) > nowMs);
+  const lasting = blocks.filter((block) => !endsByItself(situation, block));
+  const problems = [
+    ...[...Map.groupBy(lasting, ({ rail }) => rail)].map(([rail, same]) =>
+      failed(`safety:${rail}`, describeBlocks(same), fixOf(subject, situation, rail)),
+    ),
+    ...(byKind.get('instanceRefresh') ?? []).map(({ detail }) =>
+      notChecked('refresh', `${detail}: nothing is replaced until that is over`),
+    ),
+  ];
+  const [waiting] = blocks.toSorted((a, b) => (b.untilMs ?? 0) - (a.untilMs ?? 0));
+  const detail =
+    waiting === undefined
+      ? `the safety rules allow the eviction of each of ${count(subject.members.length, 'member')}`
+      : `no safety rule blocks for good (for now: ${describeHold(waiting, nowMs)})`;
+  return orPassed(problems, 'safety', detail);
+};
+
+/** The member is taken to fail for everybody but still respond. That is the case with the most rules, because its data is protected. */
+const blocksAgainst = (
+  fleet: Fleet,
+  situation: Situation,
+  instanceId: InstanceId,
+): readonly SafetyBlock[] => {
+  const failing = { failingProbers: 2, isCutOff: true, isConfirmed: true };
+  // A single round may have no canary reply yet; `detect` checks that the canary is admitted.
+  const steady = { isUnstable: false, servesReads: fleet.member.canary !== null };
+  const members = new Map(
+    [...situation.facts.members].map(([id, facts]) => [
+      id,
+      { ...facts, ...(id === instanceId ? failing : steady) },
+    ]),
+  );
+  const supposed = { ...situation, facts: { ...situation.facts, members } };
+  return [
+    ...refusalsOf(supposed, { kind: 'kill', purpose: 'eviction', instanceId }),
+    ...refusalsOf(supposed, { kind: 'replace', purpose: 'nextStep', instanceId }),
+  ];
+};
+
+/** What an operator has set is reported even if it expires. The rules that wait for the cluster have no deadline, but a usual time. */
+const endsByItself = (situation: Situation, { rail, untilMs }: SafetyBlock): boolean => {
+  const { facts, state, observation } = situation;
+  if (rail === 'I5') return false;
+  if (untilMs !== null) return true;
+  const changes = Object.values(activeGroupState(state).nodes).flatMap((node) => [
+    node.firstSeenMs,
+    node.uuidSinceMs,
+  ]);
+  if (observation.nowMs - Math.max(...changes) >= SETTLING_MS) return false;
+  const { condition, desired } = facts.cluster;
+  if (rail === 'I2') return condition === 'Forming';
+  if (rail === 'I3') return desired >= MIN_MEMBERS_FOR_QUORUM || condition === 'Forming';
+  return rail === 'I4' || rail === 'I13';
+};
+
+/** The reasons differ only in the instance, so the first stands for all. */
+const describeBlocks = (blocks: readonly SafetyBlock[]): string => {
+  const ids = [...new Set(blocks.flatMap(({ instanceId }) => instanceId ?? []))];
+  const ofFirst = blocks.filter(({ instanceId }) => (instanceId ?? ids[0]) === ids[0]);
+  const reasons = [...new Set(ofFirst.map(({ reason }) => reason))].join('; ');
+  return `${ruleName(blocks[0]?.rail ?? '')} blocks ${ids.length === 0 ? 'every action' : `the eviction or replacement of ${listed(ids)}`}: ${reasons}`;
+};
+
+const BACKUPS_FIX = `the members have not confirmed their backups for over ${seconds(SETTLING_MS)}: look for a stuck migration in their logs, and let the fleet have at least two members`;
+
+const FIXES: Readonly<Partial<Record<SafetyBlock['rail'], string>>> = {
+  I2: 'fix what detect reports, or see npx quorate explain',
+  I3: `run at least ${MIN_MEMBERS_FOR_QUORUM} members that join one cluster; a fleet of two needs member.canary`,
+  I4: BACKUPS_FIX,
+  I9: `set policy.fleetKillsMax and policy.seatKillsMax to 1 or more, ${REDEPLOY}`,
+  I13: BACKUPS_FIX,
+};
+
+const fixOf = (subject: Subject, { observation }: Situation, rail: SafetyBlock['rail']): Fix => {
+  if (rail !== 'I5') return { fix: FIXES[rail] ?? `see ${rail} in docs/runbook.md` };
+  const kept = subject.members.filter((each) => each.kept !== undefined);
+  const ids = kept.map(({ instanceId }) => instanceId).join(' ');
+  const tag = `ResourceId=${subject.group.name},ResourceType=auto-scaling-group,Key=${DEPLOYING_TAG}`;
+  const isDeploying =
+    observation.inventory.ok && observation.inventory.value.otherActors.length > 0;
+  return {
+    fix: 'undo that when the work is done',
+    commands: [
+      ...(ids === '' ? [] : [`ec2 delete-tags --resources ${ids} --tags Key=${KEEP_TAG}`]),
+      ...(isDeploying ? [`autoscaling delete-tags --tags ${quoted(tag)}`] : []),
+    ].map((command) => aws(subject, command)),
+  };
+};

@@ -1,0 +1,121 @@
+/** Is the stack as it was deployed? Each resource of the template is compared with AWS, and counts for the capability that needs it. */
+import {
+  type LiveProperty,
+  RESOURCE_KINDS,
+  readLive,
+} from '../adapters/aws/doctor/resource-kinds.ts';
+import { readStack, type StackResource } from '../adapters/aws/doctor/stack.ts';
+import { readingOf, slicesOf } from '../adapters/aws/sdk/call.ts';
+import { field } from '../config/field.ts';
+import { attempt, count, type Doctor, unread } from './examination.ts';
+import { aws, quoted } from './fixes.ts';
+import { CAPABILITIES, type CapabilityName, type Check, failed, orPassed } from './report.ts';
+
+export interface StackCheck extends Check {
+  readonly capability: CapabilityName;
+}
+
+/** Lambda allows an account 15 such reads a second, and a function takes two. */
+const AT_ONCE = 4;
+
+/** The logical ids of a channel's rules and connection begin with its name (infra/announcing.cjs). */
+const CHANNELS: readonly string[] = ['Slack', 'PagerDuty', 'Webhook'];
+
+/** By type and logical id; the first match counts. Whatever is not listed serves detection. */
+const NEEDED_BY: readonly (readonly [resource: RegExp, capability: CapabilityName])[] = [
+  [/::Alarm |::Connection | (People|Events|MailFailed)Rule$/, 'notify'],
+  [new RegExp(` (${CHANNELS.join('|')})`), 'notify'],
+  [/CourierLambdaFunction$/, 'sessions'],
+  [/::Document |(Command|Pause)LambdaFunction$/, 'evict'],
+];
+
+const neededBy = ({ type, id }: StackResource): CapabilityName =>
+  NEEDED_BY.find(([pattern]) => pattern.test(`${type} ${id}`))?.[1] ?? 'detect';
+
+const channelOf = ({ id }: StackResource): string | undefined =>
+  CHANNELS.find((name) => id.startsWith(name));
+
+export const checkStack = async (
+  doctor: Doctor,
+  signal: AbortSignal,
+): Promise<readonly StackCheck[]> => {
+  const { clients, own, fleet } = doctor;
+  const all = await readingOf(readStack(clients, own.stack, signal));
+  if (!all.ok) {
+    const check = unread('stack', all.error);
+    return (['detect', 'evict', 'notify'] as const).map((capability) => ({ ...check, capability }));
+  }
+  const resources = all.value.filter(
+    (each) => each.type in RESOURCE_KINDS && (each.fleet ?? fleet.name) === fleet.name,
+  );
+  const problems = new Map<StackResource, readonly Check[]>();
+  for (const slice of slicesOf(resources, AT_ONCE)) {
+    const checked = slice.map(async (each) =>
+      problems.set(each, await attempt(`stack:${each.id}`, compare(doctor, each, signal))),
+    );
+    await Promise.all(checked);
+  }
+  return CAPABILITIES.flatMap((capability) => {
+    const needed = resources.filter((each) => neededBy(each) === capability);
+    return [...Map.groupBy(needed, channelOf)].flatMap(([channel, group]) => {
+      const found = group.flatMap((each) => problems.get(each) ?? []);
+      const checks =
+        channel === undefined
+          ? orPassed(found, 'stack', `${count(group.length, 'resource')} as deployed`)
+          : orPassed(found, `channel:${channel}`, `${channel} enabled and authorized`);
+      return checks.map((check) => ({ ...check, capability }));
+    });
+  });
+};
+
+/** CloudFormation changes only what differs between two templates. */
+const NO_DEPLOY = 'a deploy does not undo a change that was made by hand';
+
+/** @throws CallFailed */
+const compare = async (
+  doctor: Doctor,
+  resource: StackResource,
+  abortSignal: AbortSignal,
+): Promise<readonly Check[]> => {
+  const id = `stack:${resource.id}`;
+  const channel = channelOf(resource);
+  const what = `${channel === undefined ? '' : `${channel}: `}${RESOURCE_KINDS[resource.type]?.noun} ${resource.name}`;
+  const live = await readLive(resource, { clients: doctor.clients, abortSignal });
+  if (live === null) {
+    const fix = `create it as ${resource.id} in the stack's template, because ${NO_DEPLOY}; or run npx quorate remove --state, which deletes the history, and deploy again`;
+    return [failed(id, `${what} does not exist`, fix)];
+  }
+  const changed = live.filter(({ deployed, now }) => !isKept(deployed, now));
+  if (changed.length === 0) return [];
+  const commands = changed.flatMap(({ restore }) =>
+    restore === undefined ? [] : [aws(doctor, restore.map(quoted).join(' '))],
+  );
+  const fix =
+    resource.type === 'AWS::Events::Connection'
+      ? 'put a valid key into its secret, and authorize the connection again in the EventBridge console'
+      : `set it back${commands.length < changed.length ? ` to ${resource.id} in the stack's template` : ''}: ${NO_DEPLOY}`;
+  const detail = `${what}: ${changed.map(describeChange).join('; ')}`;
+  return [failed(id, detail, { fix, commands: [...new Set(commands)] })];
+};
+
+/** Additions, such as another target or variable, do no harm. A deployed value that is unknown matches anything. */
+const isKept = (deployed: unknown, now: unknown): boolean => {
+  if (deployed === undefined) return true;
+  if (Array.isArray(deployed))
+    return deployed.every((each) => [now].flat().some((other) => isKept(each, other)));
+  if (typeof deployed === 'object' && deployed !== null)
+    return Object.entries(deployed).every(([key, inner]) => isKept(inner, field(now, key)));
+  return textOf(deployed) === textOf(now);
+};
+
+/** A template may have a number as a text, and AWS may leave out an empty value. */
+const textOf = (value: unknown): string =>
+  typeof value === 'string' ? value : (JSON.stringify(value ?? undefined) ?? '');
+
+/** Longer values are no help in one line. */
+const SHOWN_MAX = 40;
+
+const describeChange = ({ name, deployed, now }: LiveProperty): string =>
+  typeof deployed === 'object' || textOf(deployed).length > SHOWN_MAX
+    ? `${name} changed`
+    : `${name} is ${textOf(now) || 'not set'}, deployed as ${textOf(deployed)}`;
