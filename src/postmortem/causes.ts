@@ -50,6 +50,7 @@ export const causesOf = (timeline: Timeline): readonly Cause[] => {
 
 /** The most direct evidence comes first: a stopped process explains every other symptom. */
 const findingOf = (facts: Facts): Finding =>
+  rehearsal(facts) ??
   stoppedProcess(facts) ??
   exhaustedMetaspace(facts) ??
   stuckThreads(facts) ??
@@ -58,6 +59,15 @@ const findingOf = (facts: Facts): Finding =>
   operatorRequest(facts) ??
   fullByMetrics(facts) ??
   unknown(facts);
+
+const rehearsal = ({ affected }: Facts): Finding | null =>
+  affected.isRehearsal === true
+    ? {
+        kind: 'operator',
+        title: 'A rehearsal',
+        evidence: ['quorate rehearse suspended the process'],
+      }
+    : null;
 
 const stoppedProcess = ({ host }: Facts): Finding | null =>
   host?.processState?.toUpperCase() === 'T'

@@ -8,7 +8,7 @@ import type { Message } from '../core/alerts/message.ts';
 import { TOLD_ONCE } from '../core/alerts/notifications.ts';
 import { expectedLossOf } from '../core/failover/copy-problems.ts';
 import { type ImpactKind, impactOf } from '../core/incidents/impact.ts';
-import { failureOf, isFullyRecovered } from '../core/incidents/incident.ts';
+import { failureOf, isFullyRecovered, isRehearsal } from '../core/incidents/incident.ts';
 import { ruleName } from '../core/safety/names.ts';
 import { seconds } from '../core/seconds.ts';
 import { activeGroupState, evictionsOf, type State } from '../core/state.ts';
@@ -62,8 +62,9 @@ export const writeMessage = (told: Told, message: Message, flags: string): Writt
   const { moment, topic } = message;
   const lines = topic === 'over' ? overLines(told, message, flags) : linesOf(told, message, flags);
   const title = topic === 'over' ? overTitle(message) : WORDS[topic](told, message).title;
-  const subject = `${fleet}${CALLS[moment]}: ${title}${mode === 'shadow' ? ' (shadow mode)' : ''}`;
   const { incident } = told;
+  const label = incident !== undefined && isRehearsal(incident) ? ' (rehearsal)' : '';
+  const subject = `${fleet}${CALLS[moment]}: ${title}${mode === 'shadow' ? ' (shadow mode)' : label}`;
   const isReported = topic === 'over' && incident !== undefined;
   const report = isReported
     ? [`Report: npx quorate report ${isoSecond(incident.sinceMs)} ${flags}`]

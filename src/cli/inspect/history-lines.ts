@@ -80,7 +80,7 @@ const memberWords = (member: Affected): string => {
     dueAtMs === undefined
       ? ''
       : `; in act mode it would have been evicted after ${span(dueAtMs - sinceMs)}`;
-  return `${instanceId} ${condition}, ${because}: ${fateWords(member)}${due}`;
+  return `${instanceId} ${condition}, ${because}${member.isRehearsal === true ? ' (rehearsal)' : ''}: ${fateWords(member)}${due}`;
 };
 
 const fateWords = ({ fate, fateAtMs, sinceMs, askedBy }: Affected): string => {

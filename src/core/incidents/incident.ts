@@ -179,8 +179,20 @@ const affectedIn = (tick: TickRecord, known: readonly Affected[]): readonly Affe
       const about = { instanceId, condition, because: because.slice(0, TEXT_MAX) };
       return { ...about, sinceMs, fate: 'sick', fateAtMs: sinceMs };
     });
-  return [...known, ...added].map((each) => withMemberOutcome(tick, each));
+  const marked = (member: Affected): Affected =>
+    instanceIn(observation, member.instanceId)?.isRehearsed === true
+      ? { ...member, isRehearsal: true }
+      : member;
+  return [...known, ...added].map((each) => withMemberOutcome(tick, marked(each)));
 };
+
+/** Nothing but a rehearsed member is affected. A real failure during a rehearsal must not be taken for part of it. */
+export const isRehearsal = ({ members, cluster, failover, loss }: Incident): boolean =>
+  members.length > 0 &&
+  members.every((member) => member.isRehearsal === true) &&
+  !NO_QUORUM_CONDITIONS.some((each) => each === cluster) &&
+  failover === undefined &&
+  loss === undefined;
 
 const withMemberOutcome = (tick: TickRecord, member: Affected): Affected => {
   const { nodes, learnt, state, before, observation } = tick;

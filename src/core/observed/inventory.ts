@@ -37,6 +37,8 @@ export interface Instance {
   readonly impairments: readonly Impairment[];
   /** The instance is protected from Quorate by the tag `quorate:keep-until`. */
   readonly kept?: KeepProtection;
+  /** `quorate rehearse` has marked the instance. Only reports read this: a rehearsal is remediated like any fault. */
+  readonly isRehearsed?: true;
 }
 
 export interface KeepProtection {

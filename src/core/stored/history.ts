@@ -110,6 +110,8 @@ const Affected = v.looseObject({
   askedBy: v.exactOptional(v.string()),
   /** In shadow mode, when the member would have been evicted. */
   dueAtMs: v.exactOptional(Ms),
+  /** `quorate rehearse` caused the failure. */
+  isRehearsal: v.exactOptional(v.literal(true)),
 });
 export type Affected = DataOf<typeof Affected>;
 

@@ -32,6 +32,7 @@ import { type Impairments, readImpairments } from './impairments.ts';
 import { describeInstances, instancesById } from './instances.ts';
 import { keptBy } from './kept-tag.ts';
 import { deployment, readRefreshes } from './other-actors.ts';
+import { rehearsedBy } from './rehearsed-tag.ts';
 import { readTargets, type TargetEntry, worstStateOf } from './target-health.ts';
 import { readTrafficGroup } from './traffic-group.ts';
 
@@ -252,6 +253,7 @@ const instanceOf = (
     agentOnline: agents?.has(instanceId) ?? null,
     impairments: impairments.get(instanceId) ?? [],
     ...keptBy(instance.Tags ?? [], readAtMs),
+    ...rehearsedBy(instance.Tags ?? [], readAtMs),
   };
 };
 
