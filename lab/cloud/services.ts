@@ -42,7 +42,7 @@ import type { Agent } from './ssm/ssm-document.ts';
 import { createScalingParts, createWorldParts, createZoneOfSubnet } from './world-parts.ts';
 
 /** Published with every figure. */
-const SSM_DELAY_MS = { dispatch: 1_500, report: 1_500 };
+export const SSM_DELAY_MS = { dispatch: 1_500, report: 1_500 };
 const SSM_UNKNOWN_MS = 200;
 const SCHEDULE_JITTER_MS = 3_000;
 

@@ -91,7 +91,6 @@ export const IN_AWS: readonly (readonly Mistake[])[] = [
   [
     NO_SUBSCRIBER,
     ...IN_STACK,
-    ...IN_LAUNCH,
     {
       name: 'an instance has no tag',
       fails: ['evict/instance-tags', 'replace/instance-tags'],
@@ -202,6 +201,8 @@ export const IN_AWS: readonly (readonly Mistake[])[] = [
       },
     },
   ],
+  // The next instance is compared with the running members, so their own network must be right in this round.
+  IN_LAUNCH,
 ];
 
 /** Mistakes that only show with real members behind a packet filter. */

@@ -220,13 +220,21 @@ const rehearsal: Scenario = {
     await tagForRehearsal(stage);
     soon(async () => {
       typed.push(await typeAndWait(stage.extraBootMs, command));
+      typed.push(await type('history'), await type('report', '--format', 'markdown'));
       isAsked = true;
     });
     return await untilHeld(stage);
   },
-  expect: () => {
-    const [refused, cured] = typed;
+  expect: ({ stage }) => {
+    const [refused, cured, history, report] = typed;
+    const labels = [stage.region.mails[0]?.subject, history?.stdout, report?.stdout];
     return [
+      ...(labels.every((text = '') => text.includes('rehearsal'))
+        ? []
+        : ['the message, the history or the report does not say that it was a rehearsal']),
+      ...(cured?.stdout.match(/^(SSM|deregistration|new instance).* s +\d.* s$/gm)?.length === 3
+        ? []
+        : ['the command did not measure SSM, the deregistration and the boot']),
       ...(/^nothing was begun: .* does not carry the tag/.test(refused?.stderr ?? '')
         ? []
         : ['a fleet without the tag was not refused']),

@@ -1,7 +1,10 @@
 /** `quorate rehearse` at AWS's wire and a row that a watching invocation writes. */
 import { readFileSync } from 'node:fs';
 import { describe, expect, it, vi } from 'vitest';
+import { SSM_DELAY_MS } from '../../lab/cloud/services.ts';
+import { PRODUCTION } from '../../lab/conditions.ts';
 import { createFileStore } from '../../src/adapters/system/file-store.ts';
+import { LAB_TIMES } from '../../src/cli/operate/rehearsal-times.ts';
 import type { State } from '../../src/core/state.ts';
 import type { GroupState } from '../../src/core/stored/side.ts';
 import { readDocument } from '../adapters/documents.ts';
@@ -54,7 +57,12 @@ const endsAs = async (where: string, fate: string): Promise<void> => {
   const cluster = { mode: 'act', cluster: 'Degraded', because: '', feltMs: 14_000 };
   const incident = { ...since, ...cluster, members: [member] };
   if (state === null) throw new Error('a row was expected');
-  await store.save('shop', { expectedVersion: version, state: { ...state, incident }, lease });
+  const sides = { ...state.sides, blue: { ...state.sides.blue, boots: [71_000] } };
+  await store.save('shop', {
+    expectedVersion: version,
+    state: { ...state, sides, incident },
+    lease,
+  });
   store.close();
 };
 
@@ -80,7 +88,13 @@ describe('a rehearsal', () => {
       endsAs(store, 'evicted'),
     ]);
 
-    expect([exit, out.replaceAll('\n', ' ')]).toEqual([
+    const [result = '', times] = out.split('\n\n');
+    expect(times).toMatch(/^new instance.* 71 s +105 s$/m);
+    expect(times).toMatch(/^restart on the same instance +not measured +15 s$/m);
+    expect(inputsOf('CreateTags')).toMatchObject([
+      { 'ResourceId.1': VICTIM, 'Tag.1.Key': 'quorate:rehearsing-until' },
+    ]);
+    expect([exit, result.replaceAll('\n', ' ')]).toEqual([
       0,
       `cured: users felt it for 14s. ${VICTIM} was evicted after 12s, and replaced after 1m 30s`,
     ]);
@@ -98,6 +112,17 @@ describe('a rehearsal', () => {
     for (const [name, value] of sent) {
       expect(String(value)).toMatch(new RegExp(parameters[name]?.allowedPattern ?? '^$'));
     }
+  });
+
+  it("quotes the lab's own assumptions", () => {
+    const { instanceBootMs, appStartMs, deregistrationLagMs } = PRODUCTION;
+
+    expect(LAB_TIMES).toEqual({
+      ssmMs: SSM_DELAY_MS.dispatch + SSM_DELAY_MS.report,
+      deregistrationMs: deregistrationLagMs,
+      restartMs: appStartMs,
+      bootMs: instanceBootMs + appStartMs,
+    });
   });
 
   it('is no success when the member went on by itself', async () => {

@@ -1,13 +1,17 @@
 /** `quorate rehearse hung-member`: a member of a staging fleet hangs, Quorate cures it, and people read in seconds what users felt. */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { CreateTagsCommand, type EC2Client } from '@aws-sdk/client-ec2';
 import { readGroup } from '../../adapters/aws/inventory/group.ts';
-import { CallFailed } from '../../adapters/aws/sdk/call.ts';
+import { REHEARSED_TAG } from '../../adapters/aws/inventory/rehearsed-tag.ts';
+import { CallFailed, call, readingOf } from '../../adapters/aws/sdk/call.ts';
 import { createClients } from '../../adapters/aws/sdk/clients.ts';
+import { byHand } from '../../adapters/aws/sdk/failure.ts';
+import { DELIVERY_S } from '../../adapters/aws/ssm/hand-order.ts';
 import { holdMemberStill } from '../../adapters/aws/ssm/hang-order.ts';
 import { parseDuration } from '../../config/duration.ts';
 import { type Fleet, fleetOn, withFollowed } from '../../config/fleet.ts';
 import type { InstanceId } from '../../core/observed/identity.ts';
-import { activeGroupState } from '../../core/state.ts';
+import { activeGroupState, type State } from '../../core/state.ts';
 import { QuorateError, StoreUnavailable } from '../../loop/errors.ts';
 import type { StateStore } from '../../loop/ports.ts';
 import { isStale, type Status, statusOf } from '../../report/status.ts';
@@ -26,6 +30,13 @@ import { tellRefusal } from '../shared/refusal.ts';
 import { inTarget } from '../shared/target.ts';
 import { EXIT, type Exit, type Session } from '../shared/terminal.ts';
 import { confirm } from './order.ts';
+import {
+  createStopwatch,
+  LAB_TIMES,
+  type Stopwatch,
+  type Times,
+  timesLines,
+} from './rehearsal-times.ts';
 
 export interface RehearseOptions extends GlobalOptions {
   readonly for: string;
@@ -60,7 +71,11 @@ export const rehearse = async (options: RehearseOptions, terminal: Session): Pro
   try {
     const end = await play({ fleet, store, options, terminal }, Math.ceil(forMs / 1_000));
     if ('why' in end) return tellRefusal(end, terminal, '');
-    tellAnswer(end, terminal, (shown) => wrapped(endWords(shown)));
+    tellAnswer(end, terminal, (shown) => [
+      ...wrapped(endWords(shown)),
+      '',
+      ...timesLines(shown.measured),
+    ]);
     return EXIT.fine;
   } finally {
     close();
@@ -76,6 +91,8 @@ interface Cured {
   readonly wholeAfterMs: number;
   /** As the probers saw it: calls waited for the member. */
   readonly feltMs: number;
+  readonly measured: Times;
+  readonly assumedInLab: Times;
 }
 
 const endWords = ({ instanceId, evictedAfterMs, wholeAfterMs, feltMs }: Cured): string =>
@@ -108,11 +125,20 @@ const play = async (stand: Stand, seconds: number): Promise<Cured | Refusal> => 
     if (!(await confirm(`rehearse a hung member in fleet ${fleet.name}${where}`, means, who))) {
       return refusal('refused', 'nothing was begun: not confirmed');
     }
+    await markRehearsed(clients.retried.ec2, victim, seconds, terminal);
     const held = { member: fleet.member, stage: options.stage, seconds, nowMs: terminal.nowMs() };
     asked = victim;
     const holding = holdMemberStill(clients.retried.ssm, victim, held);
     await withProgress('the host', holding, terminal);
-    return await follow(stand, victim);
+    const stopwatch = createStopwatch({
+      balancing: clients.retried.balancing,
+      targetGroupArns: group.targetGroupArns,
+      victim,
+      before: status.state,
+      ssmMs: terminal.nowMs() - held.nowMs,
+      nowMs: terminal.nowMs,
+    });
+    return await follow(stand, victim, stopwatch);
   } catch (error) {
     if (!(error instanceof QuorateError)) throw error;
     const isLost = error instanceof CallFailed && error.failure.kind === 'lost';
@@ -124,6 +150,25 @@ const play = async (stand: Stand, seconds: number): Promise<Cured | Refusal> => 
   } finally {
     clients.destroy();
   }
+};
+
+/** The label is worth less than the rehearsal, so a caller who may not set the tag goes on without it. */
+const markRehearsed = async (
+  ec2: EC2Client,
+  victim: InstanceId,
+  seconds: number,
+  terminal: Session,
+): Promise<void> => {
+  const Value = new Date(terminal.nowMs() + (DELIVERY_S + seconds) * 1_000).toISOString();
+  const command = new CreateTagsCommand({
+    Resources: [victim],
+    Tags: [{ Key: REHEARSED_TAG, Value }],
+  });
+  const tagged = await readingOf(call('ec2:CreateTags', ec2.send(command)));
+  if (!tagged.ok)
+    terminal.error(
+      `warning: the incident will not be labelled as a rehearsal: ${byHand(tagged.error)}`,
+    );
 };
 
 /** The fleet with the group that is monitored now, which is another one after a failover or a deployment. */
@@ -155,7 +200,11 @@ const workingIn = ({ state }: Status, listed: ReadonlySet<InstanceId>): readonly
     .map(([id]) => id)
     .toSorted();
 
-const follow = async (stand: Stand, instanceId: InstanceId): Promise<Cured | Refusal> => {
+const follow = async (
+  stand: Stand,
+  instanceId: InstanceId,
+  stopwatch: Stopwatch,
+): Promise<Cured | Refusal> => {
   const { fleet, terminal } = stand;
   const { signal } = terminal;
   const beganMs = terminal.nowMs();
@@ -166,7 +215,9 @@ const follow = async (stand: Stand, instanceId: InstanceId): Promise<Cured | Ref
   };
   tell(`${instanceId} is hung, and resumes when the time is over`);
   while (!signal.aborted && terminal.nowMs() - beganMs < PATIENCE_MS) {
-    const incident = await incidentOf(stand);
+    const state = await stateOf(stand);
+    if (state !== null) await stopwatch.note(state);
+    const incident = state?.incident;
     const member = incident?.members.find((each) => each.instanceId === instanceId);
     if (incident !== undefined && member !== undefined) {
       const { fate, fateAtMs, sinceMs } = member;
@@ -182,7 +233,16 @@ const follow = async (stand: Stand, instanceId: InstanceId): Promise<Cured | Ref
       );
       if (fate === 'evicted' && quietSinceMs !== null) {
         const [evictedAfterMs, wholeAfterMs] = [fateAtMs - sinceMs, quietSinceMs - sinceMs];
-        return { ok: true, fleet: fleet.name, instanceId, evictedAfterMs, wholeAfterMs, feltMs };
+        const times = { measured: stopwatch.times(), assumedInLab: LAB_TIMES };
+        return {
+          ok: true,
+          fleet: fleet.name,
+          instanceId,
+          evictedAfterMs,
+          wholeAfterMs,
+          feltMs,
+          ...times,
+        };
       }
     }
     await sleep(LOOK_MS, undefined, { signal }).catch(() => {});
@@ -193,12 +253,12 @@ const follow = async (stand: Stand, instanceId: InstanceId): Promise<Cured | Ref
   );
 };
 
-const incidentOf = async ({ store, fleet }: Stand) => {
+const stateOf = async ({ store, fleet }: Stand): Promise<State | null> => {
   try {
-    return (await store.load(fleet.name)).state?.incident;
+    return (await store.load(fleet.name)).state;
   } catch (error) {
     // It is asked again in a second.
-    if (error instanceof StoreUnavailable) return undefined;
+    if (error instanceof StoreUnavailable) return null;
     throw error;
   }
 };

@@ -1,0 +1,103 @@
+/** What a rehearsal measures in this account, beside what the lab assumes for production (lab/conditions.ts). */
+import type { ElasticLoadBalancingV2Client } from '@aws-sdk/client-elastic-load-balancing-v2';
+import { readTargetHealth } from '../../adapters/aws/inventory/target-health.ts';
+import { readingOf, within } from '../../adapters/aws/sdk/call.ts';
+import { type InstanceId, isSame } from '../../core/observed/identity.ts';
+import { seconds } from '../../core/seconds.ts';
+import { activeGroupState, evictionsOf, type State } from '../../core/state.ts';
+import { type EvictionStepName, evictionStepOf } from '../../core/stored/eviction.ts';
+
+/** Each is `null` if it was not measured. The state and the load balancer are read once a second, which limits the precision. */
+export interface Times {
+  /** From sending a command until SSM reports its result. */
+  readonly ssmMs: number | null;
+  /** From the deregistration until the load balancer reports it. */
+  readonly deregistrationMs: number | null;
+  /** From the kill until a member on the same instance is healthy. */
+  readonly restartMs: number | null;
+  /** From the launch of the replacement until the cluster lists it. */
+  readonly bootMs: number | null;
+}
+
+/** test/cli/rehearse.test.ts compares these with the lab's. */
+export const LAB_TIMES = {
+  ssmMs: 3_000,
+  deregistrationMs: 5_000,
+  restartMs: 15_000,
+  bootMs: 105_000,
+} as const satisfies Times;
+
+interface Watched {
+  readonly balancing: ElasticLoadBalancingV2Client;
+  readonly targetGroupArns: readonly string[];
+  readonly victim: InstanceId;
+  /** The state before the rehearsal. */
+  readonly before: State | null;
+  readonly ssmMs: number;
+  readonly nowMs: () => number;
+}
+
+export interface Stopwatch {
+  /** Never rejects for what AWS answers. */
+  readonly note: (state: State) => Promise<void>;
+  readonly times: () => Times;
+}
+
+const READ_MS = 2_000;
+
+export const createStopwatch = (watched: Watched): Stopwatch => {
+  const { balancing, targetGroupArns, victim, before, ssmMs, nowMs } = watched;
+  const startedAtMs = new Map<EvictionStepName, number>();
+  let drainingAtMs: number | undefined;
+  let last: State | null = null;
+  const isDraining = async (arn: string): Promise<boolean> => {
+    const targets = await readingOf(readTargetHealth(balancing, arn, within(READ_MS)));
+    const own = targets.ok ? targets.value.filter(isSame({ instanceId: victim })) : null;
+    return own?.every(({ state }) => state === 'draining' || state === 'unused') === true;
+  };
+  const since = (step: EvictionStepName, atMs: number | null | undefined): number | null => {
+    const fromMs = startedAtMs.get(step);
+    return fromMs === undefined || atMs == null || atMs < fromMs ? null : atMs - fromMs;
+  };
+  return {
+    note: async (state) => {
+      last = state;
+      const eviction = evictionsOf(state).find(isSame({ instanceId: victim }));
+      for (const name of ['deregister', 'kill'] as const) {
+        const step = eviction && evictionStepOf(eviction, name);
+        if (step !== undefined && !startedAtMs.has(name)) startedAtMs.set(name, step.startedAtMs);
+      }
+      if (drainingAtMs !== undefined || targetGroupArns.length === 0) return;
+      if ((await Promise.all(targetGroupArns.map(isDraining))).every(Boolean))
+        drainingAtMs = nowMs();
+    },
+    times: () => {
+      const [earlier, side] = [before, last].map((state) => state && activeGroupState(state));
+      const hasBooted = side?.boots.join() !== earlier?.boots.join();
+      return {
+        ssmMs,
+        deregistrationMs: since('deregister', drainingAtMs),
+        restartMs: since('kill', side?.nodes[victim]?.worksSinceMs),
+        bootMs: hasBooted ? (side?.boots.at(-1) ?? null) : null,
+      };
+    },
+  };
+};
+
+const ROWS = [
+  ['ssmMs', 'SSM command, until its result'],
+  ['deregistrationMs', 'deregistration, until reported'],
+  ['restartMs', 'restart on the same instance'],
+  ['bootMs', 'new instance, until it has joined'],
+] as const;
+
+const row = (what: string, measured: string, assumed: string): string =>
+  `${what.padEnd(36)}${measured.padEnd(15)}${assumed}`;
+
+export const timesLines = (times: Times): readonly string[] => [
+  row('', 'this account', 'the lab assumes'),
+  ...ROWS.map(([key, what]) => {
+    const ms = times[key];
+    return row(what, ms === null ? 'not measured' : seconds(ms), seconds(LAB_TIMES[key]));
+  }),
+];
