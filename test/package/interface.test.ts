@@ -7,9 +7,13 @@ import { interfaceFacts } from './interface.ts';
 
 useWire(goodAudit);
 
-it('still offers every flag, JSON field, event, metric and stack output of 0.1.0', async () => {
-  // This list was written by `interfaceFacts` on the last commit of 0.1.0. Never remove a line from it.
-  const released = readFileSync('test/fixtures/interface-0.1.0.txt', 'utf8').trim().split('\n');
+// Each list was written by `interfaceFacts` on its commit. Never remove a line from one.
+const RELEASED = ['0.1.0', 'b196375'];
+
+it(`still offers every flag, JSON field, event, metric and stack output of ${RELEASED.join(' and ')}`, async () => {
+  const released = RELEASED.flatMap((version) =>
+    readFileSync(`test/fixtures/interface-${version}.txt`, 'utf8').trim().split('\n'),
+  );
 
   const current = new Set(await interfaceFacts());
 

@@ -3,6 +3,7 @@ import { globSync, readFileSync } from 'node:fs';
 import { basename } from 'node:path';
 import { toJsonSchema } from '@valibot/to-json-schema';
 import { Incident } from '../../src/core/stored/history.ts';
+import { DoctorReport } from '../../src/doctor/report.ts';
 import { ExplainReport } from '../../src/report/explain.ts';
 import { FailoverReport } from '../../src/report/failover.ts';
 import { OrdersReport } from '../../src/report/orders.ts';
@@ -86,6 +87,7 @@ const outputFacts = async (): Promise<Facts> => {
 
 const REPLIES = {
   CommandReply,
+  DoctorReport,
   ExplainReport,
   FailoverReport,
   Incident,
