@@ -111,8 +111,10 @@ const endsByItself = (situation: Situation, { rail, untilMs }: SafetyBlock): boo
   ]);
   if (observation.nowMs - Math.max(...changes) >= SETTLING_MS) return false;
   const { condition, desired } = facts.cluster;
-  if (rail === 'I2') return condition === 'Forming';
-  if (rail === 'I3') return desired >= MIN_MEMBERS_FOR_QUORUM || condition === 'Forming';
+  // A cluster that Quorate has only begun to watch is `Unknown` until its members have been stable.
+  const isNew = condition === 'Forming' || condition === 'Unknown';
+  if (rail === 'I2') return isNew;
+  if (rail === 'I3') return isNew || desired >= MIN_MEMBERS_FOR_QUORUM;
   return rail === 'I4' || rail === 'I13';
 };
 

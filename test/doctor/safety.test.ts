@@ -61,3 +61,11 @@ it.each<[string, number, Scene, Setup, RegExp]>([
 ])('judges %s', (...[, seconds, scene, setup, expected]) => {
   expect(checksAfter(seconds, scene, setup)).toEqual([expect.stringMatching(expected)]);
 });
+
+it.each([2, 3])('fails a correct fleet of %i at no time after its first deploy', (size) => {
+  const checks = Array.from({ length: 25 }, (_, seconds) =>
+    checksAfter(seconds, sceneOf(size, inSync)),
+  );
+
+  expect(checks.flat().filter((each) => !each.startsWith('ok '))).toEqual([]);
+});
