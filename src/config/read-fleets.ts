@@ -22,7 +22,11 @@ import { isUnknownField } from './wording.ts';
 import { type Problem, readYaml, type Unplaced, type YamlSource } from './yaml-source.ts';
 
 /** The validator runs once more for each unknown field of a block, so thousands of them would take minutes. */
-const PROBLEMS_MAX = 100;
+const UNKNOWN_FIELDS_MAX = 100;
+const TOO_MANY: Unplaced = {
+  path: [],
+  message: `stopped after ${UNKNOWN_FIELDS_MAX} unknown fields: is it the right file?`,
+};
 
 interface ReadOptions {
   /** Skips the rules that concern only what is packaged and deployed: IAM's limit on the number of fleets, and the probers' subnets. */
@@ -54,10 +58,7 @@ export const readFleets = (
     source.problems.length > 0 ? { fleets: [], problems: source.problems } : check(source, options);
   if (problems.length > 0) {
     const sorted = problems.toSorted((a, b) => a.line - b.line);
-    const shown = sorted.slice(0, PROBLEMS_MAX).map((problem) => placedIn(file, problem));
-    const message = `stopped after ${PROBLEMS_MAX} problems: is it the right file?`;
-    const more = sorted.length > PROBLEMS_MAX ? [{ file, line: null, path: null, message }] : [];
-    throw new ConfigInvalid([...shown, ...more]);
+    throw new ConfigInvalid(sorted.map((problem) => placedIn(file, problem)));
   }
   return fleets;
 };
@@ -150,7 +151,7 @@ const shapeProblems = (value: unknown, { anyNumber = false }: ReadOptions): read
       ({ type, path }) => !(anyNumber && type === 'max_entries' && path?.length === 1),
     );
     const named = issues.filter(isUnknownField);
-    if (unknown.length > PROBLEMS_MAX) return unknown;
+    if (named.length > 0 && unknown.length >= UNKNOWN_FIELDS_MAX) return [...unknown, TOO_MANY];
     if (named.length === 0) return [...unknown, ...issues.map(placed)];
     for (const issue of named) {
       unknown.push(placed(issue));

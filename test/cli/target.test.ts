@@ -193,7 +193,7 @@ describe('the limits of a fleets file', () => {
     ['larger than 1 MB', `# ${'x'.repeat(1024 * 1024)}`],
     ['more than 100000 YAML tokens', '#\n'.repeat(500_000)],
     [
-      'stopped after 100 problems',
+      'stopped after 100 unknown fields',
       Array.from({ length: 1_000 }, (_, at) => `f${at}: 1\n`).join(''),
     ],
     ['more than 32 levels of nesting', `fleets: ${'['.repeat(500_000)}`],
