@@ -44,7 +44,7 @@ describe('rights', () => {
     // The courier's own item and journal, and the vault, are asked for with rights of its own, names of fleets by people; these
     // fleets have no other routing.
     const exclude = [
-      '**/{state-table,keep-tags,identity}.ts',
+      '**/{state-table,keep-tags,identity,concurrency}.ts',
       '**/courier-{row,journal}.ts',
       '**/vault-store.ts',
       '**/doctor/*.ts',
@@ -86,7 +86,8 @@ describe('rights', () => {
     };
     const reached = roles.flatMap((role) => {
       const statements = template.statementsOf(role);
-      const documents = JSON.stringify(statements).match(/(?<=:document\/)[^"]+/g) ?? [];
+      const sending = statements.filter((each) => actionsOf([each]).includes('ssm:SendCommand'));
+      const documents = JSON.stringify(sending).match(/(?<=:document\/)[^"]+/g) ?? [];
       return actionsOf(statements.filter(reachesShadow))
         .filter((name) => !/:(Describe|List|Get|PutMetricData)/.test(name))
         .filter((name) => !ATTACH.includes(name))

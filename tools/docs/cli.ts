@@ -4,6 +4,7 @@ import { createProgram } from '../../src/cli/program.ts';
 import { code, escaped, page, table } from './markdown.ts';
 
 const INTRODUCTION = `Run every command as \`npx quorate COMMAND\` in the folder that holds your \`fleets.yml\`, or below it.
+Commands that Quorate prints add \`--no-install\`: elsewhere, npx would fetch a package of that name that is not ours.
 Credentials and profiles work as for the AWS CLI; region and stage come from the fleets file.
 [IAM and security](security.md#policies-for-operators) has the permissions that each command needs.
 With \`--json\`, all output is JSON on stdout, errors included.`;
