@@ -65,11 +65,13 @@ export const securityGroupProblems = async (
   );
   if (isAlike && subnets.every(({ id }) => running.some(({ SubnetId }) => SubnetId === id)))
     return [];
-  const self = { name: 'the next instance', groups, addresses: subnets.map(({ cidr }) => cidr) };
+  const self = { name: 'new instances', groups, addresses: subnets.map(({ cidr }) => cidr) };
   const lost = await lostConnections(examination, group, self, model);
   if (lost.length === 0) return [];
-  const named = lost.map(([from, to, port]) => `${from.name} to ${to.name} on port ${port}`);
-  const detail = `with ${source}, the security groups (${listed(ids)}) block ${[...new Set(named)].join(', ')}`;
+  const named = [...Map.groupBy(lost, ([from, to]) => `${from.name} to ${to.name}`)].map(
+    ([way, same]) => `${way} (port ${[...new Set(same.map(([, , port]) => port))].join(', ')})`,
+  );
+  const detail = `with ${source}, the security groups (${listed(ids)}) block ${named.join('; ')}`;
   const fix = `give it the running members' groups (${listed(groupIdsOf(model))}), or open these ports`;
   const commands = [...new Set(lost.flatMap((each) => commandsFor(examination, each)))];
   return [failed('launch-network', detail, { fix, commands })];

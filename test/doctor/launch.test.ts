@@ -93,7 +93,7 @@ it.each([
   [
     'a security group that the members do not admit',
     `${PROFILE}${inGroup('sg-vpc')}`,
-    /^failed .*arm.* block the next instance to the members on port 5701$/,
+    /^failed .*arm.* block new instances to the members \(port 5701\)$/,
   ],
   [
     'termination protection',

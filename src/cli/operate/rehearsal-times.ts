@@ -100,4 +100,5 @@ export const timesLines = (times: Times): readonly string[] => [
     const ms = times[key];
     return row(what, ms === null ? 'not measured' : seconds(ms), seconds(LAB_TIMES[key]));
   }),
+  "The lab's deregistration ends with the last request; see your access logs.",
 ];
