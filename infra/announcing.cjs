@@ -95,7 +95,7 @@ const alarmRulesOf = ({ id, descriptionPrefix, raised, cleared }) =>
 
 const ALARM_TITLE = 'Alarm <alarm> in <region>';
 const alarmHelpOf = (stack) =>
-  `Quorate may not be protecting the cluster. Run npx quorate status --stage ${stack.replace(/^quorate-/, '')} --region <region> --account <account> and see Alarms in docs/runbook.md.`;
+  `Quorate may not be protecting the cluster. Run npx --no-install quorate status --stage ${stack.replace(/^quorate-/, '')} --region <region> --account <account> and see Alarms in docs/runbook.md.`;
 const ALARM_KEY = '<region>/<alarm>';
 
 const chatAlarmsOf = (stack) => ({

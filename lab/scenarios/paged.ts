@@ -120,8 +120,9 @@ const pagedLoss: Scenario = {
     ...told(played, /needs you: quorum lost/, /rebuilding the cluster/, LAST),
     ...tested(played),
     ...misread(typed, {
-      status: /QuorumLost.*\nnow +waiting for your decision\nyou +npx quorate failover /,
-      explain: /\nyou +npx quorate failover --dry-run /,
+      status:
+        /QuorumLost.*\nnow +waiting for your decision\nyou +npx --no-install quorate failover /,
+      explain: /\nyou +npx --no-install quorate failover --dry-run /,
       'failover --dry-run': /would be accepted/,
     }),
   ],
@@ -187,7 +188,7 @@ const pagedShadow: Scenario = {
     ...tested(played),
     ...misread(typed, {
       status:
-        /mode shadow\nnow +only monitoring \(shadow mode\): i-.* is unhealthy\nyou +npx quorate plan /,
+        /mode shadow\nnow +only monitoring \(shadow mode\): i-.* is unhealthy\nyou +npx --no-install quorate plan /,
     }),
   ],
 };

@@ -85,7 +85,8 @@ const hangsInStandby: Scenario = {
     });
     return await hang.strike(stage, cast);
   },
-  expect: (played) => said(played, new RegExp(`the cluster waits for it: npx ${orderIn(played)}`)),
+  expect: (played) =>
+    said(played, new RegExp(`the cluster waits for it: npx --no-install ${orderIn(played)}`)),
 };
 
 export const TAKEN_OUT: readonly Scenario[] = [detachedMember, hangsInStandby];

@@ -114,7 +114,7 @@ export const RULES: readonly Rule[] = [
     name: 'not watched',
     of: 'isWatching',
     remedy:
-      "lift the pause (npx quorate resume), give the functions back their reserved concurrency, or see the runbook's alarm silent",
+      "lift the pause (npx --no-install quorate resume), give the functions back their reserved concurrency, or see the runbook's alarm silent",
     source: 'docs/runbook.md, silent',
   },
   {
@@ -168,7 +168,7 @@ export const RULES: readonly Rule[] = [
     name: 'copies in one zone',
     of: 'spreadsCopies',
     remedy:
-      'begin a new cluster whose members all have partition-group enabled, with group-type ZONE_AWARE (hazelcast-aws tells their zone) or CUSTOM (a group for each subnet): they refuse members that have it otherwise, so no restart one after the other brings it. npx quorate failover moves users there',
+      'begin a new cluster whose members all have partition-group enabled, with group-type ZONE_AWARE (hazelcast-aws tells their zone) or CUSTOM (a group for each subnet): they refuse members that have it otherwise, so no restart one after the other brings it. npx --no-install quorate failover moves users there',
     source: 'https://docs.hazelcast.com/hazelcast/5.7/clusters/partition-group-configuration',
   },
   {

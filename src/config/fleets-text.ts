@@ -8,7 +8,7 @@ import { decode } from './typed-text.ts';
 const BYTES_MAX = 1024 * 1024;
 
 const UNREADABLE: Readonly<Record<string, string>> = {
-  ENOENT: 'no such file; npx quorate init writes one',
+  ENOENT: 'no such file; npx --no-install quorate init writes one',
   EISDIR: 'is a folder; name the fleets file in it',
   EACCES: 'may not be read by this user',
 };

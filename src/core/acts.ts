@@ -202,7 +202,7 @@ export const blockedBy = (
 /** Names the command that overrides a block. The reason ends with it too, for readers of events and for earlier versions. */
 export const withOverride = (block: SafetyBlock, name: Override['name']): SafetyBlock => {
   const override = { name, cause: block.reason };
-  const reason = `${block.reason}: npx quorate ${overrideCommand(name, block.instanceId)}`;
+  const reason = `${block.reason}: npx --no-install quorate ${overrideCommand(name, block.instanceId)}`;
   return { ...block, reason, override };
 };
 

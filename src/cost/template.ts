@@ -45,7 +45,7 @@ export const readDeployed = (file: string): Deployed => {
   } catch {
     throw fileInvalid(
       file,
-      'no such package yet: run npx quorate package, or name its template with --template',
+      'no such package yet: run npx --no-install quorate package, or name its template with --template',
     );
   }
   const parsed = v.safeParse(Template, text);

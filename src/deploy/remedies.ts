@@ -7,11 +7,11 @@ const REMEDIES: readonly (readonly [when: RegExp, remedy: string])[] = [
   [/security token .*(expired|invalid)|ExpiredToken/i, 'sign in again'],
   [
     /ROLLBACK_COMPLETE|ROLLBACK_FAILED|REVIEW_IN_PROGRESS/,
-    'the first deployment failed: `npx quorate remove`, then deploy again',
+    'the first deployment failed: `npx --no-install quorate remove`, then deploy again',
   ],
   [
     /'templateBody' failed to satisfy/,
-    'the stack was made by other means than `npx quorate deploy`: go on with those, or delete it first',
+    'the stack was made by other means than `npx --no-install quorate deploy`: go on with those, or delete it first',
   ],
   [
     /UnreservedConcurrentExecution/,
@@ -27,7 +27,7 @@ const REMEDIES: readonly (readonly [when: RegExp, remedy: string])[] = [
 const TAKEN = /already ?exists|ResourceExistenceCheck/i;
 
 const takenRemedy = (name: string | undefined): string =>
-  `${name ?? 'a resource'} already exists. After a remove, delete the state that it kept: npx quorate remove --state. If another stack owns it, deploy another --stage. To see the owner: aws cloudformation describe-stack-resources --physical-resource-id ${name ?? 'NAME'}`;
+  `${name ?? 'a resource'} already exists. After a remove, delete the state that it kept: npx --no-install quorate remove --state. If another stack owns it, deploy another --stage. To see the owner: aws cloudformation describe-stack-resources --physical-resource-id ${name ?? 'NAME'}`;
 
 /** @returns the same reason in one line, with a remedy where one is known */
 export const remedyFor = (reason: string): string => {

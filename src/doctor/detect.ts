@@ -157,7 +157,7 @@ const memberProblems = ({ member }: Fleet, finding: Finding): readonly Problem[]
     const { cause, remedy } = judgement;
     const fix =
       remedy?.replace(/^[,\s]*(and )?/, '') ??
-      `if the member is healthy, set member.port to its port, ${REDEPLOY}; otherwise see npx quorate explain`;
+      `if the member is healthy, set member.port to its port, ${REDEPLOY}; otherwise see npx --no-install quorate explain`;
     return [{ id: 'member', what: `${cause} (port ${member.port})`, fix }];
   }
   const canary = {

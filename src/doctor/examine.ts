@@ -90,7 +90,7 @@ export const examine = async (doctor: Doctor, trigger: Trigger): Promise<DoctorR
   };
 };
 
-const GROUP_FIX = 'correct the group in the fleets file, then run npx quorate deploy';
+const GROUP_FIX = 'correct the group in the fleets file, then run npx --no-install quorate deploy';
 const TAG_FIX =
   'finish the deployment, so that exactly one group has the tag and receives traffic; empty, delete or untag the others';
 

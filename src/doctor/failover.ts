@@ -79,7 +79,7 @@ const checkStandby = async (examination: Examination, fleet: Fleet): Promise<rea
     standby = await readGroupSetup(clients, fleet, signal);
   } catch (error) {
     if (!(error instanceof GroupGone)) throw error;
-    const fix = `create it (npx quorate init --standby), or correct the fleets file and ${REDEPLOY}`;
+    const fix = `create it (npx --no-install quorate init --standby), or correct the fleets file and ${REDEPLOY}`;
     return [failed('standby', `the standby group ${fleet.group} does not exist`, fix)];
   }
   const problems = [

@@ -6,7 +6,7 @@ import type { Fix } from './report.ts';
 
 type Deployment = Pick<Doctor, 'own' | 'fleet'>;
 
-export const REDEPLOY = 'then run npx quorate deploy';
+export const REDEPLOY = 'then run npx --no-install quorate deploy';
 
 export const quoted = (word: string): string =>
   /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", String.raw`'\''`)}'`;
@@ -15,7 +15,7 @@ export const aws = ({ own }: Pick<Doctor, 'own'>, command: string): string =>
   `aws ${command} --region ${own.region}`;
 
 export const quorate = ({ own, fleet }: Deployment, command: string): string =>
-  `npx quorate ${command} --fleet ${fleet.name} --stage ${own.stage} --region ${own.region} --account ${own.account}`;
+  `npx --no-install quorate ${command} --fleet ${fleet.name} --stage ${own.stage} --region ${own.region} --account ${own.account}`;
 
 const tagOf = ({ fleet }: Deployment): string => `Key=${FLEET_TAG},Value=${fleet.name}`;
 

@@ -8,7 +8,7 @@ import { HOOK_CHECK, readRecord } from './record.ts';
 import { type Check, failed, notChecked, passed } from './report.ts';
 
 export const PROVE_LAUNCH =
-  'prove it with one launch: npx quorate replace, or npx quorate failover --planned for a standby';
+  'prove it with one launch: npx --no-install quorate replace, or npx --no-install quorate failover --planned for a standby';
 
 /**
  * AWS tells neither who completes a hook nor when it was created. So a hook is proven once an instance has entered service that was

@@ -129,7 +129,7 @@ const describeBlocks = (blocks: readonly SafetyBlock[]): string => {
 const BACKUPS_FIX = `the members have not confirmed their backups for over ${seconds(SETTLING_MS)}: look for a stuck migration in their logs, and let the fleet have at least two members`;
 
 const FIXES: Readonly<Partial<Record<SafetyBlock['rail'], string>>> = {
-  I2: 'fix what detect reports, or see npx quorate explain',
+  I2: 'fix what detect reports, or see npx --no-install quorate explain',
   I3: `run at least ${MIN_MEMBERS_FOR_QUORUM} members that join one cluster; a fleet of two needs member.canary`,
   I4: BACKUPS_FIX,
   I9: `set policy.fleetKillsMax and policy.seatKillsMax to 1 or more, ${REDEPLOY}`,

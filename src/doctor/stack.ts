@@ -82,7 +82,7 @@ const compare = async (
   const what = `${channel === undefined ? '' : `${channel}: `}${RESOURCE_KINDS[resource.type]?.noun} ${resource.name}`;
   const live = await readLive(resource, { clients: doctor.clients, abortSignal });
   if (live === null) {
-    const fix = `create it as ${resource.id} in the stack's template, because ${NO_DEPLOY}; or run npx quorate remove --state, which deletes the history, and deploy again`;
+    const fix = `create it as ${resource.id} in the stack's template, because ${NO_DEPLOY}; or run npx --no-install quorate remove --state, which deletes the history, and deploy again`;
     return [failed(id, `${what} does not exist`, fix)];
   }
   const changed = live.filter(({ deployed, now }) => !isKept(deployed, now));

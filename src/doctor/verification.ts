@@ -57,13 +57,14 @@ const reportLeftover = async (
   mayDelete: boolean,
 ): Promise<readonly Check[]> => {
   const detail = 'an earlier failover or doctor run left its verification rule on the listener';
-  if (!mayDelete) return [notChecked('rule', `${detail}: npx quorate doctor deletes it`)];
+  if (!mayDelete)
+    return [notChecked('rule', `${detail}: npx --no-install quorate doctor deletes it`)];
   if (patient.fleet.policy.mode !== 'act')
     return [failed('rule', detail, 'delete the listener rule with the header x-quorate-preview')];
   const problems = await deleteRule(patient, side);
   return problems.length > 0
     ? problems
-    : [failed('rule', detail, 'it is deleted now: run npx quorate doctor again')];
+    : [failed('rule', detail, 'it is deleted now: run npx --no-install quorate doctor again')];
 };
 
 const DIRECT = 'a failover verifies the nodes directly, not through the load balancer';

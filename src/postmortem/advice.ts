@@ -8,7 +8,7 @@ const BY_CAUSE: Readonly<Record<Cause['kind'], readonly string[]>> = {
     'Start the JVM with -XX:+ExitOnOutOfMemoryError, so that it leaves the cluster instead of staying in it unresponsive.',
   ],
   heap: [
-    'To see what fills the heap, first protect a running member with npx quorate keep, then run jcmd PID GC.heap_dump FILE. If it is cluster data, set an expiry on the maps, or add heap or members.',
+    'To see what fills the heap, first protect a running member with npx --no-install quorate keep, then run jcmd PID GC.heap_dump FILE. If it is cluster data, set an expiry on the maps, or add heap or members.',
     'Start the JVM with -XX:+ExitOnOutOfMemoryError, so that it leaves the cluster instead of staying in it unresponsive.',
   ],
   'stuck-threads': [
@@ -44,7 +44,7 @@ export const changesFor = (timeline: Timeline, causes: readonly Cause[]): readon
     ],
     [
       mode !== 'shadow' && isLeftUnhealthy && rules.size > 0,
-      `Review the block (${[...rules].join(', ')}) with npx quorate explain, and remediate manually if it does not clear.`,
+      `Review the block (${[...rules].join(', ')}) with npx --no-install quorate explain, and remediate manually if it does not clear.`,
     ],
     [
       failed.length > 0,

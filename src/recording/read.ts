@@ -73,7 +73,7 @@ export async function* readRecording(
   }
   if (!hasHeader) {
     throw new RecordingRefused(
-      'this is not a Quorate recording: npx quorate report --format recording writes one',
+      'this is not a Quorate recording: npx --no-install quorate report --format recording writes one',
     );
   }
 }

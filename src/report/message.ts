@@ -67,14 +67,14 @@ export const writeMessage = (told: Told, message: Message, flags: string): Writt
   const subject = `${fleet}${CALLS[moment]}: ${title}${mode === 'shadow' ? ' (shadow mode)' : label}`;
   const isReported = topic === 'over' && incident !== undefined;
   const report = isReported
-    ? [`Report: npx quorate report ${isoSecond(incident.sinceMs)} ${flags}`]
+    ? [`Report: npx --no-install quorate report ${isoSecond(incident.sinceMs)} ${flags}`]
     : [];
   return writeAdvice({ subject, lines: [...lines, ...report], command: 'status' }, flags);
 };
 
 export const writeAdvice = ({ subject, lines, command }: Advice, flags: string): Written => ({
   subject: printable(subject, SUBJECT_MAX).replaceAll(/[^ -~]/g, '?'),
-  text: [...lines, `More: npx quorate ${command} ${flags}`]
+  text: [...lines, `More: npx --no-install quorate ${command} ${flags}`]
     .map((line) => printable(line))
     .join('\n'),
 });
@@ -87,7 +87,7 @@ export const writeTest = (fleet: string, by: string, flags: string): Written => 
     'Users: nothing is wrong.',
     'You: nothing to do. If it has paged you, resolve it by hand.',
     'Next: messages about incidents arrive the same way.',
-    `More: npx quorate status ${flags}`,
+    `More: npx --no-install quorate status ${flags}`,
   ]
     .map((line) => printable(line))
     .join('\n'),

@@ -37,7 +37,7 @@ type Known = Status & { readonly state: State };
 export const adviceWords = ({ you }: Pick<Situation, 'you'>, flags: string): string => {
   if (you === null) return 'nothing to do';
   const [name = '', ...more] = you.command.split(' ');
-  return `npx ${['quorate', name, flags, ...more].join(' ')} (${you.why})`;
+  return `npx --no-install ${['quorate', name, flags, ...more].join(' ')} (${you.why})`;
 };
 
 export const situationOf = (told: Status): Situation => {

@@ -295,7 +295,8 @@ type Block = Pick<StoredBlock, 'rail' | 'reason' | 'instanceId' | 'untilMs'> & {
 /** The command comes last, to be copied. */
 export const describeHold = (block: Block, nowMs: number): string => {
   const { override, instanceId } = block;
-  const command = override && `: npx quorate ${overrideCommand(override.name, instanceId)}`;
+  const command =
+    override && `: npx --no-install quorate ${overrideCommand(override.name, instanceId)}`;
   return `${describeCause(block, nowMs)}${command ?? ''}`;
 };
 

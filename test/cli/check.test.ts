@@ -144,6 +144,6 @@ describe('quorate check', () => {
     const { exit, error } = await quorate('check', 'none.yml');
 
     expect(exit).toBe(1);
-    expect(error).toContain('none.yml: no such file; npx quorate init writes one');
+    expect(error).toContain('none.yml: no such file; npx --no-install quorate init writes one');
   });
 });

@@ -128,8 +128,12 @@ describe('quorate check --cost', () => {
     const garbage = await quorate('check', FLEETS, '--cost', '--template', newFile('{'));
 
     expect([other.exit, none.exit, garbage.exit]).toEqual([1, 1, 1]);
-    expect(other.error).toContain('was packaged without slow; run npx quorate package');
-    expect(none.error).toContain('none.json: no such package yet: run npx quorate package');
+    expect(other.error).toContain(
+      'was packaged without slow; run npx --no-install quorate package',
+    );
+    expect(none.error).toContain(
+      'none.json: no such package yet: run npx --no-install quorate package',
+    );
     expect(garbage.error).toContain('is not a packaged template');
   });
 

@@ -68,7 +68,7 @@ it('checks every fleet of the file, also when one is not deployed', async () => 
 
   expect(exit).toBe(1);
   expect(JSON.parse(out).fleets).toMatchObject([
-    { verdict: 'unknown', because: expect.stringContaining('npx quorate deploy') },
+    { verdict: 'unknown', because: expect.stringContaining('npx --no-install quorate deploy') },
     { verdict: 'unhealthy' },
   ]);
 });

@@ -99,7 +99,7 @@ describe('quorate failover --dry-run', () => {
     expect(out.split('\n')).toEqual([
       'api  Quorate: all member slots are filled',
       'command    would be accepted:',
-      '           npx quorate failover --fleet api \\',
+      '           npx --no-install quorate failover --fleet api \\',
       `           --fleets ${FLEETS} --reason "..."`,
       '',
       'way        failover to the standby group',
@@ -219,7 +219,7 @@ describe('quorate abort', () => {
   });
 });
 
-it('npx quorate status tells a failover under way', async () => {
+it('npx --no-install quorate status tells a failover under way', async () => {
   const failover: Failover = {
     fence: 4,
     path: 'move',

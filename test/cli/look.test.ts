@@ -138,7 +138,7 @@ describe('quorate explain', () => {
 
 describe('quorate evict --dry-run', () => {
   it.each([
-    ['i-3', 0, 'would be accepted\nto run it  npx quorate evict i-3 --fleet api'],
+    ['i-3', 0, 'would be accepted\nto run it  npx --no-install quorate evict i-3 --fleet api'],
     ['i-1', 1, 'would be refused\nblocked by quorum protection (I3): eviction would break quorum'],
   ])('says what would be said to an order to evict %s', async (id, code, words) => {
     const asked = await startFunctions(() => replyOf('explain', explain(SICK, id)));

@@ -156,7 +156,7 @@ describe('quorate evict', () => {
 
     expect([exit, error.split('\n').at(-1)]).toEqual([
       3,
-      'cannot tell: the fleet is no longer monitored: see npx quorate status',
+      'cannot tell: the fleet is no longer monitored: see npx --no-install quorate status',
     ]);
   });
 
@@ -167,7 +167,7 @@ describe('quorate evict', () => {
 
     expect([exit, error.split('\n').at(-1)]).toEqual([
       3,
-      'cannot tell: the action is no longer in progress: see npx quorate explain',
+      'cannot tell: the action is no longer in progress: see npx --no-install quorate explain',
     ]);
   });
 

@@ -92,7 +92,7 @@ describe('the first three lines say how it is, what Quorate does, and what to do
       [
         'api  Degraded for 2s, mode shadow',
         'only monitoring (shadow mode): i-3 is unhealthy',
-        'npx quorate plan --fleet api (shadow mode: manual action required)',
+        'npx --no-install quorate plan --fleet api (shadow mode: manual action required)',
       ],
     ],
     'it is paused': [
@@ -102,7 +102,7 @@ describe('the first three lines say how it is, what Quorate does, and what to do
       [
         'api  Degraded for 2s, mode act',
         'paused by kim@desk',
-        'npx quorate resume --fleet api (when the maintenance is done)',
+        'npx --no-install quorate resume --fleet api (when the maintenance is done)',
       ],
     ],
     'the majority is lost, and a person decides': [
@@ -112,7 +112,7 @@ describe('the first three lines say how it is, what Quorate does, and what to do
       [
         'api  QuorumLost for 30s, mode act',
         'waiting for your decision',
-        'npx quorate failover --fleet api --reason "..." (asks you first)',
+        'npx --no-install quorate failover --fleet api --reason "..." (asks you first)',
       ],
     ],
     'a rail holds': [
@@ -122,7 +122,7 @@ describe('the first three lines say how it is, what Quorate does, and what to do
       [
         'api  Degraded for 2s, mode act',
         'blocked: opt-in tag (I11)',
-        'npx quorate plan --fleet api (and see I11 in docs/runbook.md)',
+        'npx --no-install quorate plan --fleet api (and see I11 in docs/runbook.md)',
       ],
     ],
     'its sick member is kept': [
@@ -132,7 +132,7 @@ describe('the first three lines say how it is, what Quorate does, and what to do
       [
         'api  Degraded for 2s, mode act',
         'leaving i-3 alone: it is kept',
-        'npx quorate keep --fleet api i-3 --end (lets Quorate remediate it)',
+        'npx --no-install quorate keep --fleet api i-3 --end (lets Quorate remediate it)',
       ],
     ],
     'no observer sees it': [
@@ -142,7 +142,7 @@ describe('the first three lines say how it is, what Quorate does, and what to do
       [
         'api  Blind for 5s, mode act',
         'cannot see the cluster',
-        'npx quorate probe --fleet api (shows what each prober sees)',
+        'npx --no-install quorate probe --fleet api (shows what each prober sees)',
       ],
     ],
   };
@@ -150,7 +150,13 @@ describe('the first three lines say how it is, what Quorate does, and what to do
   it.each(Object.entries(cases))('%s', (_, [scene, ms, policy, [how, now, you]]) => {
     const lines = linesOf(scene, ms, policy);
 
-    expect(lines.slice(0, 3)).toEqual([how, `now        ${now}`, `you        ${you}`]);
+    // The command fits the third line. Its explanation may go on below.
+    const unwrapped = lines
+      .join('\n')
+      .replaceAll(/\n {11}/g, ' ')
+      .split('\n');
+    expect(unwrapped.slice(0, 3)).toEqual([how, `now        ${now}`, `you        ${you}`]);
+    expect(lines[2]).toContain(you?.split(' (')[0]);
     expect(Math.max(...lines.map((line) => line.length))).toBeLessThanOrEqual(80);
   });
 
@@ -158,7 +164,7 @@ describe('the first three lines say how it is, what Quorate does, and what to do
     const text = linesOf(LOST, 40_000, { ...POLICY, failover: 'tell' }).join(' ');
 
     expect(text.replaceAll(/ +/g, ' ')).toContain(
-      'held only by the 2 failed members): npx quorate failover',
+      'held only by the 2 failed members): npx --no-install quorate failover',
     );
   });
 

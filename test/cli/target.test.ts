@@ -66,7 +66,7 @@ describe('the deployment of a command', () => {
     const { error } = await quorate(...FAILOVER, '--fleets', file);
 
     expect(error).toContain(`(account ${ACCOUNT}, region us-east-1, stage staging)`);
-    expect(error).toContain(`npx quorate status --fleet api --fleets ${file}`);
+    expect(error).toContain(`npx --no-install quorate status --fleet api --fleets ${file}`);
   });
 
   it('is that of the fleets file above, in a subfolder', async () => {
@@ -86,9 +86,11 @@ describe('the deployment of a command', () => {
   });
 
   it('survives the wrapping of a printed command', () => {
-    expect(wrapped('run npx quorate pause --fleet api --fleets staging.yml (why)', 32)).toEqual([
+    expect(
+      wrapped('run npx --no-install quorate pause --fleet api --fleets staging.yml (why)', 45),
+    ).toEqual([
       'run',
-      'npx quorate pause --fleet api \\',
+      'npx --no-install quorate pause --fleet api \\',
       '--fleets staging.yml',
       '(why)',
     ]);

@@ -286,7 +286,7 @@ describe('what is no fleets file at all', () => {
 
   it('a file that is not there', () => {
     expect(() => readFleetsFile('test/config/none.yml')).toThrow(
-      'test/config/none.yml: no such file; npx quorate init writes one',
+      'test/config/none.yml: no such file; npx --no-install quorate init writes one',
     );
   });
 });

@@ -63,7 +63,9 @@ describe('commands', () => {
   };
 
   it.each(MANUAL)('in %s exist, with their options', (page) => {
-    const shown = [...read(page).matchAll(/(?:npx |`)quorate ([a-z][a-z-]*)([^`\n#&|(]*)/g)];
+    const shown = [
+      ...read(page).matchAll(/(?:npx |--no-install |`)quorate ([a-z][a-z-]*)([^`\n#&|(]*)/g),
+    ];
     const invalid = shown.filter(([, name = '', rest = '']) => !isValid(name, rest));
 
     expect(invalid.map(([command]) => command)).toEqual([]);

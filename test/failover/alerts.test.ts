@@ -22,7 +22,7 @@ it('a failover that fails verification pages, and the closing message says so', 
     'api needs you: the failover failed',
     'api: recovered, but a failover failed',
   ]);
-  expect(told[2]?.text).toContain('You: npx quorate failover --fleet api --dry-run');
+  expect(told[2]?.text).toContain('You: npx --no-install quorate failover --fleet api --dry-run');
 });
 
 it('an automatic rebuild pages, and the closing message says that every session is gone', async () => {

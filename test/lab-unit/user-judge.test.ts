@@ -15,7 +15,7 @@ const message = (atS: number, kind: SeenMessage['kind'], subject = 'requests fai
   subject,
   text: '',
 });
-const status = (atS: number, now: string, you = 'npx quorate explain') => ({
+const status = (atS: number, now: string, you = 'npx --no-install quorate explain') => ({
   atMs: atS * 1_000,
   text: `api  Degraded\nnow        ${now}\nyou        ${you}`,
 });

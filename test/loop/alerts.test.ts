@@ -361,7 +361,7 @@ describe('a pause', () => {
     const told = await pausedUntil(null);
 
     expect(told).toMatchObject([{ moment: 'advice', subject: 'api: Quorate is still paused' }]);
-    expect(told[0]?.text).toContain('You: npx quorate resume --fleet api');
+    expect(told[0]?.text).toContain('You: npx --no-install quorate resume --fleet api');
   });
 
   it('that ends by itself gets none', async () => {

@@ -128,7 +128,9 @@ describe('a page', () => {
 
     expect(told.map(({ moment }) => moment)).toEqual(['person']);
     expect(told[0]?.text).toContain('i-4 responds and may hold the only copy');
-    expect(told[0]?.text).toMatch(/You: npx quorate evict --fleet api i-4 .*may lose data/);
+    expect(told[0]?.text).toMatch(
+      /You: npx --no-install quorate evict --fleet api i-4 .*may lose data/,
+    );
   });
 });
 
@@ -137,7 +139,9 @@ describe('slowness pages nobody', () => {
     const told = await toldOf({ scene: { sights: { 1: fast, 2: fast, 3: slow } }, minutes: 3 });
 
     expect(told).toMatchObject([{ moment: 'begun', subject: 'api: slow responses from i-3' }]);
-    expect(told[0]?.text).toContain('You: npx quorate replace --fleet api i-3 --reason "..."');
+    expect(told[0]?.text).toContain(
+      'You: npx --no-install quorate replace --fleet api i-3 --reason "..."',
+    );
   });
 
   it('on all members', async () => {
@@ -193,7 +197,7 @@ describe('the command in a page is read-only, or the decision code accepts it', 
   ])('for %s', async (_, given, expected) => {
     const script = { ...given, minutes: 3 };
     const page = toldIn(await reportsOf(script)).findLast(({ moment }) => moment === 'person');
-    const [, command = ''] = /^You: npx quorate (.*) \(/m.exec(page?.text ?? '') ?? [];
+    const [, command = ''] = /^You: npx --no-install quorate (.*) \(/m.exec(page?.text ?? '') ?? [];
     const [kind, , , instanceId] = command.split(' ');
 
     expect(kind).toBe(expected);
@@ -235,7 +239,7 @@ it('a retained group is named in the closing message and in a reminder', async (
   const at = (nowMs: number) => ({ policy: POLICY, observation: { nowMs, pause: null } });
   const first = remind(at(T0), state);
   const { message } = remind(at(T0 + 900_000), first.state);
-  const RETIRE = 'You: npx quorate retire --fleet api --reason "..."';
+  const RETIRE = 'You: npx --no-install quorate retire --fleet api --reason "..."';
 
   expect(first.message).toBeNull();
   expect(writeMessage(report!, message!, '--fleet api').text).toContain(RETIRE);

@@ -71,7 +71,9 @@ describe('people are told', () => {
     expect(first).toBeLessThan(MINUTE_MS);
     expect(Math.round((second - first) / MINUTE_MS)).toBe(15);
     expect(Math.round((third - second) / MINUTE_MS)).toBe(15);
-    expect(told[0]?.text).toContain('You: npx quorate failover --fleet api --reason "..."');
+    expect(told[0]?.text).toContain(
+      'You: npx --no-install quorate failover --fleet api --reason "..."',
+    );
   });
 
   it('in shadow mode of the member that would have been evicted, with one page when it stays', async () => {
@@ -129,7 +131,9 @@ describe('people are told', () => {
     expect(told[2]?.text).toMatch(
       /rate limit \(I9\): 1 kill in the last 60 min: .* is reached, 5\d min more\./,
     );
-    expect(told[2]?.text).toContain('You: npx quorate evict --fleet api i-1 --reason "..."');
+    expect(told[2]?.text).toContain(
+      'You: npx --no-install quorate evict --fleet api i-1 --reason "..."',
+    );
   });
 
   it('not that all is well while users fail everywhere', async () => {
@@ -184,7 +188,9 @@ describe('people are told', () => {
     const told = await toldOf({ scene, later: { 3: heals } });
 
     expect(moments(told)).toEqual(['person', 'over']);
-    expect(told[0]?.text).toContain('You: npx quorate evict --fleet api i-3 --reason "..."');
+    expect(told[0]?.text).toContain(
+      'You: npx --no-install quorate evict --fleet api i-3 --reason "..."',
+    );
   });
 
   it('of a member that never comes back, after ten minutes', async () => {

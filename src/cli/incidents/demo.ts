@@ -42,7 +42,7 @@ export const demo = async (options: DemoOptions, terminal: Terminal): Promise<Ex
     "The recording was replayed through this version's decision code.",
     ...replayLines(shown.replay, terminal),
     '',
-    ...others.map((name) => `${'also'.padEnd(11)}npx quorate demo ${name}`),
+    ...others.map((name) => `${'also'.padEnd(11)}npx --no-install quorate demo ${name}`),
     `${'report'.padEnd(11)}${file}`,
   ]);
   return EXIT.fine;

@@ -57,7 +57,7 @@ export const fileBytes = async (path: string): Promise<Uint8Array> => {
   const found = await stat(path).catch(() => null);
   if (found === null || !found.isFile()) {
     throw new WrongUsage(
-      `${path} is neither a file nor the time of an incident, such as 2026-11-23T20:00:05Z: npx quorate history lists incidents`,
+      `${path} is neither a file nor the time of an incident, such as 2026-11-23T20:00:05Z: npx --no-install quorate history lists incidents`,
     );
   }
   if (found.size > UNPACKED_MAX_BYTES) {
@@ -109,7 +109,7 @@ const findIncident = async (
     throw new StoreUnavailable(
       subject === 'latest'
         ? `fleet ${fleet} had no incident in the last ${RETENTION_DAYS} days: --from TIME reports on any recorded period`
-        : `fleet ${fleet} had no incident at ${subject}: npx quorate history lists incidents, and --from TIME reports on any recorded period`,
+        : `fleet ${fleet} had no incident at ${subject}: npx --no-install quorate history lists incidents, and --from TIME reports on any recorded period`,
     );
   } finally {
     close();

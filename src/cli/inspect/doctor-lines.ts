@@ -106,7 +106,7 @@ export const lastDoctorLines = (
   nowMs: number,
   flags: string,
 ): readonly string[] => {
-  const command = `npx quorate doctor ${flags}`;
+  const command = `npx --no-install quorate doctor ${flags}`;
   const parts = (['failed', 'not-checked', 'ok'] as const).flatMap((status) => {
     const labels = last.capabilities
       .filter((each) => each.status === status)

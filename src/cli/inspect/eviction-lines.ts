@@ -37,7 +37,10 @@ export const evictionLines = (
         : paint(terminal, 'yellow', 'would be refused'),
     ),
     ...(holds.length === 0
-      ? labelled('to run it', `npx quorate evict ${instanceId} ${flags} --reason "..."`)
+      ? labelled(
+          'to run it',
+          `npx --no-install quorate evict ${instanceId} ${flags} --reason "..."`,
+        )
       : heldLines('blocked by', holds, atMs)),
     ...labelled('by itself', next),
     ...labelled('would do', `kill the member of ${instanceId}, and replace its instance`),

@@ -17,7 +17,10 @@ export const explainLines = (
 ): readonly string[] => [
   ...headLines(report, terminal),
   ...(LOST.includes(report.cluster.condition)
-    ? labelled('you', `npx quorate failover --dry-run ${flags}: evicting a member does not help`)
+    ? labelled(
+        'you',
+        `npx --no-install quorate failover --dry-run ${flags}: evicting a member does not help`,
+      )
     : []),
   ...report.nodes.flatMap((node, index) => [
     ...(index === 0 ? [] : ['']),

@@ -19,7 +19,7 @@ const answerWords = (
 ): string => {
   switch (answer.status) {
     case 'accepted': {
-      const command = `npx quorate failover ${flags}${kind === 'move' ? ' --planned' : ''} --reason "..."`;
+      const command = `npx --no-install quorate failover ${flags}${kind === 'move' ? ' --planned' : ''} --reason "..."`;
       return `${paint(terminal, 'green', 'would be accepted')}: ${command}`;
     }
     case 'refused':

@@ -51,7 +51,10 @@ export const follow = async (
     if (!reply.ok && failures >= FAILURES_MAX) return reply;
     await sleep(POLL_MS, undefined, { signal }).catch(() => undefined);
   }
-  return refusal('unknown', 'stopped waiting: the action continues, see npx quorate status');
+  return refusal(
+    'unknown',
+    'stopped waiting: the action continues, see npx --no-install quorate status',
+  );
 };
 
 /** A function of an earlier version names the newest eviction only. */
@@ -89,7 +92,10 @@ const endOf = (report: OrdersReport, requestId: string, nowMs: number): Ended | 
   }
   if (order.status === 'refused') return refusal('refused', order.detail);
   if (lastTickMs !== null && nowMs - lastTickMs > STALE_MS) {
-    return refusal('unknown', 'the fleet is no longer monitored: see npx quorate status');
+    return refusal(
+      'unknown',
+      'the fleet is no longer monitored: see npx --no-install quorate status',
+    );
   }
   const isUnderWay =
     order.instanceId === null
@@ -97,5 +103,8 @@ const endOf = (report: OrdersReport, requestId: string, nowMs: number): Ended | 
       : [...evictionsIn(report), retirement].some((each) => each?.instanceId === order.instanceId);
   return order.status === 'waiting' || order.instanceId === RETAINED_GROUP || isUnderWay
     ? null
-    : refusal('unknown', 'the action is no longer in progress: see npx quorate explain');
+    : refusal(
+        'unknown',
+        'the action is no longer in progress: see npx --no-install quorate explain',
+      );
 };

@@ -94,7 +94,7 @@ export const order = async (
     if (answer === 'done' || !options.wait) {
       const exit = tellEnd({ ok: true, answer, requestId, message }, terminal);
       if (answer === 'accepted')
-        terminal.error(`progress: npx quorate status ${flagsOf(fleet, options)}`);
+        terminal.error(`progress: npx --no-install quorate status ${flagsOf(fleet, options)}`);
       return exit;
     }
     terminal.error(`accepted: ${message}`);

@@ -142,7 +142,7 @@ const tellPaused = (
       words,
       ...others.map((each) => `it is also paused ${describe(each, nowMs)}`),
       ...(options.for === undefined
-        ? [`to resume: npx quorate resume ${flagsOf(fleet, options)}`]
+        ? [`to resume: npx --no-install quorate resume ${flagsOf(fleet, options)}`]
         : []),
     ].flatMap((each) => wrapped(each));
   });

@@ -182,7 +182,7 @@ const whyNot = (status: Status): string | null => {
     return 'the fleet is not monitored, so nothing would remediate the fault';
   if (state.summary?.mode !== 'act')
     return 'the fleet is in shadow mode, so nothing would remediate the fault';
-  if (pause !== null) return 'the fleet is paused: npx quorate resume';
+  if (pause !== null) return 'the fleet is paused: npx --no-install quorate resume';
   const { doubt = null } = state.following ?? {};
   if (doubt !== null) return doubt;
   const { cluster } = activeGroupState(state);
@@ -223,7 +223,8 @@ const follow = async (
       const { fate, fateAtMs, sinceMs } = member;
       const { quietSinceMs, feltMs } = incident;
       if (fate === 'recovered') {
-        const why = 'the member resumed before Quorate evicted it; see npx quorate history';
+        const why =
+          'the member resumed before Quorate evicted it; see npx --no-install quorate history';
         return refusal('refused', `NOT CURED: ${why}`);
       }
       tell(
@@ -249,7 +250,7 @@ const follow = async (
   }
   return refusal(
     'unknown',
-    `the end was not seen: ${instanceId} goes on by itself, and npx quorate status ${flagsOf(fleet.name, stand.options)} says how it is`,
+    `the end was not seen: ${instanceId} goes on by itself, and npx --no-install quorate status ${flagsOf(fleet.name, stand.options)} says how it is`,
   );
 };
 

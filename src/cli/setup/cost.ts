@@ -49,7 +49,10 @@ const reckon = (file: string, options: CostOptions, terminal: Terminal): Exit =>
   const unknown = known.filter(({ name }) => deployed.alarms[name] === undefined);
   if (unknown.length > 0) {
     const names = unknown.map(({ name }) => name).join(', ');
-    throw fileInvalid(template, `was packaged without ${names}; run npx quorate package`);
+    throw fileInvalid(
+      template,
+      `was packaged without ${names}; run npx --no-install quorate package`,
+    );
   }
   const fleets = known.map((fleet) => {
     const lines = fleetCost({ fleet, nodes, deployed, prices });

@@ -35,7 +35,7 @@ export const deployed = async (stage: string): Promise<Backend> => {
       } catch (error) {
         const told = await unreached(query, error);
         const remedy = isSilent(error)
-          ? ': try again; npx quorate status works without Lambda'
+          ? ': try again; npx --no-install quorate status works without Lambda'
           : '';
         return { ...told, message: `${told.message}${remedy}` };
       }

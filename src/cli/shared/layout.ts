@@ -30,9 +30,9 @@ const BETWEEN_WORDS = /(?<!\d) | (?!(?:%|ms|s|min|h|MB|GB)(?:\W|$))/;
 const VALUE = String.raw`(?:'[^']*'|"[^"]*"|\S+)`;
 const FLAG = `--(?:fleets?|stage|region|account|profile|reason|for|request-id) ${VALUE}|--[\\w-]+`;
 /** A command that the reader may paste. */
-const COMMAND = new RegExp(`npx quorate [a-z]+(?: (?:i-\\w+|${FLAG}))*`);
-/** Where a command may be broken: before one of its flags. */
-const BEFORE_FLAG = / (?=--)/;
+const COMMAND = new RegExp(`npx --no-install quorate [a-z]+(?: (?:i-\\w+|${FLAG}))*`);
+/** Where a command may be broken: before one of Quorate's flags. */
+const BEFORE_FLAG = /(?<!^npx) (?=--)/;
 const CONTINUED = ' \\';
 
 /**

@@ -105,7 +105,7 @@ export const flagsOf = (fleet: string, options: GlobalOptions): string =>
 
 /** A command for the same deployment, ready to be pasted. */
 export const commandLine = (command: string, options: GlobalOptions): string =>
-  ['npx quorate', command, ...deploymentFlags(options)].join(' ');
+  ['npx --no-install quorate', command, ...deploymentFlags(options)].join(' ');
 
 const shellWord = (text: string): string =>
   /^[\w@%+=:,./-]+$/.test(text) ? text : `'${text.replaceAll("'", String.raw`'\''`)}'`;

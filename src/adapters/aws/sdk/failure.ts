@@ -90,7 +90,7 @@ export const keptOut = ({ code, message }: Failure): string | null => {
 
 /** What is not there, and where it may be. */
 export const notDeployed = (what: string): string =>
-  `there is no ${what} in this region; --region and --stage choose another deployment, and npx quorate deploy makes one`;
+  `there is no ${what} in this region; --region and --stage choose another deployment, and npx --no-install quorate deploy makes one`;
 
 /** What a person at a command line meets, and can mend. */
 const REMEDIES: Readonly<Record<string, string>> = {

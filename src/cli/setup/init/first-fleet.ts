@@ -20,7 +20,7 @@ export const firstFleet = (example: string, answers: Answers, ownsPlumbing: bool
     [
       'ingress',
       createsGroup ? ingress : null,
-      'Security groups to which the stack adds rules for the probers; npx quorate check lists them.',
+      'Security groups to which the stack adds rules for the probers; npx --no-install quorate check lists them.',
     ],
     [
       'failover',
@@ -41,7 +41,10 @@ export const firstFleet = (example: string, answers: Answers, ownsPlumbing: bool
   if (isScalar(key)) key.value = fleet;
   const text = textOf(document)
     .replace(/(\$schema=).*/, `$1${SCHEMA}`)
-    .replace(/^(# What Quorate watches\.).*/m, '$1 After each change: npx quorate check')
+    .replace(
+      /^(# What Quorate watches\.).*/m,
+      '$1 After each change: npx --no-install quorate check',
+    )
     .replaceAll('quorate:fleet=api', `quorate:fleet=${fleet}`);
   return memory === null
     ? text

@@ -144,7 +144,7 @@ const plumbingLines = (file: string, answers: Answers): readonly string[] => {
 const nextSteps = (folder: string, { staging }: InitOptions): readonly string[] => [
   ...(resolve(folder) === resolve('.') ? [] : [`cd ${folder}`]),
   ...(existsSync(join(folder, 'node_modules/quorate')) ? [] : ['npm install']),
-  'npx quorate deploy',
-  'npx quorate doctor',
-  ...(staging === true ? ['npx quorate rehearse hung-member'] : []),
+  'npx --no-install quorate deploy',
+  'npx --no-install quorate doctor',
+  ...(staging === true ? ['npx --no-install quorate rehearse hung-member'] : []),
 ];

@@ -66,17 +66,17 @@ const vendorTarball = (folder: string): readonly string[] => {
 
 const README = `# What Quorate watches
 
-\`fleets.yml\` says which clusters Quorate keeps, and where it runs. After each change: \`npx quorate check\`.
+\`fleets.yml\` says which clusters Quorate keeps, and where it runs. After each change: \`npx --no-install quorate check\`.
 
 CI deploys what is on the main branch, with Node 24 and credentials of the account:
 
 \`\`\`
 npm ci
-npx quorate check
-npx quorate deploy
+npx --no-install quorate check
+npx --no-install quorate deploy
 \`\`\`
 
-How the clusters are: \`npx quorate status\`. All pages: \`node_modules/quorate/docs\`.
+How the clusters are: \`npx --no-install quorate status\`. All pages: \`node_modules/quorate/docs\`.
 `;
 
 const writeReadme = (folder: string): readonly string[] =>
