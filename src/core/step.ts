@@ -20,6 +20,7 @@ import {
 import { type ClusterDiagnosis, type Diagnosis, toleratedSuspicion } from './diagnosis.ts';
 import { planHostQueries } from './evict/host-queries.ts';
 import { withFacts } from './facts/compute.ts';
+import { withSilenceExcused } from './failover/sessions.ts';
 import { withFollowedGroup } from './following.ts';
 import { impactSummaryOf } from './incidents/impact.ts';
 import { incidentAfter } from './incidents/incident.ts';
@@ -111,12 +112,7 @@ const withDeadlineExtendedByGap = (
   const { failover } = state;
   if (failover === null || gapMs <= blindGapMs) return state;
   const phaseSinceMs = failover.phaseSinceMs + gapMs;
-  const silence = failover.courier?.silence;
-  const courier = failover.courier && {
-    ...failover.courier,
-    ...(silence && { silence: { ...silence, sinceMs: silence.sinceMs + gapMs } }),
-  };
-  return { ...state, failover: { ...failover, phaseSinceMs, courier } };
+  return { ...state, failover: { ...withSilenceExcused(failover, gapMs), phaseSinceMs } };
 };
 
 /** The conditions that changed in this tick. A member seen for the first time changes from `null`. */

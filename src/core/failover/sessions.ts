@@ -53,6 +53,14 @@ const silenceOf = (
   return { silence: { sinceMs, retries: retries + moreRetries } };
 };
 
+/** A controller may have died before it sent the request that it recorded, so the time without one is no silence of the worker. */
+export const withSilenceExcused = (failover: Failover, gapMs: number): Failover => {
+  const { silence } = silenceOf(failover, 0) ?? {};
+  if (failover.courier === null || silence === undefined) return failover;
+  const excused = { ...silence, sinceMs: silence.sinceMs + gapMs };
+  return { ...failover, courier: { ...failover.courier, silence: excused } };
+};
+
 /** The replication worker reports once a second, so a report older than this is stale. */
 const REPORT_MAX_AGE_MS = 5_000;
 /** A failed worker is restarted only after this delay, because the cause may be transient. */
