@@ -96,7 +96,8 @@ const withRetained = (tick: Tick, planned: Planned): Planned => {
 
 const withReversibleChanges = (tick: Tick, given: Planned): Planned =>
   // A final check concerns one victim, and can cancel all actions of its plan, so nothing is added to that plan.
-  given.plan.kind === 'act' && given.plan.lastLook
+  // In the tick of a traffic switch, the observation still describes the old group as the active one.
+  (given.plan.kind === 'act' && given.plan.lastLook) || given.state.active !== tick.state.active
     ? given
     : [planRegistrations, planSuspensions].reduce((planned, planOf) => {
         const due = planOf(tick, planned);

@@ -61,8 +61,8 @@ describe('15 minutes under health checks of type ELB', () => {
     expect(destroyed(played)).toEqual([]);
     expect(played.reports.every(({ failover }) => failover === null)).toBe(true);
     expect(timesOf(played, 'unsuspend')).toEqual([]);
-    // The schedule that would resume the checks after 10 min is postponed every 5 min.
-    expect(timesOf(played, 'suspend')).toHaveLength(4);
+    // The schedule that would resume the checks after 10 min is postponed every 4 min.
+    expect(timesOf(played, 'suspend')).toHaveLength(5);
     const moments = played.reports.flatMap(({ message }) => message?.moment ?? []);
     expect(moments).toEqual(expect.arrayContaining(['person', 'reminder']));
   });

@@ -10,6 +10,8 @@
 import type { Act, ActionOutcome, MaintenanceActions, Member, Planned, Tick } from '../acts.ts';
 import { clusterHasQuorum, type Diagnosis } from '../diagnosis.ts';
 import { isOutsideCluster, restartRecordOf } from '../evict/restarts.ts';
+import { peerVerdict } from '../judge/peers.ts';
+import { findingsOf } from '../judge/round.ts';
 import { instanceIn, inventoryOf } from '../observation.ts';
 import { isSame, type Target, targetOf } from '../observed/identity.ts';
 import { isLeaving } from '../observed/inventory.ts';
@@ -36,13 +38,17 @@ const claimOn = (
 };
 
 /**
- * A member that responds but has not joined has no sessions or stale ones, so it must not get requests. A broken path to a
- * prober is no reason to keep a member out.
+ * A member that responds but has not joined has no sessions or stale ones, so it must not get requests. A broken path to one
+ * prober is no reason to keep out a member that the other prober or its peers find healthy.
  */
 const isBack = (tick: Tick, node: Member): boolean => {
-  const { suspicion, condition } = node;
+  const { instanceId, suspicion, condition } = node;
+  const { rounds, nowMs } = tick.observation;
   const isOnlyUnreachable =
-    condition === 'Unreachable' && tick.observation.nowMs >= (suspicion?.ripeAtMs ?? 0);
+    condition === 'Unreachable' &&
+    nowMs >= (suspicion?.ripeAtMs ?? 0) &&
+    (findingsOf(instanceId, rounds).some(({ judgement }) => judgement.says === 'works') ||
+      peerVerdict(instanceId, rounds, tick.cluster.core) === 'reached');
   return (
     (suspicion === null || isOnlyUnreachable) && condition !== 'Starting' && !isUnlisted(tick, node)
   );

@@ -14,7 +14,8 @@ import {
 } from '../acts.ts';
 import { inventoryOf } from '../observation.ts';
 import type { GroupColor } from '../observed/identity.ts';
-import { isEnding } from '../stored/failover.ts';
+import type { State } from '../state.ts';
+import { type Failover, isEnding } from '../stored/failover.ts';
 import {
   HEALTH_CHECK_PROCESSES,
   isLeftToAutoScaling,
@@ -31,7 +32,8 @@ import {
 
 /** The time from a suspension, or its last renewal, until the schedule resumes the processes. */
 export const SUSPENDED_MS = 600_000;
-const RENEW_AFTER_MS = SUSPENDED_MS / 2;
+/** Leaves time for a second renewal if the controller dies during the first. */
+const RENEW_AFTER_MS = 240_000;
 /** A call that AWS refused, or whose response was lost, is retried after this long. */
 const RETRY_AFTER_MS = 5_000;
 
@@ -49,12 +51,15 @@ interface Claim extends Pick<Suspension, 'owner' | 'side' | 'processes'> {
 
 /** What should be suspended now. A process that several claims name is recorded with the first. */
 const claimsOf = (
-  { state: { failover, retained, active } }: Tick,
+  tick: Tick,
   protection: Protection,
   ledger: readonly Suspension[],
 ): readonly Claim[] => {
+  const { failover, retained, active } = tick.state;
   const failingOver =
-    failover === null || isEnding(failover) ? [] : new Set([failover.from, failover.to]);
+    failover === null || (isEnding(failover) && !mayHaveSwitched(tick, failover))
+      ? []
+      : new Set([failover.from, failover.to]);
   return [
     ...[...failingOver].map(
       (side): Claim => ({
@@ -85,11 +90,31 @@ const claimsOf = (
   ];
 };
 
+/** A rollback does not know which group has the traffic until it reads that the routing is back. */
+const mayHaveSwitched = ({ observation }: Tick, failover: Failover): boolean => {
+  const routing = observation.move?.routing;
+  const isBack =
+    routing?.ok === true && routing.value.side === failover.from && routing.value.isHalf !== true;
+  return failover.phase === 'undo' && failover.isSwitchAsked && !isBack;
+};
+
+/** A failover gives up on processes that cannot be resumed safely. They must not be left to their schedule either. */
+const withAbandoned = ({ state, observation }: Tick, planned: State): State => {
+  const onActive = (each: State): Suspension | undefined =>
+    suspensionsOf(each).find(({ owner, side }) => owner === 'failover' && side === planned.active);
+  const had = onActive(state);
+  if (had === undefined || had.untilMs === 0 || onActive(planned) !== undefined) return planned;
+  const { side, untilMs } = had;
+  const processes = [...had.processes, ...(planned.still?.processes ?? [])];
+  return { ...planned, still: { side, processes, untilMs, badAtMs: observation.nowMs } };
+};
+
 /** @param given its state is the one before planning */
 export const planSuspensions = (
   given: Tick,
-  { plan, state: planned }: Planned,
+  { plan, state: next }: Planned,
 ): MaintenanceActions & Pick<Planned, 'state'> => {
+  const planned = withAbandoned(given, next);
   const protection = protectionOf({ ...given, state: planned });
   const tick = { ...given, state: { ...planned, still: protection.still } };
   const ledger = [
@@ -162,18 +187,24 @@ const reconcile = (
   const waiting = released.flatMap(({ left, acts }) =>
     left === null || left.untilMs === 0 || acts.some(isResume) ? [] : [left],
   );
-  const processes = processesIn([...held, ...(tick.holds.length === 0 ? waiting : [])]);
+  // While Quorate is paused or blind, it suspends nothing anew, and a protection that has ended is left to its schedule.
+  const isFree = tick.holds.length === 0;
+  const processes = processesIn([
+    ...held,
+    ...waiting.filter(({ owner }) => isFree || owner === 'failover'),
+  ]).filter((each) => isFree || group?.suspended.includes(each) === true);
   const isNew = wanted.some((each) => !ours.includes(each));
   const untilMs = isNew ? 0 : Math.max(0, ...recorded.map((each) => each.untilMs));
   const misses = Math.max(0, ...recorded.map(({ scheduleMisses = 0 }) => scheduleMisses));
-  const lapsed = held.filter((each) => each.processes.some((p) => !group?.suspended.includes(p)));
+  const lapsed = held.filter(
+    (each) => isFree && each.processes.some((p) => !group?.suspended.includes(p)),
+  );
   // The first miss is retried in the next tick. Later ones wait, because each costs the tick a second.
   const afterMs = Math.min(
     [RENEW_AFTER_MS, 0][misses] ?? RETRY_AFTER_MS,
     ...lapsed.map(({ retryAfterMs }) => retryAfterMs),
   );
-  const isAllowed =
-    tick.policy.mode === 'act' && group !== null && (tick.holds.length === 0 || !lapsed.length);
+  const isAllowed = tick.policy.mode === 'act' && group !== null;
   const isDue =
     maySuspend && isAllowed && processes.length > 0 && nowMs - untilMs + SUSPENDED_MS >= afterMs;
   const schedule = {
@@ -212,9 +243,9 @@ const release = (
 ): { readonly left: Suspension | null; readonly acts: readonly GroupAction[] } => {
   const { owner, side, processes, untilMs } = suspension;
   const mayResume = tick.holds.length === 0;
+  const inventory = inventoryOf(tick, side);
   if (!hasPlaceFor(tick.state, suspension)) {
     // Without a record there is a single call. If it fails or is not made, the schedule resumes the processes.
-    const inventory = inventoryOf(tick, side);
     const isMoot =
       (!inventory.ok && inventory.isGone === true) ||
       (untilMs > 0 && untilMs <= tick.observation.nowMs);
@@ -223,10 +254,11 @@ const release = (
       acts: mayResume && !isMoot ? [{ kind: 'unsuspend', side, processes }] : [],
     };
   }
+  // A record stays until AWS shows the earlier state (I8). failover/undo.ts removes a failover's.
+  const isResumed = inventory.ok && !processes.some((p) => inventory.value.suspended.includes(p));
+  if (owner !== 'failover' && untilMs === 0 && isResumed) return { left: null, acts: [] };
   const acts = mayResume ? actionsToResume(tick, suspension, releasedAtMs(tick, suspension)) : [];
-  if (!acts.some(isResume)) return { left: suspension, acts };
-  // A failover keeps each of its records until AWS shows the earlier state (I8).
-  return { left: owner === 'failover' ? { ...suspension, untilMs: 0 } : null, acts };
+  return { left: acts.some(isResume) ? { ...suspension, untilMs: 0 } : suspension, acts };
 };
 
 const releasedAtMs = ({ state: { failover, still } }: Tick, { owner }: Suspension): number => {

@@ -27,6 +27,8 @@ interface Course {
   readonly unhealthy?: (s: number) => readonly number[];
   readonly untilS?: number;
   readonly before?: State;
+  /** Whether AWS refuses to resume the processes, by second. */
+  readonly refusesResume?: (s: number) => boolean;
   /** Whether the call to EventBridge Scheduler times out, by second. */
   readonly missesSchedule?: (s: number) => boolean;
 }
@@ -65,7 +67,7 @@ const play = ({
       if (act.kind === 'suspend' && more.missesSchedule)
         state = suspendedAt(s, state, more.missesSchedule(s));
       if (act.kind === 'suspend') suspended = [...new Set([...suspended, ...act.processes])];
-      if (act.kind === 'unsuspend') {
+      if (act.kind === 'unsuspend' && more.refusesResume?.(s) !== true) {
         suspended = suspended.filter((each) => !act.processes.includes(each));
       }
       if (act.kind === 'markHealthy')
@@ -104,6 +106,12 @@ describe("Auto Scaling's health checks", () => {
     expect(state.still).toBeNull();
   });
 
+  it('stay on record until AWS shows them resumed', () => {
+    const { words, state } = play({ failing: from(5, 20), refusesResume: (s) => s < 30 });
+    expect(words).toEqual(['6 suspend', '29 unsuspend', '30 unsuspend']);
+    expect(state.still).toBeNull();
+  });
+
   it('retry a schedule that timed out in the next tick, then every 5 s until it is made', () => {
     const { words } = play({ failing: from(5, 40), missesSchedule: (s) => s < 15, untilS: 35 });
     expect(words).toEqual(['6 suspend', '7 suspend', '12 suspend', '17 suspend']);
@@ -114,12 +122,12 @@ describe("Auto Scaling's health checks", () => {
     // It may have to be evicted each time.
     const isHung = (s: number) => s % 60 < 6;
     const { words } = play({ failing: now, isHung, untilS: 700 });
-    expect(words).toEqual(['2 suspend', '302 suspend', '602 suspend']);
+    expect(words).toEqual(['2 suspend', '242 suspend', '482 suspend']);
   });
 
   it('stay suspended for as long as the application fails on several responsive members', () => {
     const { words } = play({ failing: () => [1, 2], untilS: 1_000 });
-    expect(words).toEqual(['2 suspend', '302 suspend', '602 suspend', '902 suspend']);
+    expect(words).toEqual([2, 242, 482, 722, 962].map((s) => `${s} suspend`));
     expect(play({ failing: from(1, 400), untilS: 420 }).state.still).toBeNull();
   });
 
