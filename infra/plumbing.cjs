@@ -4,6 +4,7 @@
  */
 const { createHash } = require('node:crypto');
 const doctorReads = require('./doctor-reads.cjs');
+const { isFrugal } = require('./alarms.cjs');
 const { readBuilt } = require('./refuse.cjs');
 
 const GROUP = 'ProbersSecurityGroup';
@@ -48,7 +49,16 @@ const subscriptionOf = (address) => [
   },
 ];
 
-const addPlumbing = (resources, { deploy = {}, ingress = [] }) => {
+/** IAM cannot limit this permission to the load balancer's metrics, so a stack has it only if a fleet reads them. */
+const removeMetricReads = (resources) => {
+  const policies = ofType(resources, 'AWS::IAM::Role').flatMap((role) => role.Properties.Policies);
+  for (const { PolicyDocument: document } of policies) {
+    document.Statement = document.Statement.filter(({ Sid }) => Sid !== 'ReadMetrics');
+  }
+};
+
+const addPlumbing = (resources, { fleets = [], deploy = {}, ingress = [] }) => {
+  if (!fleets.some((each) => each.balancerMetrics ?? !isFrugal(each))) removeMetricReads(resources);
   const { vpc, email = [], permissionsBoundary, reserveConcurrency = true } = deploy;
   for (const each of reserveConcurrency ? [] : ofType(resources, 'AWS::Lambda::Function')) {
     delete each.Properties.ReservedConcurrentExecutions;

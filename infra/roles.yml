@@ -131,6 +131,11 @@ Resources:
                 Action: cloudwatch:PutMetricData
                 Resource: '*'
                 Condition: { StringEquals: { cloudwatch:namespace: Quorate } }
+              # balancer-metrics.ts. `*`: no resource level, and no key for the namespace. plumbing.cjs removes it if no fleet reads them.
+              - Sid: ReadMetrics
+                Effect: Allow
+                Action: cloudwatch:GetMetricData
+                Resource: '*'
               # Lambda itself: the on-failure destination.
               - Sid: Fail
                 Effect: Allow

@@ -178,8 +178,25 @@ export interface TargetHealth {
 }
 
 /** A load balancer process in its own namespace: real HTTP health checks, weights, stickiness, fail-open. */
+/** The requests that ended in one minute, on one listener, for one target group. */
+export interface MinuteCounts {
+  readonly fromMs: number;
+  readonly port: number;
+  /** `null`: no target could be chosen. */
+  readonly targetGroupArn: string | null;
+  readonly requests: number;
+  /** The requests that a target answered, and the sum of their response times. */
+  readonly responses: number;
+  readonly responseS: number;
+  /** Responses with a status of 5xx, by their origin. */
+  readonly targetErrors: number;
+  readonly balancerErrors: number;
+}
+
 export interface Balancer {
   configure(spec: BalancerSpec): void;
   health(): readonly TargetHealth[];
+  /** Of the last ten minutes, as of the last health check. */
+  counts(): readonly MinuteCounts[];
   stop(): Promise<void>;
 }

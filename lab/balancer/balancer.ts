@@ -1,7 +1,14 @@
 /** An Application Load Balancer, emulated: the parent's side. */
 import { startChild } from '../child.ts';
 import { QUICK } from '../conditions.ts';
-import { type Balancer, type BalancerSpec, NAMESPACES, PLAN, ZONES } from '../parts.ts';
+import {
+  type Balancer,
+  type BalancerSpec,
+  type MinuteCounts,
+  NAMESPACES,
+  PLAN,
+  ZONES,
+} from '../parts.ts';
 import type { ForwardTimeouts } from './forward.ts';
 import { activeTargets, type Checks, groupsInUse, targetHealth, targetKey } from './health.ts';
 import type { BalancerProtocol, Lags, Listen } from './messages.ts';
@@ -47,6 +54,7 @@ const stillValid = (checks: Checks, spec: BalancerSpec): Checks => {
 export const startBalancer = async (options: BalancerOptions): Promise<Balancer> => {
   let current: BalancerProtocol['toChild'] = { revision: 0, spec: { targetGroups: [], rules: [] } };
   let checks: Checks = {};
+  let counts: readonly MinuteCounts[] = [];
   const child = await startChild<BalancerProtocol>({
     namespace: options.namespace,
     script: new URL('./process.ts', import.meta.url),
@@ -56,6 +64,7 @@ export const startBalancer = async (options: BalancerOptions): Promise<Balancer>
       lags: options.lags ?? QUICK,
     },
     onMessage: (told) => {
+      counts = told.counts;
       if (told.revision === current.revision) checks = stillValid(told.checks, current.spec);
     },
   });
@@ -70,6 +79,7 @@ export const startBalancer = async (options: BalancerOptions): Promise<Balancer>
       if (ended !== null) throw new Error(ended);
       return targetHealth(current.spec, checks);
     },
+    counts: () => counts,
     stop: () => child.stop(),
   };
 };

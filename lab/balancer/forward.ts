@@ -92,7 +92,11 @@ export const openConnections = (): Connections => {
  * @param addedHeaders go on the target's answer.
  */
 export const forward = (
-  exchange: { readonly incoming: IncomingMessage; readonly answer: ServerResponse },
+  exchange: {
+    readonly incoming: IncomingMessage;
+    readonly answer: ServerResponse;
+    readonly onResponse: () => void;
+  },
   to: { readonly target: BalancerTarget; readonly connections: Connections },
   timeouts: ForwardTimeouts,
   addedHeaders: Readonly<Record<string, string>>,
@@ -135,6 +139,7 @@ export const forward = (
       fail(502);
       return;
     }
+    exchange.onResponse();
     response.pipe(answer);
   });
   // Closed without an answer or an error: a switch of protocols that was not asked for.

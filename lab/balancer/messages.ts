@@ -1,6 +1,6 @@
 /** What the balancer's two processes tell each other. */
 import type { Conditions } from '../conditions.ts';
-import type { BalancerSpec } from '../parts.ts';
+import type { BalancerSpec, MinuteCounts } from '../parts.ts';
 import type { ForwardTimeouts } from './forward.ts';
 import type { Checks } from './health.ts';
 
@@ -20,5 +20,9 @@ export interface BalancerProtocol {
   /** A configuration; `revision` counts up. */
   readonly toChild: { readonly revision: number; readonly spec: BalancerSpec };
   /** After every configuration and every check; `revision` is that of the configuration they belong to. */
-  readonly toParent: { readonly revision: number; readonly checks: Checks };
+  readonly toParent: {
+    readonly revision: number;
+    readonly checks: Checks;
+    readonly counts: readonly MinuteCounts[];
+  };
 }

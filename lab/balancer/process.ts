@@ -6,6 +6,7 @@ import type { BalancerSpec } from '../parts.ts';
 import { rejectionOf } from './admission.ts';
 import { createChecker } from './checker.ts';
 import { readAffinity, writeAffinity } from './cookie.ts';
+import { createCounter } from './counts.ts';
 import { answerError, type Connections, forward, openConnections } from './forward.ts';
 import { targetKey } from './health.ts';
 import { createLag } from './lag.ts';
@@ -13,6 +14,7 @@ import type { BalancerProtocol, Listen } from './messages.ts';
 import { type Route, Router } from './routing.ts';
 
 const router = new Router();
+const counter = createCounter();
 const connections = new Map<string, { instanceId: string; groupArn: string; to: Connections }>();
 let current: BalancerProtocol['toChild'] = { revision: 0, spec: { targetGroups: [], rules: [] } };
 /** What requests are routed by: the current configuration, without the deregistrations that have not arrived yet. */
@@ -27,7 +29,7 @@ const parent = followParent<BalancerProtocol>((message) => {
 const { listen, timeouts, lags } = parent.argument;
 
 const tellChecks = (): void =>
-  parent.tell({ revision: current.revision, checks: checker.checks() });
+  parent.tell({ revision: current.revision, checks: checker.checks(), counts: counter.counts() });
 const checker = createChecker(tellChecks, lags.registrationLagMs);
 
 const apply = (returned: readonly string[] = []): void => {
@@ -80,13 +82,14 @@ const handle = (incoming: IncomingMessage, answer: ServerResponse): void => {
     ...(socket.localPort && { port: socket.localPort }),
   };
   const route = router.route(known, checker.checks(), from);
+  const onResponse = counter.follow(answer, socket.localPort ?? 0, route?.group.arn ?? null);
   if (route === null) {
     answerError(answer, 503);
     return;
   }
   const to = { target: route.target, connections: connectionsTo(route) };
   try {
-    forward({ incoming, answer }, to, timeouts, affinityCookie(route, nowMs));
+    forward({ incoming, answer, onResponse }, to, timeouts, affinityCookie(route, nowMs));
   } catch {
     // Node reads request targets that it does not write, raw UTF-8 for one.
     answerError(answer, 400);

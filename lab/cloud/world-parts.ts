@@ -13,6 +13,7 @@ import { createMemberLife } from './autoscaling/member-life.ts';
 import { membershipHandlers } from './autoscaling/membership-api.ts';
 import { createRefresher } from './autoscaling/refresh.ts';
 import { refreshHandlers } from './autoscaling/refresh-api.ts';
+import { balancerMetricHandlers } from './cloudwatch/balancer-metrics.ts';
 import { type Capacity, createCapacity } from './ec2/capacity.ts';
 import { createEc2Status, type Ec2Status } from './ec2/ec2-status.ts';
 import { ec2StatusHandlers } from './ec2/ec2-status-api.ts';
@@ -85,6 +86,7 @@ export const createWorldParts = (
   serve(securityHandlers(forward, security));
   serve(ec2StatusHandlers(instances, ec2Status));
   serve(targetHandlers({ portOf: createPortOf(moto), instances, targets, healthOf }));
+  serve(balancerMetricHandlers(balancer, balancing));
   serve(routingHandlers({ moto, balancing, forward, withKnownId }));
   return { instances, ec2Status, capacity, targets, balancing, healthOf, emit, pace, security };
 };

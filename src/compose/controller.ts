@@ -9,6 +9,7 @@ import { createSegmentWriter } from '../adapters/aws/recording/segment-writer.ts
 import { withToken } from '../adapters/aws/routing/with-token.ts';
 import { type AwsClients, createClients, type FleetParts } from '../adapters/aws/sdk/clients.ts';
 import { createDynamoStore } from '../adapters/aws/store/dynamo-store.ts';
+import { createBalancerMetrics } from '../adapters/aws/telemetry/balancer-metrics.ts';
 import { createReporter } from '../adapters/aws/telemetry/reporter.ts';
 import { systemClock } from '../adapters/system/clock.ts';
 import { createLog, type Log } from '../adapters/system/log.ts';
@@ -16,7 +17,7 @@ import { bundledFleets } from '../config/bundled-fleets.ts';
 import { withChecksAlias } from '../config/checks-alias.ts';
 import type { Fleet, Settings } from '../config/fleet.ts';
 import { readSettings } from '../config/settings.ts';
-import { isFrugal } from '../cost/cost.ts';
+import { isFrugal, readsBalancerMetrics } from '../cost/cost.ts';
 import type { Clock, Deps, Recorder, StateStore } from '../loop/ports.ts';
 import { createRecorder, type RecorderParts } from '../recording/recorder.ts';
 
@@ -68,6 +69,9 @@ export const composeDeps = (
     actuator: createActuator({ fleet, settings, clients, clock }),
     store,
     reporter: createReporter({ fleet, settings, clients, clock, log, history }),
+    ...(readsBalancerMetrics(fleet) && {
+      balancerMetrics: createBalancerMetrics({ fleet, clock, clients }),
+    }),
     ...(fleet.sessions !== null && {
       checkReplication: createReplicationChecker({
         fleet,

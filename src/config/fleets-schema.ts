@@ -167,6 +167,12 @@ export const fleetSchema = block({
       'JVM memory metrics: Prometheus text (default path /metrics), Spring Boot Actuator (/actuator/metrics) or Jolokia (/jolokia).',
     ),
   ),
+  balancerMetrics: v.pipe(
+    v.exactOptional(v.boolean(allowed('true or false'))),
+    v.description(
+      'Read requests, 5xx responses and response time of the Application Load Balancer from CloudWatch, for $1.75 a month. Default true; false in low-cost mode.',
+    ),
+  ),
   ...sideFields,
   announce: v.pipe(
     v.optional(

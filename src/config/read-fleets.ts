@@ -184,6 +184,7 @@ const toFleet = (name: string, entry: FleetEntry): Fleet => ({
   announce: entry.announce ?? null,
   networks: entry.networks,
   ...(entry.ingress !== undefined && { ingress: entry.ingress }),
+  ...(entry.balancerMetrics !== undefined && { balancerMetrics: entry.balancerMetrics }),
   policy: toPolicy(entry),
 });
 

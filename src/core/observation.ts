@@ -9,6 +9,7 @@ import type { GroupColor, InstanceId } from './observed/identity.ts';
 import type { Instance, Inventory } from './observed/inventory.ts';
 import type { Round } from './observed/probes.ts';
 import type { Reading } from './observed/reading.ts';
+import type { BalancerCounts } from './stored/history.ts';
 
 /** One tick's observation of one group. */
 interface GroupObservation {
@@ -46,6 +47,8 @@ export interface Observation extends GroupObservation {
   readonly move: FailoverObservation | null;
   /** The last snapshot report; `null`: snapshots are not configured. The value is `null` if there is no report yet. */
   readonly vault: Reading<SnapshotReport | null> | null;
+  /** The load balancer's counts, oldest first; `null`: no read has ended since the last tick. Absent: they are not read. */
+  readonly counts?: Reading<readonly BalancerCounts[]> | null;
 }
 
 /** Returns `undefined` if the instance is not listed or the inventory cannot be read. */

@@ -22,6 +22,7 @@ import { planHostQueries } from './evict/host-queries.ts';
 import { withFacts } from './facts/compute.ts';
 import { withSilenceExcused } from './failover/sessions.ts';
 import { withFollowedGroup } from './following.ts';
+import { countsSummaryOf } from './incidents/balancer-counts.ts';
 import { impactSummaryOf } from './incidents/impact.ts';
 import { incidentAfter } from './incidents/incident.ts';
 import { diagnose } from './judge/diagnose.ts';
@@ -79,6 +80,7 @@ export const step = (policy: Policy, stored: State, observed: Observation): Step
   const summary = {
     ...summaryOf({ ...situation, state }, plan),
     ...impactSummaryOf(situation, before),
+    ...countsSummaryOf(observation, before.summary),
   };
   const incident = incidentAfter({ ...situation, before, learnt, state }, summary.impacts ?? []);
   const { incident: _, ...others } = state;

@@ -37,6 +37,10 @@ export interface CostLine {
 /** A fleet that is looked at once a minute and not watched in between (loop/watch.ts). */
 export const isFrugal = ({ policy }: Fleet): boolean => policy.tickEveryMs >= 60_000;
 
+/** In low-cost mode the reads would cost more than everything else together. infra/plumbing.cjs repeats this rule. */
+export const readsBalancerMetrics = (fleet: Fleet): boolean =>
+  fleet.balancerMetrics ?? !isFrugal(fleet);
+
 interface Fleetwise {
   readonly fleet: Fleet;
   readonly nodes: number;
@@ -49,6 +53,7 @@ export const fleetCost = (about: Fleetwise): readonly CostLine[] => [
   ...proberCost(about),
   ...storeCost(about),
   ...tellingCost(about),
+  ...(readsBalancerMetrics(about.fleet) ? [balancerMetricsCost(about)] : []),
   // A frugal fleet stores only its incidents.
   ...(isFrugal(about.fleet)
     ? []
@@ -166,6 +171,17 @@ const tellingCost = ({ fleet, nodes, deployed, prices }: Fleetwise): readonly Co
     ),
   ];
 };
+
+/** For one target group: three metrics of its own, and one of its load balancer. */
+const BALANCER_METRICS = 4;
+
+const balancerMetricsCost = ({ prices }: Fleetwise): CostLine =>
+  line(
+    'load balancer metrics',
+    [[MINUTES_A_MONTH, 'minutes'], [BALANCER_METRICS]],
+    prices.metricReadPer1000,
+    THOUSAND,
+  );
 
 type Factor = readonly [value: number, unit?: string];
 

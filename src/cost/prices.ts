@@ -14,6 +14,8 @@ export interface Prices {
   /** A month, and by the hour in which it is sent. */
   readonly metric: number;
   readonly metricCallPer1000: number;
+  /** GetMetricData, by the metrics in each request. */
+  readonly metricReadPer1000: number;
   /** Of standard resolution, a month. */
   readonly alarm: number;
   readonly dashboard: number;
@@ -32,6 +34,7 @@ const US_EAST_1: Prices = {
   dynamoPerMillionReads: 0.125,
   metric: 0.3,
   metricCallPer1000: 0.01,
+  metricReadPer1000: 0.01,
   alarm: 0.1,
   dashboard: 3,
   logsPerGb: 0.5,

@@ -13,6 +13,7 @@ import type { Reading } from '../core/observed/reading.ts';
 import type { Policy } from '../core/policy.ts';
 import type { GroupState } from '../core/stored/side.ts';
 import { judgedRound } from '../findings/findings.ts';
+import type { CountsPoller } from './counts-poller.ts';
 import type { Deps } from './ports.ts';
 
 export interface ObserveContext {
@@ -25,6 +26,8 @@ export interface ObserveContext {
   readonly cache: InventoryCache;
   /** The rechecks that have ended since the last tick. Absent: none. */
   readonly rechecks?: readonly Round[];
+  /** Absent: the load balancer's counts are not read. */
+  readonly counts?: CountsPoller;
   /** What to read for a failover. Absent: what the state requires. */
   readonly needs?: RequiredFailoverReads;
   /** A single look for an operator, which reads every member's metrics whether or not they are due. */

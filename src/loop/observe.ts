@@ -46,6 +46,7 @@ export const observe = async (context: ObserveContext, stored: State): Promise<O
   const followed = followedIn(stored);
   const seen = (side: GroupColor) => ({ side, nodes: stored.sides[side].nodes, followed });
   const begunAtMs = deps.clock.nowMs();
+  context.counts?.ask(deps, stored);
   const [inventory, other] = await Promise.all([
     cache.inventory(context, seen(stored.active), maxAgeMs),
     reader === null
@@ -87,6 +88,7 @@ export const observe = async (context: ObserveContext, stored: State): Promise<O
     orders,
     move,
     vault,
+    ...context.counts?.take(deps),
   };
 };
 

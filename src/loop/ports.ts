@@ -21,7 +21,7 @@ import type { ReplicationCheck } from '../core/replication-check.ts';
 import type { State } from '../core/state.ts';
 import type { Eviction } from '../core/stored/eviction.ts';
 import type { Failover, SnapshotState } from '../core/stored/failover.ts';
-import type { Incident, Summary } from '../core/stored/history.ts';
+import type { BalancerCounts, Incident, Summary } from '../core/stored/history.ts';
 import type { SightedRound } from '../findings/sight.ts';
 
 export interface Clock {
@@ -53,6 +53,19 @@ export interface MoveReader {
   courier(signal: AbortSignal): Promise<Reading<ReplicationReport | null>>;
   /** The latest report on session snapshots. Never rejects. */
   vault(signal: AbortSignal): Promise<Reading<SnapshotReport | null>>;
+}
+
+/** The load balancer's own metrics. */
+export interface BalancerMetrics {
+  /**
+   * The group's counts in the latest complete minutes, oldest first. A minute without data is left out. Never rejects.
+   * `followed` names the group of a fleet that selects it by tag.
+   */
+  read(
+    side: GroupColor,
+    signal: AbortSignal,
+    followed?: string,
+  ): Promise<Reading<readonly BalancerCounts[]>>;
 }
 
 /** Runs the read-only check of session replication against these members. Never rejects; an error means "not checked". */
@@ -304,4 +317,6 @@ export interface Deps {
   readonly recorder?: Recorder;
   /** Absent: the fleet replicates no sessions. */
   readonly checkReplication?: ReplicationChecker;
+  /** Absent: the fleet does not read them. */
+  readonly balancerMetrics?: BalancerMetrics;
 }

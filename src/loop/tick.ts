@@ -33,6 +33,7 @@ import { settle } from '../core/settle.ts';
 import { activeGroupState, type State } from '../core/state.ts';
 import { type StepResult, step } from '../core/step.ts';
 import { describeTick } from '../text/tick-words.ts';
+import type { CountsPoller } from './counts-poller.ts';
 import { StoreUnavailable } from './errors.ts';
 import type { InventoryCache } from './inventory-cache.ts';
 import { observe } from './observe.ts';
@@ -54,6 +55,7 @@ export interface TickContext {
   readonly deps: Deps;
   readonly cache: InventoryCache;
   readonly rechecks?: Observation['rounds'];
+  readonly counts?: CountsPoller;
   /** When this tick was scheduled to begin. */
   readonly dueAtMs: number;
   readonly pause: Observation['pause'];

@@ -9,13 +9,14 @@
 
 import type { Policy } from '../core/policy.ts';
 import { INITIAL_STATE } from '../core/state.ts';
+import { CountsPoller } from './counts-poller.ts';
 import { StateUnreadable, StoreUnavailable } from './errors.ts';
 import { InventoryCache } from './inventory-cache.ts';
 import { isLive } from './lease.ts';
 import { createMemoryTrendStore } from './memory-trends.ts';
 import type { Deps, Report, Row } from './ports.ts';
 import { Rechecks } from './rechecks.ts';
-import { type LeasedRow, type TickContext, tick, tickWithoutStore } from './tick.ts';
+import { type LeasedRow, tick, tickWithoutStore } from './tick.ts';
 
 export interface WatchOptions {
   readonly fleet: string;
@@ -50,7 +51,7 @@ export const watch = async (deps: Deps, options: WatchOptions): Promise<Watched>
 
 const runTicks = async (deps: Deps, options: WatchOptions): Promise<Watched> => {
   const { clock } = deps;
-  const cache = new InventoryCache();
+  const readers = { cache: new InventoryCache(), counts: new CountsPoller() };
   const rechecks = new Rechecks();
   const isSingleTick = options.policy.tickEveryMs >= SINGLE_TICK_INTERVAL_MS;
   const filling = createMemoryTrendStore(deps.store, options.fleet);
@@ -63,7 +64,7 @@ const runTicks = async (deps: Deps, options: WatchOptions): Promise<Watched> => 
   const isOver = (): boolean =>
     options.signal?.aborted === true || clock.nowMs() >= options.untilMs;
   while (!isOver()) {
-    const context: Omit<TickContext, 'pause' | 'orders'> = { ...options, deps, cache, dueAtMs };
+    const context = { ...options, ...readers, deps, dueAtMs };
     let isOvertaken = false;
     try {
       registered ||= await register(deps, options);

@@ -1,6 +1,6 @@
 /** The data of an incident report, as `quorate report --json` prints it. Times are milliseconds since the epoch. */
 import type { Incident } from '../core/stored/history.ts';
-import type { Block, Evidence, Requests } from '../recording/format.ts';
+import type { Block, Counts, Evidence, Requests } from '../recording/format.ts';
 import type { Gap } from '../recording/gaps.ts';
 import type { Period } from '../recording/segments.ts';
 
@@ -78,6 +78,8 @@ export interface Timeline extends Period {
   /** The last progress report of session replication in a failover. */
   readonly replication: { readonly moved: number; readonly unreachable: number } | null;
   readonly requests: Omit<Requests, 'type'> | null;
+  /** The load balancer's counts by minute. A minute that is missing is unknown. */
+  readonly counts: Readonly<Counts['minutes']>;
 }
 
 export interface Cause {

@@ -3,6 +3,7 @@ import type { Affected, Incident } from '../core/stored/history.ts';
 import type { Entry } from '../recording/read.ts';
 import { describeImpact, describeLoss } from '../text/impact-words.ts';
 import { changesFor } from './advice.ts';
+import { countFigure, countSentences } from './balancer-counts.ts';
 import { causesOf } from './causes.ts';
 import { isRuleBlock } from './events.ts';
 import type { Cause, Figure, IncidentReport, Summary, Timeline, TimelineEvent } from './model.ts';
@@ -199,9 +200,9 @@ const impactOf = (timeline: Timeline): readonly string[] => {
   if (totals !== null) {
     lines.push(`${count(totals.failed)} of ${plural(totals.total, 'request')} failed.`);
   } else if (incident !== null && incident.feltMs >= FELT_MIN_MS) {
-    const felt = `Requests failed or waited for up to ${duration(incident.feltMs)}.`;
-    lines.push(`${felt} Quorate does not count them; the load balancer's metrics do.`);
-  } else if (incident !== null) lines.push('Quorate saw no effect on requests.');
+    lines.push(`Requests failed or waited for up to ${duration(incident.feltMs)}.`);
+  } else if (incident !== null) lines.push('The probes saw no effect on requests.');
+  if (totals === null) lines.push(...countSentences(timeline));
   if (worst !== undefined && worst.failingChecks > 0) {
     const { failingChecks, members } = worst;
     lines.push(`Application checks failed on up to ${failingChecks} of ${members} members.`);
@@ -244,11 +245,9 @@ const usersAffected = ({ requests }: Timeline, { feltMs }: Incident): Figure => 
 const figuresOf = (timeline: Timeline): readonly Figure[] => {
   const { incident, events, fromMs, toMs } = timeline;
   const totals = requestTotals(timeline);
-  const failed = totals && {
-    label: 'Failed requests',
-    value: count(totals.failed),
-    note: `of ${count(totals.total)}`,
-  };
+  const failed = totals
+    ? { label: 'Failed requests', value: count(totals.failed), note: `of ${count(totals.total)}` }
+    : countFigure(timeline);
   if (incident === null) {
     const period = { label: 'Period', value: duration(toMs - fromMs), note: 'in this report' };
     return failed ? [period, failed] : [period];

@@ -4,6 +4,7 @@ import type { Evidence, Header, Requests, Scope, Tick } from '../recording/forma
 import { type Gap, gapBetween, LATE_MS } from '../recording/gaps.ts';
 import type { Entry } from '../recording/read.ts';
 import type { Period } from '../recording/segments.ts';
+import { countsIn, countsWithin } from './balancer-counts.ts';
 import { eventsOf } from './events.ts';
 import type { Member, Moment, Timeline, TimelineEvent } from './model.ts';
 import { observedIn } from './observed.ts';
@@ -31,6 +32,7 @@ export const timelineOf = async (entries: AsyncIterable<Entry>): Promise<Timelin
   const lists = { moments: [], lanes: new Map(), events: [], gaps: [] };
   const draft: Draft = { ...lists, incident: null, replication: null, last: null };
   const evidence = new Map<string, Evidence>();
+  const counts: Timeline['counts'][] = [];
   let header: Header | undefined;
   let scope: Scope | undefined;
   let requests: Requests | undefined;
@@ -41,6 +43,7 @@ export const timelineOf = async (entries: AsyncIterable<Entry>): Promise<Timelin
     if (entry.type === 'header' && header?.policy === undefined) header = entry;
     if (entry.type === 'scope') scope = entry;
     if (entry.type === 'requests') requests = entry;
+    counts.push(countsIn(entry));
     if (entry.type === 'damage') damagedLines += 1;
     if (entry.type === 'evidence' && !evidence.get(entry.commandId)?.evidence) {
       evidence.set(entry.commandId, entry);
@@ -74,6 +77,7 @@ export const timelineOf = async (entries: AsyncIterable<Entry>): Promise<Timelin
     evidence: [...evidence.values()],
     replication: draft.replication,
     requests: requests ? { seconds: requests.seconds, sessions: requests.sessions } : null,
+    counts: countsWithin(counts.flat(), period),
   };
 };
 

@@ -138,7 +138,16 @@ export const Requests = v.object({
 });
 export type Requests = v.InferOutput<typeof Requests>;
 
-export const Line = v.variant('type', [Header, Tick, Evidence, Scope, Requests]);
+/** The load balancer's counts from ticks after the period of a report, because CloudWatch is minutes late. */
+export const Counts = v.object({
+  type: v.literal('counts'),
+  minutes: v.array(
+    v.object({ fromMs: Time, requests: Count, errors: Count, responseMs: v.nullable(Count) }),
+  ),
+});
+export type Counts = v.InferOutput<typeof Counts>;
+
+export const Line = v.variant('type', [Header, Tick, Evidence, Scope, Requests, Counts]);
 export type Line = v.InferOutput<typeof Line>;
 
 export const textOf = (line: Line): string => `${JSON.stringify(line)}\n`;

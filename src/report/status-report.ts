@@ -86,6 +86,8 @@ export const statusReport = (told: Status) => {
     mode: state?.summary?.mode ?? null,
     holds: state?.summary?.holds ?? [],
     impacts: state?.summary?.impacts ?? [],
+    counts: state?.summary?.counts ?? null,
+    countsRead: state?.summary?.countsRead ?? null,
     kept: state?.summary?.kept ?? [],
     fills: state?.summary?.fills ?? [],
     suspects: state?.summary?.suspects ?? [],

@@ -111,6 +111,7 @@ export const createFakeBalancer = (): FakeBalancer => {
           ...(states.get(instanceId) ?? { state: 'healthy' as const, reason: null }),
         })),
       ),
+    counts: () => [],
     stop: async () => {},
   };
   return fake;

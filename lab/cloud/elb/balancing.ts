@@ -28,6 +28,8 @@ export interface Balancing {
   isInUse: (targetGroupArn: string) => boolean;
   /** Load balancers with a rule that names the group. */
   leadingTo: (targetGroupArn: string) => readonly string[];
+  /** The load balancer that has a listener on the port. */
+  listeningOn: (port: number) => string | undefined;
   /** The groups that users are sent to: those of their listener's rules without a condition, weight 0 left out. */
   usersGo: () => readonly string[];
   delayMs: (targetGroupArn: string) => number;
@@ -99,6 +101,8 @@ export const createBalancing = (parts: {
       const leading = listening.filter(({ rule }) => names(rule, arn));
       return [...new Set(leading.map(({ loadBalancerArn }) => loadBalancerArn))];
     },
+    listeningOn: (port) =>
+      listening.find(({ rule }) => (rule.port ?? USERS_PORT) === port)?.loadBalancerArn,
     usersGo: () =>
       rules()
         .filter(({ header, port }) => header === null && port === undefined)

@@ -49,7 +49,7 @@ export const checkResource = (action: string, facts: ActionFacts, resource: stri
 };
 
 /** Has a resource type that the calls of this API do not name (a dataset of OpenTelemetry metrics). */
-const OPTIONAL = new Set(['cloudwatch:PutMetricData']);
+const OPTIONAL = new Set(['cloudwatch:GetMetricData', 'cloudwatch:PutMetricData']);
 
 /** @throws Error when a pattern such as `ec2:Describe*` stands for no action at all. */
 export const checkPattern = async (pattern: string): Promise<void> => {

@@ -70,6 +70,7 @@ const READERS: Readonly<Record<string, Readonly<Record<string, Reader>>>> = {
   dynamodb: { '*': table },
   cloudformation: { '*': named('StackName') },
   cloudwatch: {
+    GetMetricData: async () => [bare('*')],
     PutMetricData: async () => [bare('*')],
     DescribeAlarms: async (parameters) =>
       texts(parameters, 'AlarmNames').map((name) => bare(arn('cloudwatch', `alarm:${name}`))),

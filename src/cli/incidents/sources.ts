@@ -3,12 +3,19 @@ import { existsSync } from 'node:fs';
 import { readFile, stat } from 'node:fs/promises';
 import { gzipSync } from 'node:zlib';
 import { createRecordingFolder } from '../../adapters/system/recording-folder.ts';
+import { COUNTS_LAG_MS, MINUTE_MS } from '../../core/incidents/balancer-counts.ts';
 import type { Incident } from '../../core/stored/history.ts';
 import { StoreUnavailable } from '../../loop/errors.ts';
 import type { StateStore } from '../../loop/ports.ts';
+import { countsIn } from '../../postmortem/balancer-counts.ts';
 import { endOf } from '../../postmortem/summary.ts';
-import { type Scope, textOf } from '../../recording/format.ts';
-import { RecordingRefused, type Source, UNPACKED_MAX_BYTES } from '../../recording/read.ts';
+import { type Counts, type Scope, textOf } from '../../recording/format.ts';
+import {
+  RecordingRefused,
+  readRecording,
+  type Source,
+  UNPACKED_MAX_BYTES,
+} from '../../recording/read.ts';
 import { headerOf } from '../../recording/recorder.ts';
 import {
   DAY_MS,
@@ -151,11 +158,29 @@ async function* stored(
       const where = readers.map(({ location }) => ` in ${location}`).join(' or');
       throw new StoreUnavailable(`nothing is recorded${where} for fleet ${fleet} in that period`);
     }
-    yield gzipSync(textOf(headerOf(fleet)) + textOf(scope));
+    const counts = await lateCounts(readers, fleet, scope);
+    yield gzipSync([headerOf(fleet), ...counts, scope].map(textOf).join(''));
   } finally {
     close();
   }
 }
+
+/** The counts of a period's last minutes are in the ticks that follow it. */
+const lateCounts = async (
+  readers: readonly SegmentReader[],
+  fleet: string,
+  { toMs }: Scope,
+): Promise<readonly Counts[]> => {
+  // The period's last minute must end, and a read that failed is repeated a minute later.
+  const later = { fromMs: toMs, toMs: toMs + COUNTS_LAG_MS + 3 * MINUTE_MS };
+  const source: Uint8Array[] = [Buffer.from(textOf(headerOf(fleet)))];
+  for await (const segment of segmentsIn(readers, fleet, later)) source.push(segment);
+  const minutes: Counts['minutes'] = [];
+  for await (const entry of readRecording(source, { isForReport: true })) {
+    minutes.push(...countsIn(entry));
+  }
+  return minutes.length === 0 ? [] : [{ type: 'counts', minutes }];
+};
 
 /** By default both the deployment's bucket and the folder of `quorate watch` are read, whichever exist. */
 const openReaders = async (

@@ -22,6 +22,7 @@ import { describeTolerance, describeVault, FAILOVER_WORDS, PHASES } from '../../
 import { labelled, span } from '../shared/layout.ts';
 import { paint, type Terminal } from '../shared/terminal.ts';
 import { paintCondition } from './colours.ts';
+import { countLines } from './count-lines.ts';
 import { lastDoctorLines } from './doctor-lines.ts';
 import type { Told } from './incidents.ts';
 import { caveatLines, heldLines } from './report-lines.ts';
@@ -55,6 +56,7 @@ export const statusLines = (told: Told, flags: string, terminal: Terminal): read
   return [
     ...firstLines({ ...told, state }, flags, terminal),
     ...reasonLines(state, nowMs),
+    ...countLines(state.summary, nowMs),
     ...followingLines(state),
     '',
     ...nodeLines(state, nowMs, terminal),

@@ -82,6 +82,8 @@ export const Summary = v.looseObject({
   holders: v.exactOptional(Holders),
   /** The counts of the latest complete minutes, newest last. Absent: the fleet does not read them. Empty: unknown. */
   counts: v.exactOptional(v.array(BalancerCounts)),
+  /** When the counts were last read, and why that failed. */
+  countsRead: v.exactOptional(v.looseObject({ atMs: Ms, error: v.exactOptional(v.string()) })),
   /** `ClusterDiagnosis.isStalled`. */
   isStalled: v.exactOptional(v.literal(true)),
   /** The group's desired capacity is 0. */

@@ -1,5 +1,6 @@
 /** The timeline: rows that share one time axis. Positions are percentages, so the chart fits any width and needs no script. */
 import { scaleLinear, scaleUtc } from 'd3-scale';
+import { MINUTE_MS } from '../../core/incidents/balancer-counts.ts';
 import type { Period } from '../../recording/segments.ts';
 import type { IncidentReport, Member, MemoryUse, TimelineEvent } from '../model.ts';
 import { extend } from '../timeline.ts';
@@ -37,7 +38,7 @@ export const chartOf = (report: IncidentReport): Markup => {
 <div class="overlay" id="overlay" aria-hidden="true">${ticks.map((atMs) => html`<i class="grid" style="left:${x(atMs)}%"></i>`)}${report.gaps.map(
     (gap) => html`<div class="gap" style="${place(gap, x)}"><small>${gap.reason}</small></div>`,
   )}<i class="cursor" id="cursor" hidden></i></div>
-${section('Users', userRows(report, x))}
+${section('Users', [...countRows(report, x), ...userRows(report, x)])}
 ${section('Quorate', [...actionRows(report, x), ...blockRows(report, x)])}
 ${section('Cluster and members', memberRows(report, x))}
 ${section('Memory', memoryRows(report, x))}
@@ -85,6 +86,20 @@ const columns = (
 };
 
 const maxOf = (values: readonly number[]): number => values.reduce((a, b) => Math.max(a, b), 0);
+
+/** One bar for each minute, with its numbers: a chart of columns would show an unknown minute as 0. */
+const countRows = ({ counts, fromMs, toMs }: IncidentReport, x: Position): readonly Markup[] => {
+  if (counts.length === 0) return [];
+  const known = new Map(counts.map((minute) => [minute.fromMs, minute]));
+  const spans: Span[] = [];
+  for (let atMs = fromMs - (fromMs % MINUTE_MS); atMs < toMs; atMs += MINUTE_MS) {
+    const minute = known.get(atMs);
+    const label = minute ? `${count(minute.errors)} of ${count(minute.requests)}` : 'unknown';
+    const tone = minute === undefined ? 'neutral' : minute.errors > 0 ? 'warn' : 'good';
+    spans.push({ fromMs: atMs, toMs: atMs + MINUTE_MS, label, tone });
+  }
+  return [row('lane', '5xx per minute', bars(spans, x))];
+};
 
 const userRows = ({ requests, moments }: IncidentReport, x: Position): readonly Markup[] => {
   const rows: Markup[] = [];

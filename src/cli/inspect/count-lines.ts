@@ -1,0 +1,27 @@
+/** The load balancer's counts in `status`. They are minutes old, so the line says how old. */
+import { MINUTE_MS } from '../../core/incidents/balancer-counts.ts';
+import type { Summary } from '../../core/stored/history.ts';
+import { count, plural } from '../../postmortem/units.ts';
+import { labelled, span } from '../shared/layout.ts';
+
+export const countLines = (summary: Summary | undefined, nowMs: number): readonly string[] => {
+  if (summary?.counts === undefined) return [];
+  const { counts, countsRead } = summary;
+  const last = counts.at(-1);
+  if (last === undefined) {
+    const why = countsRead === undefined ? 'not read yet' : 'CloudWatch has no recent data';
+    return labelled('requests', `unknown: ${countsRead?.error ?? why}`);
+  }
+  const { fromMs, requests, errors, responseMs } = last;
+  const time = responseMs === null ? 'unknown' : `${count(responseMs)} ms`;
+  return [
+    ...labelled(
+      'requests',
+      `${count(errors)} of ${plural(requests, 'request')} got a 5xx; mean response time ${time}`,
+    ),
+    ...labelled(
+      '',
+      `in the minute that ended ${span(nowMs - fromMs - MINUTE_MS)} ago (CloudWatch)`,
+    ),
+  ];
+};

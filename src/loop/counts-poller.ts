@@ -1,0 +1,31 @@
+/** Reads the load balancer's counts once in each minute of the clock, in the background. No tick waits for them. */
+import { MINUTE_MS } from '../core/incidents/balancer-counts.ts';
+import type { Observation } from '../core/observation.ts';
+import type { State } from '../core/state.ts';
+import type { Deps } from './ports.ts';
+
+/** Three calls in a row, each of which may be retried. */
+const DEADLINE_MS = 10_000;
+
+export class CountsPoller {
+  #askedAtMs = 0;
+  #answer: NonNullable<Observation['counts']> | null = null;
+
+  /** The time of the last read is in the state, because every read is billed and invocations overlap. */
+  ask({ clock, balancerMetrics }: Deps, { active, following, summary }: State): void {
+    const nowMs = clock.nowMs();
+    const lastMs = Math.max(this.#askedAtMs, summary?.countsRead?.atMs ?? 0);
+    if (Math.floor(nowMs / MINUTE_MS) <= Math.floor(lastMs / MINUTE_MS)) return;
+    this.#askedAtMs = nowMs;
+    void balancerMetrics
+      ?.read(active, AbortSignal.timeout(DEADLINE_MS), following?.group)
+      .then((answer) => (this.#answer = answer));
+  }
+
+  /** Returns each answer once. */
+  take({ balancerMetrics }: Deps): Pick<Observation, 'counts'> {
+    const counts = this.#answer;
+    this.#answer = null;
+    return balancerMetrics === undefined ? {} : { counts };
+  }
+}
