@@ -44,7 +44,7 @@ if (unknown === undefined) {
     }),
   ];
   if (isWhole) {
-    const rare = ['installed', 'getting-started', 'hosts', 'move', 'audit'].map(
+    const rare = ['installed', 'getting-started', 'hosts', 'move', 'audit', 'by-hand'].map(
       (name) => `test/lab/${name}.test.ts`,
     );
     codes.push(await play(['--project', 'lab', ...rare], { VERSIONS, INSTALL_FROM: 'git' }));

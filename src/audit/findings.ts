@@ -2,7 +2,9 @@
  * Everything that an audit can find, an entry each: the settings as they should be, and how a person gets there. What a finding costs is the
  * difference between the worst case with the setting as it is and as it should be, so an entry says nothing about seconds.
  */
+
 import { DEFAULT_POLICY, PROFILES } from '../core/policy.ts';
+import { shellWord } from '../text/shell-word.ts';
 import type { Chain, Check } from './chain.ts';
 import type { Names } from './part.ts';
 
@@ -60,11 +62,7 @@ const setAttributes = (arn: string, ...attributes: readonly string[]): string =>
   `aws elbv2 modify-target-group-attributes --target-group-arn ${arn} --attributes ${attributes.join(' ')}`;
 
 const scaling = (command: string, { group }: Names, options: string): string =>
-  `aws autoscaling ${command} --auto-scaling-group-name ${quoted(group)} ${options}`;
-
-/** For a shell: names of groups may have spaces and more in them. */
-const quoted = (text: string): string =>
-  /^[\w./=:,-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
+  `aws autoscaling ${command} --auto-scaling-group-name ${shellWord(group)} ${options}`;
 
 /** A property of Hazelcast's. Where its configuration has it, a flag changes nothing. */
 const property = (
@@ -101,7 +99,7 @@ export const RULES: readonly Rule[] = [
     remedy:
       'tag the group with quorate:fleet=NAME, propagated at launch, and the instances that are there already',
     commands: (_, { fleet, group, untagged }) => [
-      `aws autoscaling create-or-update-tags --tags ${quoted(`ResourceId=${group},ResourceType=auto-scaling-group,Key=quorate:fleet,Value=${fleet},PropagateAtLaunch=true`)}`,
+      `aws autoscaling create-or-update-tags --tags ${shellWord(`ResourceId=${group},ResourceType=auto-scaling-group,Key=quorate:fleet,Value=${fleet},PropagateAtLaunch=true`)}`,
       ...(untagged.length === 0
         ? []
         : [
@@ -350,7 +348,7 @@ export const RULES: readonly Rule[] = [
         scaling(
           'put-lifecycle-hook',
           names,
-          `--lifecycle-hook-name ${quoted(hook)} --heartbeat-timeout ${hookS}`,
+          `--lifecycle-hook-name ${shellWord(hook)} --heartbeat-timeout ${hookS}`,
         ),
       ),
     source: `${SCALING}/warm-pool-instance-lifecycle.html`,

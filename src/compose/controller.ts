@@ -1,5 +1,6 @@
 /** Puts the real parts together for one fleet. Made once per process and fleet: clients keep their connections. */
 import { createActuator } from '../adapters/aws/actions/actuator.ts';
+import { createCliWriter } from '../adapters/aws/actions/cli-writer.ts';
 import { createMoveReader } from '../adapters/aws/actions/move-reader.ts';
 import { createInventory } from '../adapters/aws/inventory/inventory.ts';
 import { createReplicationChecker } from '../adapters/aws/lambda/check-replication.ts';
@@ -67,6 +68,7 @@ export const composeDeps = (
       withToken(lambdaObserver(prober, clients.once.lambda), { fleet, clients }),
     ),
     actuator: createActuator({ fleet, settings, clients, clock }),
+    cli: createCliWriter({ fleet, settings, clients }),
     store,
     reporter: createReporter({ fleet, settings, clients, clock, log, history }),
     ...(readsBalancerMetrics(fleet) && {

@@ -125,6 +125,19 @@ export interface Actuator {
   commandResults(command: AskedHosts, signal: AbortSignal): Promise<readonly CommandResult[]>;
 }
 
+/** Writes actions as shell commands, for an operator to run. It changes nothing itself. */
+export interface CliWriter {
+  /** Commands that end a script after `untilMs`, or in another account. */
+  checks(untilMs: number): readonly string[];
+  /** Takes the arguments of `Actuator.perform`. Never rejects; an error says why the action is left out. */
+  commandsOf(
+    act: Act,
+    side: GroupColor,
+    signal: AbortSignal,
+    followed?: string,
+  ): Promise<Reading<readonly string[]>>;
+}
+
 /** An SSM command and the hosts that it was sent to. */
 export interface AskedHosts {
   readonly commandId: string;
@@ -319,4 +332,6 @@ export interface Deps {
   readonly checkReplication?: ReplicationChecker;
   /** Absent: the fleet does not read them. */
   readonly balancerMetrics?: BalancerMetrics;
+  /** Absent: `plan` prints no commands in shadow mode. */
+  readonly cli?: CliWriter;
 }

@@ -11,6 +11,7 @@ import type { FleetEvaluation } from '../loop/evaluate-once.ts';
 import { describeSuspicion, describeTick, describeVault } from '../text/tick-words.ts';
 import { caveatsOf } from './caveats.ts';
 import { list } from './list.ts';
+import { ManualPlan } from './manual.ts';
 import { Held, railsAgainst } from './rails.ts';
 import { Verdict, verdictOfCluster } from './verdict.ts';
 
@@ -53,6 +54,8 @@ export const PlanReport = v.object({
   next: Step,
   /** What would be done if the fleet were in mode `act` and not paused; `null` when it is. */
   unheld: v.nullable(Step),
+  /** In shadow mode, what an operator can do instead; `null`: nothing. */
+  manual: v.optional(v.nullable(ManualPlan), null),
   /** Nodes that misbehave, acted on or not. */
   troubles: list(Trouble),
   /** How the vault stands; `null`: the fleet has none. */
@@ -63,7 +66,7 @@ export const PlanReport = v.object({
 });
 export type PlanReport = v.InferOutput<typeof PlanReport>;
 
-export const planOf = (look: FleetEvaluation): PlanReport => {
+export const planOf = (look: FleetEvaluation, manual: ManualPlan | null = null): PlanReport => {
   const { fleet, policy, observation, stepped } = look;
   const { cluster, plan, nodes, symptoms, state } = stepped;
   const { nowMs, inventory, move } = observation;
@@ -79,6 +82,7 @@ export const planOf = (look: FleetEvaluation): PlanReport => {
     },
     next: stepOf(stepped),
     unheld: unheldOf(look),
+    manual,
     troubles: nodes.filter(isTrouble).map((node) => troubleOf(look, node)),
     vault: describeVault(state.vault, nowMs),
     nextCheckAtMs: plan.nextCheckAtMs,

@@ -5,6 +5,7 @@ import type { InstanceId } from '../core/observed/identity.ts';
 import { evaluateOnce, loadRow, observeOnce, type Watchable } from '../loop/evaluate-once.ts';
 import { type ExplainReport, explain } from '../report/explain.ts';
 import { type FailoverReport, failoverReport } from '../report/failover.ts';
+import { manualPlanOf } from '../report/manual.ts';
 import { type OrdersReport, ordersOf } from '../report/orders.ts';
 import { type PlanReport, planOf } from '../report/plan.ts';
 import { type ProbeReport, probeReport } from '../report/probe.ts';
@@ -68,8 +69,10 @@ const answer = async (query: Query, fleet: Watchable): Promise<QueryReply> => {
     }
     case 'orders':
       return { ok: true, kind, report: ordersOf(fleet.name, await loadRow(fleet)) };
-    case 'plan':
-      return { ok: true, kind, report: planOf(await evaluateOnce(fleet)) };
+    case 'plan': {
+      const look = await evaluateOnce(fleet);
+      return { ok: true, kind, report: planOf(look, await manualPlanOf(look, fleet.deps.cli)) };
+    }
     case 'failover': {
       const { standby, verifyBy } = fleet.policy;
       const preview = standby && verifyBy === 'balancer';

@@ -4,6 +4,7 @@ import type { PlanReport, Step } from '../../report/plan.ts';
 import { labelled, listed, span } from '../shared/layout.ts';
 import type { Terminal } from '../shared/terminal.ts';
 import { paintCondition } from './colours.ts';
+import { manualLines } from './manual-lines.ts';
 import { caveatLines, headLines, heldLines, NEVER_EVICTED } from './report-lines.ts';
 
 export const planLines = (report: PlanReport, terminal: Terminal): readonly string[] => {
@@ -16,6 +17,7 @@ export const planLines = (report: PlanReport, terminal: Terminal): readonly stri
     ...(vault === null ? [] : labelled('snapshot', vault)),
     ...troubles.flatMap((trouble) => ['', ...troubleLines(trouble, report, terminal)]),
     ...caveatLines(caveats, terminal),
+    ...manualLines(report.manual, atMs),
   ];
 };
 

@@ -15,32 +15,49 @@ interface TargetGroup {
   readonly entries: readonly TargetEntry[];
 }
 
+interface Deregistration {
+  readonly TargetGroupArn: string;
+  readonly Targets: { readonly Id: string; readonly Port: TargetEntry['port'] }[];
+}
+
 /**
- * Out of the load balancer, unless that would take the last target that serves. The health is read here, freshly: it
- * may have changed since the plan was made.
+ * The calls that take an instance out of the load balancer, or the result if none is to be made: the last target that serves
+ * stays. The health is read here, freshly: it may have changed since the plan was made.
+ *
+ * @throws QuorateError when the target groups cannot be read
  */
+export const deregistrationsOf = async (
+  parts: FleetParts,
+  instanceId: InstanceId,
+  abortSignal: AbortSignal,
+): Promise<readonly Deregistration[] | Result> => {
+  const groups = await readTargetGroups(parts, abortSignal);
+  if (groups.length === 0) return withoutTargets(parts);
+  const holding = groups.filter((group) => ownEntries(group, instanceId).length > 0);
+  if (holding.length === 0)
+    return { ...done('not registered in any target group'), wasUnregistered: true };
+  const last = holding.find((group) => !servesWithout(group, instanceId));
+  if (last !== undefined) {
+    return skipped(`the last target that serves in ${nameOf(last.arn)}: it stays`);
+  }
+  return holding.map((group) => ({
+    TargetGroupArn: group.arn,
+    Targets: ownEntries(group, instanceId).map(({ port }) => ({ Id: instanceId, Port: port })),
+  }));
+};
+
 export const deregister = async (
   parts: FleetParts,
   instanceId: InstanceId,
   abortSignal: AbortSignal,
 ): Promise<Result> =>
-  await knowing(readTargetGroups(parts, abortSignal), async (groups) => {
-    if (groups.length === 0) return withoutTargets(parts);
-    const holding = groups.filter((group) => ownEntries(group, instanceId).length > 0);
-    if (holding.length === 0)
-      return { ...done('not registered in any target group'), wasUnregistered: true };
-    const last = holding.find((group) => !servesWithout(group, instanceId));
-    if (last !== undefined) {
-      return skipped(`the last target that serves in ${nameOf(last.arn)}: it stays`);
-    }
-    const results = holding.map(async (group) => {
-      const command = new DeregisterTargetsCommand({
-        TargetGroupArn: group.arn,
-        Targets: ownEntries(group, instanceId).map(({ port }) => ({ Id: instanceId, Port: port })),
-      });
+  await knowing(deregistrationsOf(parts, instanceId, abortSignal), async (inputs) => {
+    if ('outcome' in inputs) return inputs;
+    const results = inputs.map(async (input) => {
+      const command = new DeregisterTargetsCommand(input);
       return await mutate('elasticloadbalancing:DeregisterTargets', abortSignal, async () => {
         await parts.clients.once.balancing.send(command, { abortSignal });
-        return done(`deregistered from ${nameOf(group.arn)}`);
+        return done(`deregistered from ${nameOf(input.TargetGroupArn)}`);
       });
     });
     return worstOf(await Promise.all(results));

@@ -2,7 +2,7 @@
  * Orders to hosts, through our own SSM documents only. Each order names its target, its expiry time and its fence number, and the host
  * refuses an order that does not fit. So an order can come late or twice without harm.
  */
-import { SendCommandCommand } from '@aws-sdk/client-ssm';
+import { SendCommandCommand, type SendCommandCommandInput } from '@aws-sdk/client-ssm';
 import type { Fleet } from '../../../config/fleet.ts';
 import type { Act, HostQuery } from '../../../core/acts.ts';
 import type { InstanceId } from '../../../core/observed/identity.ts';
@@ -14,12 +14,13 @@ const DELIVERY_TIMEOUT_S = 30;
 
 type HostAct = Extract<Act, { kind: 'kill' | 'fence' | 'lift' | 'stop' }>;
 
-export const orderHosts = async (
-  parts: FleetParts,
-  act: HostAct,
-  abortSignal: AbortSignal,
-): Promise<Result> => {
-  const { fleet } = parts;
+type NamedOrder = HostOrder & { readonly words: readonly string[] };
+
+/** The call that `orderHosts` makes for a kill. `plan` prints it in shadow mode. */
+export const hostCommandOf = (parts: FleetParts, act: HostAct): SendCommandCommandInput =>
+  inputOf(parts, numberedOrderOf(parts.fleet, act));
+
+const numberedOrderOf = (fleet: Fleet, act: HostAct): NamedOrder => {
   const { document, hosts, parameters } = orderOf(fleet, act);
   const numbered = {
     ...parameters,
@@ -28,10 +29,18 @@ export const orderHosts = async (
     Port: fleet.member.port,
   };
   const words = [act.kind, `${act.fence}`];
-  const order = { document, hosts, parameters: numbered, words };
+  return { document, hosts, parameters: numbered, words };
+};
+
+export const orderHosts = async (
+  parts: FleetParts,
+  act: HostAct,
+  abortSignal: AbortSignal,
+): Promise<Result> => {
+  const order = numberedOrderOf(parts.fleet, act);
   const others = act.kind === 'fence' ? (act.otherAddresses ?? []) : [];
   if (others.length === 0) return await send(parts, order, abortSignal);
-  const all = { ...order, parameters: { ...numbered, OtherAddresses: others.join(',') } };
+  const all = { ...order, parameters: { ...order.parameters, OtherAddresses: others.join(',') } };
   const result = await send(parts, all, abortSignal);
   // A document of an older version knows no such parameter, and SSM refuses the order as a whole.
   return result.refusal?.code === 'InvalidParameters'
@@ -50,13 +59,12 @@ export const askHost = async (
   return await send(parts, order, abortSignal);
 };
 
-const send = async (
-  { clients, fleet, settings }: FleetParts,
-  { document, hosts, parameters, words }: HostOrder & { readonly words: readonly string[] },
-  abortSignal: AbortSignal,
-): Promise<Result> => {
+const inputOf = (
+  { fleet, settings }: FleetParts,
+  { document, hosts, parameters, words }: NamedOrder,
+): SendCommandCommandInput => {
   const values: HostOrder['parameters'] = { ...parameters, Service: fleet.member.service };
-  const command = new SendCommandCommand({
+  return {
     DocumentName: `${settings.documents}-${document}`,
     InstanceIds: [...hosts],
     TimeoutSeconds: DELIVERY_TIMEOUT_S,
@@ -66,7 +74,16 @@ const send = async (
     Parameters: Object.fromEntries(
       Object.entries(values).map(([name, value]) => [name, [`${value}`]]),
     ),
-  });
+  };
+};
+
+const send = async (
+  parts: FleetParts,
+  order: NamedOrder,
+  abortSignal: AbortSignal,
+): Promise<Result> => {
+  const { clients } = parts;
+  const command = new SendCommandCommand(inputOf(parts, order));
   const result = await mutate('ssm:SendCommand', abortSignal, async () => {
     const commandId = (await clients.once.ssm.send(command, { abortSignal })).Command?.CommandId;
     return commandId === undefined

@@ -1,0 +1,47 @@
+/** The commands of shadow mode, as one block to paste. They are not indented, because a here-document must end in column 1. */
+import type { ManualPlan } from '../../report/manual.ts';
+import { labelled, listed, span } from '../shared/layout.ts';
+
+export const manualLines = (manual: ManualPlan | null, nowMs: number): readonly string[] => {
+  if (manual === null) return [];
+  const { summary, steps, validUntilMs, afterwards, notes } = manual;
+  const head = ['', ...labelled('by hand', summary), ...listed('', notes)];
+  if (steps.length === 0) return head;
+  return [
+    ...head,
+    ...labelled(
+      '',
+      `Paste this within ${span(validUntilMs - nowMs)}. It stops at the first error.`,
+    ),
+    '',
+    "AWS_PAGER= bash -e <<'EOF'",
+    ...steps.flatMap(({ what, commands }) => [`# ${what}`, ...commands.flatMap(continued)]),
+    'EOF',
+    ...afterwards.flatMap(({ what, commands }) => [
+      '',
+      ...labelled('afterwards', `${what}:`),
+      '',
+      ...commands.flatMap(continued),
+    ]),
+  ];
+};
+
+/** Leaves room for the backslash in 80 columns. */
+const WIDTH = 78;
+/** A word with its quoted parts, which must never be broken. */
+const WORD = /(?:'[^']*'|"[^"]*"|\\.|\S)+/g;
+
+/** Breaks a command before its flags. */
+const continued = (command: string): readonly string[] => {
+  const parts: string[] = [];
+  for (const word of command.match(WORD) ?? []) {
+    parts.push(parts.length === 0 || /^(--|\|\|)/.test(word) ? word : `${parts.pop()} ${word}`);
+  }
+  const [first = '', ...others] = parts;
+  const lines = [first];
+  for (const part of others) {
+    const fits = `${lines.at(-1)} ${part}`.length <= WIDTH;
+    lines.push(fits ? `${lines.pop()} ${part}` : `  ${part}`);
+  }
+  return lines.map((line, at) => (at < lines.length - 1 ? `${line} \\` : line));
+};
