@@ -202,7 +202,7 @@ const addRounds = (program: Command, { terminal, setExit, optionsOf }: Run): voi
     );
   program
     .command('plan')
-    .description('show planned actions and the rules that block them')
+    .description('show planned actions and blocks; in shadow mode, AWS CLI commands')
     .option(...LOCAL)
     .action(async (own: { local?: boolean }) =>
       setExit(await plan(await optionsWith(own), terminal)),

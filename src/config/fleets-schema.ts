@@ -170,7 +170,7 @@ export const fleetSchema = block({
   balancerMetrics: v.pipe(
     v.exactOptional(v.boolean(allowed('true or false'))),
     v.description(
-      'Read requests, 5xx responses and response time of the Application Load Balancer from CloudWatch, for $1.75 a month. Default true; false in low-cost mode.',
+      'Read requests, 5xx responses and response time of the Application Load Balancer from CloudWatch, for $1.75 a month. In low-cost mode only if set. Default true.',
     ),
   ),
   ...sideFields,

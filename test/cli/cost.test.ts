@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { newFile, quorate } from './cli.ts';
 
@@ -67,9 +68,10 @@ describe('quorate check --cost', () => {
         '  metrics, calls             0.48  = 43,800 minutes x 1.1 x $0.01 a thousand',
         '  alarms                     0.20  = 2 x $0.1',
         '  log                        0.11  = 525,600 lines x 468 bytes x $0.5 a GB',
+        '  load balancer metrics      1.75  = 43,800 minutes x 4 x $0.01 a thousand',
         '  recordings, writes         0.22  = 43,800 minutes x 1 x $0.005 a thousand',
         '  recordings, storage        0.03  = 129,600 minutes x 9,912 bytes x $0.023 a GB',
-        '  together                   8.47',
+        '  together                  10.23',
         '',
         'slow  frugal',
         '  schedule                   0.04  = 43,800 x $1 a million',
@@ -90,7 +92,7 @@ describe('quorate check --cost', () => {
         '  alarms of the deployment   0.10  = 1 x $0.1',
         '  together                   0.10',
         '',
-        'in all                       9.51',
+        'in all                      11.27',
         '',
         'Not included: a watchful fleet causes about a million CloudTrail management events a month. The first trail is free; GuardDuty and further trails charge for them.',
       ].join('\n'),
@@ -105,6 +107,17 @@ describe('quorate check --cost', () => {
     expect(out).toContain('525,600 lines x 1,080 bytes');
   });
 
+  it("prices the load balancer's metrics as the fleets file says", async () => {
+    const text = readFileSync(FLEETS, 'utf8')
+      .replace('group: tiny', 'group: tiny\n    balancerMetrics: false')
+      .replace('group: slow', 'group: slow\n    balancerMetrics: true');
+    const { out } = await quorate('check', newFile(text), '--cost', '--template', TEMPLATE);
+
+    const [tiny, slow] = out.split('slow  frugal');
+    expect(tiny).not.toContain('load balancer metrics');
+    expect(slow).toContain('load balancer metrics      1.75');
+  });
+
   it('answers in JSON', async () => {
     const { out } = await ask('--region', 'us-east-1', '--json');
 
@@ -113,11 +126,11 @@ describe('quorate check --cost', () => {
       pricesAsOf: '2026-11',
       nodes: 3,
       fleets: [
-        { fleet: 'tiny', kind: 'watchful', usd: expect.closeTo(8.474, 2) },
+        { fleet: 'tiny', kind: 'watchful', usd: expect.closeTo(10.226, 2) },
         { fleet: 'slow', kind: 'frugal', usd: expect.closeTo(0.94, 2) },
       ],
       deployment: { usd: expect.closeTo(0.1, 6) },
-      usd: expect.closeTo(9.514, 2),
+      usd: expect.closeTo(11.266, 2),
     });
   });
 

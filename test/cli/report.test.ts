@@ -8,8 +8,9 @@ import { DEMOS } from '../../src/cli/incidents/commands.ts';
 import { run } from '../../src/cli/program.ts';
 import type { IncidentReport } from '../../src/postmortem/model.ts';
 import { isoSecond } from '../../src/postmortem/units.ts';
+import { segmentName } from '../../src/recording/segments.ts';
 import { T0 } from '../core/world.ts';
-import { EVICTION, packed, type Recorded, record } from '../recording/recorded.ts';
+import { EVICTION, linesIn, packed, type Recorded, record } from '../recording/recorded.ts';
 import { FLEETS, newFile } from './cli.ts';
 
 let recorded: Recorded;
@@ -54,6 +55,35 @@ const reported = async (...args: readonly string[]): Promise<IncidentReport> =>
   JSON.parse((await quorate('report', '--json', ...args)).out) as IncidentReport;
 
 describe('quorate report', () => {
+  it("counts the load balancer's requests, also from ticks after the period", async () => {
+    const [header, ...lines] = linesIn(recorded.bytes);
+    const tick = lines.find((line) => line.type === 'tick');
+    const atMs = T0 + 240_000;
+    const value = [{ fromMs: T0, requests: 6_000, errors: 412, responseMs: 2_300 }];
+    const late = { ...tick, atMs, observation: { counts: { ok: true, value } } };
+    const name = segmentName('api', { fromMs: atMs, toMs: atMs }, 'late');
+    const own = await watchedWith(new Map([...recorded.segments, [name, packed([header!, late])]]));
+    const period = ['--from', isoSecond(T0), '--to', isoSecond(T0 + 120_000)];
+    const { counts, summary, moments } = await reported('--store', own, ...period);
+
+    expect(counts).toEqual(value);
+    expect(summary.impact.join(' ')).toMatch(
+      /412 of 6,000 requests in 1 minute; unknown for 1 more.*2,300 ms/,
+    );
+    expect(summary.figures).toContainEqual({
+      label: '5xx responses',
+      value: '≥ 412',
+      note: 'of 6,000; 1 min unknown',
+    });
+    expect(moments.filter(({ fromMs }) => fromMs === atMs)).toEqual([]);
+  });
+
+  it('says that the failed requests are unknown without those counts', async () => {
+    const { counts, summary } = await reported();
+    expect(counts).toEqual([]);
+    expect(summary.impact.join(' ')).toContain('failed requests is unknown');
+  });
+
   it('writes the latest incident, and prints its cause and the path', async () => {
     const page = newFile();
     const { exit, out } = await quorate('report', '--out', page);

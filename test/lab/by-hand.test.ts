@@ -6,7 +6,9 @@ import { type ChildProcess, spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { printedCommand } from '../../lab/aws-cli.ts';
+import { GROUP } from '../../lab/cloud/world/world.ts';
 import { run } from '../../lab/command.ts';
 import { PLAN } from '../../lab/parts.ts';
 import { missingTools } from '../../lab/tools.ts';
@@ -44,7 +46,7 @@ describe.skipIf(!canRun())('acting by hand in shadow mode', { timeout: 600_000 }
     (await status()).nodes.flatMap((node) => (node.condition === 'Healthy' ? node.instanceId : []));
   const untilWhole = async (without: readonly string[] = []): Promise<readonly string[]> => {
     const others = async () => (await healthy()).filter((id) => !without.includes(id));
-    await expect.poll(others, PATIENCE).toHaveLength(3);
+    await vi.waitFor(async () => expect(await others()).toHaveLength(3), PATIENCE);
     return await others();
   };
   const onHosts = async (ids: readonly string[], command: string): Promise<void> => {
@@ -127,6 +129,19 @@ describe.skipIf(!canRun())('acting by hand in shadow mode', { timeout: 600_000 }
     const { exitCode, stdout } = await paste(script);
     expect([exitCode, stdout]).toEqual([1, expect.stringContaining('it is another process')]);
     expect(await inService()).toContain(victim);
+  });
+
+  it("evicts by the runbook's commands", async () => {
+    const [victim = ''] = await untilWhole();
+    await hang([victim]);
+    const blocks = ['suspend-processes', 'AWS-RunShellScript', 'resume-processes'].map((words) =>
+      printedCommand('docs/runbook.md', words),
+    );
+    const names = `set -e; instance=${victim} service=${SERVICE} group=${GROUP}`;
+
+    expect(await paste([names, ...blocks].join('\n'))).toMatchObject({ exitCode: 0 });
+    expect(await inService()).not.toContain(victim);
+    await untilWhole([victim]);
   });
 
   it("has recorded the load balancer's requests, minutes later", async () => {

@@ -19,7 +19,7 @@ const page = (file: string = PAGE): string => readFileSync(file, 'utf8');
 
 describe('the manual', () => {
   it.each([
-    ['watchful', 'example', 13, 13.5],
+    ['watchful', 'example', 14.75, 15],
     ['frugal', 'frugal', 1.2, 1.3],
   ] as const)(
     'shows what a %s fleet costs, which is within its goal',

@@ -25,6 +25,16 @@ beforeAll(() => {
 });
 
 describe('the plumbing', () => {
+  it("grants the reading of metrics only if a fleet reads the load balancer's", () => {
+    const readersIn = (stack: Template): number =>
+      stack
+        .ofType('AWS::IAM::Role')
+        .filter((role) => JSON.stringify(role).includes('cloudwatch:GetMetricData')).length;
+
+    expect(readersIn(template)).toBe(3);
+    expect(readersIn(new Template(packaged('frugal').out))).toBe(0);
+  });
+
   it('opens each port once', () => {
     const rules = template.ofType('AWS::EC2::SecurityGroupIngress').map((each) => each.Properties);
 
