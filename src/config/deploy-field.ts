@@ -8,6 +8,11 @@ const ARN = /^arn:aws[a-z-]*:(iam|sts)::\d{12}:[!-~]{1,512}$/;
 const POLICY = /^arn:aws[a-z-]*:iam::(\d{12}|aws):policy\/[\w+=,.@/-]{1,640}$/;
 const EMAIL = /^[!-?A-~]{1,64}@[A-Za-z0-9.-]{1,253}$/;
 
+/** Every notification repeats the URL, so it has no credentials, and it gets its fragment from the alert. */
+const RUNBOOK_URL = /^https?:\/\/[A-Za-z0-9.-]{1,253}(:\d{1,5})?([/?][\w.~%!&()*+,;=:@/?-]{0,400})?$/;
+const RUNBOOK_ALLOWED =
+  'a URL such as https://wiki.example.com/quorate/runbook, without a user or a #fragment';
+
 /** CloudWatch Logs accepts only these periods. */
 const RETENTION_DAYS = [
   1, 3, 5, 7, 14, 30, 60, 90, 120, 150, 180, 365, 400, 545, 731, 1096, 1827, 2192, 2557, 2922, 3288,
@@ -91,6 +96,12 @@ export const deployField = v.pipe(
       pagerdutyRegion: v.pipe(
         v.exactOptional(words(['us', 'eu'])),
         v.description('Service region of the PagerDuty account. Default us.'),
+      ),
+      runbookUrl: v.pipe(
+        v.exactOptional(text(RUNBOOK_URL, RUNBOOK_ALLOWED)),
+        v.description(
+          "URL of your copy of docs/runbook.md. Notifications and PagerDuty's links point to its sections, so it must keep the anchors.",
+        ),
       ),
       dashboard: v.pipe(
         v.exactOptional(v.boolean(allowed('true or false'))),

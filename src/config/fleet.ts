@@ -94,6 +94,8 @@ export interface Fleet {
   readonly networks: readonly string[];
   /** Security groups to which the stack adds rules for the probers. Absent: the team adds them. */
   readonly ingress?: { readonly nodes: string; readonly balancer?: string };
+  /** `deploy.runbookUrl`. It travels with the fleet, so that the functions and `quorate watch` link alike. */
+  readonly runbookUrl?: string;
   /** Whether the load balancer's metrics are read. Absent: yes, except in low-cost mode. */
   readonly balancerMetrics?: boolean;
   readonly policy: Policy;

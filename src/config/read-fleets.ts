@@ -96,7 +96,9 @@ const check = (
     ...(options.anyNumber === true ? [] : sameSubnets(value)),
     ...sharedParts(entries),
   ]);
-  return { fleets: sound.map(({ fleet }) => fleet), problems };
+  const runbookUrl = field(field(value, 'deploy'), 'runbookUrl');
+  const shared = typeof runbookUrl === 'string' ? { runbookUrl } : {};
+  return { fleets: sound.map(({ fleet }) => ({ ...fleet, ...shared })), problems };
 };
 
 /**

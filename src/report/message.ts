@@ -38,6 +38,8 @@ export interface Written {
   readonly subject: string;
   /** Lines, with `\n` between them. */
   readonly text: string;
+  /** The URL of the runbook's section for this message. Absent without `deploy.runbookUrl`. */
+  readonly link?: string;
 }
 
 type Told = Pick<
@@ -57,7 +59,12 @@ interface Words {
 const SUBJECT_MAX = 99;
 
 /** @param flags what a command needs to mean this fleet */
-export const writeMessage = (told: Told, message: Message, flags: string): Written => {
+export const writeMessage = (
+  told: Told,
+  message: Message,
+  flags: string,
+  runbookUrl?: string,
+): Written => {
   const { fleet, mode } = told;
   const { moment, topic } = message;
   const lines = topic === 'over' ? overLines(told, message, flags) : linesOf(told, message, flags);
@@ -69,7 +76,8 @@ export const writeMessage = (told: Told, message: Message, flags: string): Writt
   const report = isReported
     ? [`Report: npx --no-install quorate report ${isoSecond(incident.sinceMs)} ${flags}`]
     : [];
-  return writeAdvice({ subject, lines: [...lines, ...report], command: 'status' }, flags);
+  const written = writeAdvice({ subject, lines: [...lines, ...report], command: 'status' }, flags);
+  return runbookUrl === undefined ? written : { ...written, link: `${runbookUrl}#find-your-alert` };
 };
 
 export const writeAdvice = ({ subject, lines, command }: Advice, flags: string): Written => ({

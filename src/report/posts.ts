@@ -17,17 +17,20 @@ interface Posts {
     readonly event_action: 'trigger' | 'resolve';
     readonly dedup_key: string;
     readonly payload?: object;
+    readonly links?: readonly { readonly href: string; readonly text: string }[];
   };
 }
 
-export const postsOf = ({ moment, severity, incident, subject, text }: Told): Posts => {
+/** @param link the URL of the alert's section in the runbook */
+export const postsOf = ({ moment, severity, incident, subject, text }: Told, link?: string): Posts => {
   const payload = { summary: subject, source: 'quorate', severity, custom_details: { text } };
+  const links = link === undefined ? {} : { links: [{ href: link, text: 'Runbook' }] };
   return {
     chat: { text: `*${plain(subject)}*\n${plain(text)}` },
     page:
       moment === 'over'
         ? { event_action: 'resolve', dedup_key: incident }
-        : { event_action: 'trigger', dedup_key: incident, payload },
+        : { event_action: 'trigger', dedup_key: incident, payload, ...links },
   };
 };
 

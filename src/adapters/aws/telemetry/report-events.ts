@@ -130,6 +130,7 @@ export interface Sender {
   /** The flags with which a command reaches this fleet. */
   readonly flags: string;
   readonly target: Target | null;
+  readonly runbookUrl?: string | undefined;
 }
 
 const signed = ({ subject, text }: Written, { target }: Sender): Written => ({
@@ -141,13 +142,15 @@ const signed = ({ subject, text }: Written, { target }: Sender): Written => ({
 export const messageEvents = (report: Report, sender: Sender): readonly QuorateEvent[] => {
   const { fleet, message } = report;
   if (message === undefined) return [];
+  const written = writeMessage(report, message, sender.flags, sender.runbookUrl);
   const told = {
     moment: message.moment,
     severity: SEVERITIES[message.moment],
     incident: `${fleet}-${message.sinceMs}`,
-    ...signed(writeMessage(report, message, sender.flags), sender),
+    ...signed(written, sender),
   };
-  return [{ name: 'Message', detail: { ...everyOf(report), ...told, ...postsOf(told) } }];
+  const posts = postsOf(told, written.link);
+  return [{ name: 'Message', detail: { ...everyOf(report), ...told, ...posts } }];
 };
 
 export type Every = Pick<Report, 'fleet' | 'atMs' | 'mode'>;

@@ -96,7 +96,8 @@ const logTick = (log: Log, report: Report): void => {
 type Send = (report: Report, signal: AbortSignal) => Promise<void>;
 
 const createEvents = (parts: ReporterParts): Send => {
-  const sender = senderOf(parts.fleet.name, parts.settings);
+  const { name, runbookUrl } = parts.fleet;
+  const sender = { ...senderOf(name, parts.settings), runbookUrl };
   const sendEvents = createQueue('events', parts);
   // Messages have their own queue, so that a page never waits behind a backlog of events.
   const sendMessages = createQueue('messages', parts);
