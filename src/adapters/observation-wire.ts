@@ -5,9 +5,18 @@
 import * as v from 'valibot';
 import type { Preview } from '../core/observed/failover.ts';
 import type { InstanceId } from '../core/observed/identity.ts';
-import type { PeerCheck } from '../core/observed/probes.ts';
+import type { PeerCheck, UnservedData } from '../core/observed/probes.ts';
 import type { Reading } from '../core/observed/reading.ts';
-import { Address, Count, Host, Milliseconds, Partition, Sight, Words } from '../findings/sight.ts';
+import {
+  Address,
+  Count,
+  Host,
+  MEMBERS_MAX,
+  Milliseconds,
+  Partition,
+  Sight,
+  Words,
+} from '../findings/sight.ts';
 import type { LookRequest, PreviewRequest } from '../loop/ports.ts';
 
 /** Nodes of one request. Two connections each at a time stay far below Lambda's 1,024 file descriptors. */
@@ -20,6 +29,7 @@ export type LookReply =
       readonly sighted: boolean;
       readonly sights: Readonly<Record<InstanceId, Sight>>;
       readonly crossings: readonly PeerCheck[];
+      readonly unserved?: UnservedData;
       /** Not probed, because their address is outside the fleet's networks or missing. They have no sight. */
       readonly refused: readonly InstanceId[];
       /** It can judge its rounds itself (findings-wire.ts). */
@@ -95,10 +105,17 @@ const CrossingSchema = v.object({
   answer: v.picklist(['ok', 'silent', 'none']),
 });
 
+const Unserved = v.object({
+  share: v.pipe(v.number(), v.gtValue(0), v.maxValue(1)),
+  cause: v.picklist(['noOwner', 'outsideOwner', 'refused']),
+  names: v.pipe(v.array(Words), v.maxLength(MEMBERS_MAX)),
+});
+
 /** Of a round, beside what was seen of the nodes. */
 export const Rest = {
   sighted: v.boolean(),
   crossings: v.pipe(v.array(CrossingSchema), v.maxLength(CROSSINGS_MAX)),
+  unserved: v.exactOptional(Unserved),
   refused: v.pipe(v.array(Instance), v.maxLength(SLICE_NODES_MAX)),
 };
 

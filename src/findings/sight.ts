@@ -1,7 +1,7 @@
 /** What one observer was answered by one node in one round, before it is judged; and how that is checked when a prober sends it. */
 import * as v from 'valibot';
 import type { InstanceId } from '../core/observed/identity.ts';
-import type { PeerCheck } from '../core/observed/probes.ts';
+import type { PeerCheck, UnservedData } from '../core/observed/probes.ts';
 import type { DataOf } from '../core/stored/fields.ts';
 
 /** Far above any real cluster (the largest known have some hundreds), far below what would hurt us. */
@@ -185,5 +185,6 @@ export interface SightedRound {
   readonly sighted: boolean;
   readonly sights: Sights;
   readonly crossings: readonly PeerCheck[];
+  readonly unserved?: UnservedData;
   readonly missed?: string;
 }

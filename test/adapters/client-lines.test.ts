@@ -18,6 +18,9 @@ const stage = () => {
     opened.push(record);
     return {
       uuid: '',
+      serviceOf: async () => await Promise.resolve('unknown'),
+      layout: () => ({ members: [], owners: new Map(), partitionCount: 0 }),
+      maps: async () => await Promise.resolve([]),
       state: async () => await Promise.resolve({ says: 'lost' }),
       silentMs: () => 0,
       members: async () => await Promise.resolve([]),

@@ -134,6 +134,49 @@ describe('a controller', () => {
   );
 });
 
+describe('unserved data', () => {
+  const unserved = { share: 0.25, cause: 'outsideOwner', names: ['10.0.9.9'] } as const;
+  const raw = { ...REST, sights: SIGHTS, judges: true };
+  const roundOf = async (count: number, replyTo: (request: LookRequest) => unknown) => {
+    endpoint = await lambdaEndpoint(({ request, returns }) => returns(replyTo(request)));
+    const ids = Array.from({ length: count }, (_, n) => `i-${n}`);
+    const observer = lambdaObserver('probe-a', endpoint.client);
+    return judgedRound(await observer.look(requestOf(ids), new AbortController().signal), KNOWN);
+  };
+
+  it.each([
+    ['raw', { ...raw, unserved }],
+    ['judged', packedReply({ ...REST, unserved, findings: findingsOf(SIGHTS, KNOWN) })],
+  ])('of a %s round reaches the core unchanged', async (_kind, reply) => {
+    expect(await roundOf(9, () => reply)).toEqual({ ...EXPECTED, unserved });
+  });
+
+  it.runIf(hasFirstVersion)('is ignored by a controller of the first version', async () => {
+    const first = await wireOfFirstVersion(inject('scratch'));
+    const sights = { 'i-1': well };
+    const without = first.readReply({ ...REST, sights });
+    expect(without).toMatchObject({ ok: true });
+    expect(first.readReply({ ...REST, sights, unserved })).toEqual(without);
+  });
+
+  it.each([0, 1.5])('is refused with a share of %s', (share) => {
+    expect(readReply({ ...raw, unserved: { ...unserved, share } })).toMatchObject({ ok: false });
+  });
+
+  it.each([
+    ['a member of the other slice', ['10.0.0.2'], undefined, undefined],
+    ['a member of each other', ['10.0.0.2'], ['10.0.0.3'], undefined],
+    ['an outsider, and a member', ['10.0.0.2', '10.0.9.9'], ['10.0.9.9'], unserved],
+  ])('counts only outsiders when two slices name %s', async (_what, one, other, expected) => {
+    const round = await roundOf(60, ({ nodes: [node] }) => {
+      const names = node?.instanceId === 'i-0' ? one : other;
+      return { ...raw, unserved: names && { ...unserved, share: names.length / 4, names } };
+    });
+    expect(round).toMatchObject({ sighted: true });
+    expect('unserved' in round ? round.unserved : undefined).toEqual(expected);
+  });
+});
+
 describe('a prober', () => {
   it('answers a controller that asks for no judgement with what it was answered', async () => {
     const { address, port } = await nodes.start(healthy);

@@ -59,6 +59,9 @@ export class ThreadedMember {
         const lost = closed.promise.then((): Outcome => ({ outcome: 'lost' }));
         return await (connection.isBroken ? lost : Promise.race([lost, this.#read(partition)]));
       },
+      serviceOf: async () => await Promise.resolve('unknown'),
+      layout: () => ({ members: [], owners: new Map(), partitionCount: 0 }),
+      maps: async () => await Promise.resolve([]),
       close: closed.resolve,
     };
   }

@@ -47,8 +47,17 @@ export interface Member {
   log(): string;
   /** Tells it what to do, and waits for its word. */
   tell(
-    order: 'stick' | 'stick one' | 'crawl' | 'use' | 'load' | 'leave',
-    word: 'stuck' | 'one thread blocked' | 'crawls' | 'used' | 'loaded' | 'left',
+    order: 'stick' | 'stick one' | 'crawl' | 'use' | 'load' | 'leave' | 'freeze' | 'open' | 'maps',
+    word:
+      | 'stuck'
+      | 'one thread blocked'
+      | 'crawls'
+      | 'used'
+      | 'loaded'
+      | 'left'
+      | 'frozen'
+      | 'opened'
+      | 'listed',
   ): Promise<void>;
 }
 

@@ -8,6 +8,8 @@ export interface Release {
   readonly stick: string;
   /** Its REST API is on, which is not the default; absent: it is. */
   readonly hasRest?: false;
+  /** The session maps that the fleets file names; absent: none. */
+  readonly maps?: readonly string[];
   /** Its configuration, one member of several. */
   readonly config: (own: string, all: readonly string[]) => string;
 }

@@ -30,7 +30,7 @@ export interface Observer {
 
 /** @param application the port that users call; `null`: there is none */
 export const createObserver = (
-  { line }: Release,
+  { line, maps }: Release,
   cluster = CLUSTER,
   application: number | null = null,
   port = PORT,
@@ -44,6 +44,7 @@ export const createObserver = (
       canary: 'quorate-canary',
     },
     application: application === null ? null : { port: application, path: '/' },
+    sessions: maps === undefined ? null : { maps, entriesPerS: 1, leastTtlMs: 0, vault: null },
   });
   return {
     fleet,

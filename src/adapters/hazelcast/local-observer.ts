@@ -15,8 +15,8 @@ export const localObserver = (name: string, fleet: Fleet): Observer => {
       const reply = await look(there, request, signal);
       if (signal.aborted) return { observer: name, failed: 'the round was broken off' };
       if ('failed' in reply) return { observer: name, failed: reply.failed };
-      const { sighted, sights, crossings } = reply;
-      return { observer: name, sighted, sights, crossings };
+      const { sighted, sights, crossings, unserved } = reply;
+      return { observer: name, sighted, sights, crossings, ...(unserved && { unserved }) };
     },
     preview: async (request, signal) => ({
       observer: name,

@@ -85,9 +85,13 @@ export const look = async (
       failed: `it stood still for ${stalledMs} ms itself, so its time-outs say nothing about the nodes`,
     };
   }
+  // A final check or a recheck probes only some members, so the others would seem to be outside the group.
+  const unserved = questions.isLast
+    ? undefined
+    : await witnesses.unserved({ ...request, nodes, sights });
   const probed = new Set(nodes);
-  const refused = request.nodes.filter((node) => !probed.has(node));
-  return { sighted, sights, crossings, refused: refused.map(({ instanceId }) => instanceId) };
+  const refused = request.nodes.flatMap((node) => (probed.has(node) ? [] : [node.instanceId]));
+  return { sighted, sights, crossings, refused, ...(unserved && { unserved }) };
 };
 
 /** The caller chooses the deadline, within limits: neither too long nor too short for a healthy member. */

@@ -11,6 +11,7 @@ import { askCrossing } from './crossings.ts';
 import type { ClientWay } from './member-sight.ts';
 import { createRestCanary } from './rest-canary.ts';
 import { createRestOff } from './rest-off.ts';
+import { type AskUnserved, createUnserved } from './unserved/unserved.ts';
 
 export interface Witnesses {
   /** Never rejects, and takes no longer than the deadline. */
@@ -30,6 +31,7 @@ export interface Witnesses {
     /** `port`: of the member that is asked. */
     bounds: { readonly port: number; readonly deadlineMs: number },
   ) => Promise<PeerCheck>;
+  readonly unserved: AskUnserved;
   /** Closes every connection. A process can end without it. */
   readonly close: () => void;
 }
@@ -40,12 +42,13 @@ const NONE: Witnesses = {
   isClogged: () => false,
   crossing: async ({ via, to }) =>
     await Promise.resolve({ via: via.instanceId, to: to.instanceId, answer: 'none' }),
+  unserved: async () => await Promise.resolve(undefined),
   close: () => {},
 };
 
 const now = (): number => performance.now();
 
-const createWitnesses = ({ member }: Fleet): Witnesses => {
+const createWitnesses = ({ member, sessions }: Fleet): Witnesses => {
   const { version, cluster, canary: map } = member;
   // In 3.x no answer of a member names a stuck one (ADR 0004).
   if (map === null || version === '3.x') return NONE;
@@ -71,6 +74,7 @@ const createWitnesses = ({ member }: Fleet): Witnesses => {
     },
     crossing: async (pair, { turn }, bounds) =>
       await askCrossing(questions, pair, { turn, ...bounds }),
+    unserved: createUnserved(lines, { cluster, map }, { member, sessions }),
     close: lines.close,
   };
 };

@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import { InvokeCommand, type InvokeCommandOutput, type LambdaClient } from '@aws-sdk/client-lambda';
 import type { InstanceId, Target } from '../../../core/observed/identity.ts';
-import type { ExtraProbes, Round } from '../../../core/observed/probes.ts';
+import type { ExtraProbes, Round, UnservedData } from '../../../core/observed/probes.ts';
 import type { Reading } from '../../../core/observed/reading.ts';
 import { findingsOf } from '../../../findings/findings.ts';
 import type { SightedRound, Sights } from '../../../findings/sight.ts';
@@ -230,6 +230,19 @@ const onlyAsked = ({ nodes, questions }: LookRequest, reply: Reply): Reply => {
     : { ...reply, findings: ofNodes(reply.findings, nodes), crossings };
 };
 
+/** A slice takes the members of other slices for outsiders, so an owner is outside the group only if every slice names it. */
+const unservedIn = (slices: readonly (UnservedData | undefined)[]): UnservedData | undefined =>
+  slices
+    .flatMap((unserved) => {
+      if (unserved?.cause !== 'outsideOwner') return unserved ?? [];
+      const names = unserved.names.filter((name) =>
+        slices.every((each) => each?.names.includes(name) === true),
+      );
+      const share = unserved.share * (names.length / unserved.names.length);
+      return names.length === 0 ? [] : { ...unserved, share, names };
+    })
+    .toSorted((a, b) => b.share - a.share)[0];
+
 /** Each slice is asked from an environment of its own, so one that cannot see takes only its nodes out of the vote. */
 const merge = (
   observer: string,
@@ -243,7 +256,14 @@ const merge = (
   const counted = rounds.filter((round) => round.sighted === sighted);
   const crossings = counted.flatMap((round) => round.crossings);
   const [missed] = failures;
-  const rest = { observer, sighted, crossings, ...(missed !== undefined && { missed }) };
+  const unserved = unservedIn(counted.map((round) => round.unserved));
+  const rest = {
+    observer,
+    sighted,
+    crossings,
+    ...(unserved && { unserved }),
+    ...(missed !== undefined && { missed }),
+  };
   const sights: Sights = Object.fromEntries(
     counted.flatMap((round) => ('sights' in round ? Object.entries(round.sights) : [])),
   );

@@ -15,11 +15,15 @@ import {
   authenticate,
   errorIn,
   FOLLOW,
+  LIST_OBJECTS,
   type Listed,
   lackOfMemory,
+  mapsIn,
   membersIn,
   ownersIn,
   readIn,
+  type Service,
+  serviceIn,
   stateIn,
   type Unwelcome,
   type Welcome,
@@ -50,6 +54,14 @@ export type Word =
   | { readonly says: 'error'; readonly error: string }
   | { readonly says: 'lost' };
 
+/** The member list and the partition table that a member pushed last. Each is empty until it arrives. */
+export interface Layout {
+  readonly members: readonly Listed[];
+  /** The owner's uuid by partition. */
+  readonly owners: ReadonlyMap<number, string>;
+  readonly partitionCount: number;
+}
+
 export interface Line {
   /** The member's own name in lists. */
   readonly uuid: string;
@@ -67,6 +79,11 @@ export interface Line {
   readonly partitionsOf: (owner: Address) => Promise<readonly number[]>;
   /** Never rejects. Stays open as long as the member does not answer and the connection lasts. */
   readonly read: (partition: number) => Promise<Outcome>;
+  /** Like `read`, for any map. */
+  readonly serviceOf: (map: string, partition: number) => Promise<Service>;
+  readonly layout: () => Layout;
+  /** The maps that exist on the member. Never rejects. */
+  readonly maps: () => Promise<readonly string[]>;
   readonly close: () => void;
 }
 
@@ -133,6 +150,7 @@ const createPushed = () => {
       owners = table;
       shared.resolve(null);
     },
+    latest: () => ({ members, owners }),
     members: async () => {
       await within(listed.promise, PUSHED_MS);
       return members;
@@ -146,7 +164,7 @@ const createPushed = () => {
 
 type Ends = Welcome & Pick<ClientSettings, 'map'> & { readonly address: Address };
 
-const lineOf = (peer: Peer, pushed: Pushed, { uuid, map, address }: Ends): Line => {
+const lineOf = (peer: Peer, pushed: Pushed, { uuid, partitions, map, address }: Ends): Line => {
   let isAwakened = false;
   const state = onceAtATime(async (): Promise<Word> => {
     const answer = await peer.ask(ASK_STATE);
@@ -188,6 +206,15 @@ const lineOf = (peer: Peer, pushed: Pushed, { uuid, map, address }: Ends): Line 
       return owned.sort((a, b) => a - b);
     },
     read,
+    serviceOf: async (name, partition) => {
+      const answer = await peer.ask(readIn(name, partition));
+      return answer === null ? 'unknown' : serviceIn(answer);
+    },
+    layout: () => ({ ...pushed.latest(), partitionCount: partitions }),
+    maps: async () => {
+      const answer = await peer.ask(LIST_OBJECTS);
+      return answer === null ? [] : mapsIn(answer);
+    },
     close: peer.close,
   };
 };

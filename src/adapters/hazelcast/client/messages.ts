@@ -120,6 +120,17 @@ export const readIn = (map: string, partition: number): Request => {
   };
 };
 
+/** `Client.GetDistributedObjects`: answered from the member's own memory. It creates and initializes nothing. */
+export const LIST_OBJECTS: Request = { type: 0x00_08_00 };
+const MAP_SERVICE = 'hz:impl:mapService';
+
+/** The names of the maps among the objects; none if the answer is another one. */
+export const mapsIn = (answer: Message): readonly string[] =>
+  (typeOf(answer) === 0x00_08_01 ? listOf(answer[1]) : []).flatMap((object) => {
+    const [service, name] = listOf(object);
+    return bytesOf(service).toString() === MAP_SERVICE ? [bytesOf(name).toString()] : [];
+  });
+
 /** `MC.GetClusterMetadata`: answered from the member's own memory. */
 export const ASK_STATE: Request = { type: 0x20_0e_00 };
 const STATES = ['ACTIVE', 'NO_MIGRATION', 'FROZEN', 'PASSIVE', 'IN_TRANSITION'];
@@ -158,6 +169,21 @@ export const errorIn = (answer: Message): string | null =>
 
 export const lackOfMemory = (error: string): string | null =>
   OUT_OF_MEMORY.exec(error)?.[0] ?? null;
+
+const REFUSED = /SplitBrainProtectionException/;
+/** The errors of a read that no owner served. Any other error, such as a missing permission, says nothing about the data. */
+const UNREACHABLE =
+  /(NoDataMemberInCluster|WrongTarget|TargetNotMember|MemberLeft|OperationTimeout)Exception|OutOfMemoryError/;
+
+/** How the cluster dealt with a read. `refused`: by split-brain protection. `unknown`: the read says nothing about the data. */
+export type Service = 'served' | 'refused' | 'unreachable' | 'unknown';
+
+export const serviceIn = (answer: Message): Service => {
+  const error = errorIn(answer);
+  if (error === null) return 'served';
+  if (REFUSED.test(error)) return 'refused';
+  return UNREACHABLE.test(error) ? 'unreachable' : 'unknown';
+};
 
 const textsOf = (values: readonly Value[]): readonly string[] =>
   values.flatMap((value) => (Buffer.isBuffer(value) ? value.toString('latin1') : textsOf(value)));

@@ -40,6 +40,13 @@ public final class Member {
         instance.getMap("loaded").get("key");
         System.out.println("loaded");
       }
+      if (line.matches("freeze|open|maps")) {
+        // Since 4.0.
+        System.out.println(
+            Class.forName("quorate.versions.Admin")
+                .getDeclaredMethod(line, HazelcastInstance.class)
+                .invoke(null, instance));
+      }
       if (line.equals("leave")) {
         instance.getLifecycleService().shutdown();
         System.out.println("left");

@@ -5,7 +5,7 @@ import java.util.Collection;
 import java.util.Map;
 
 /** A MapLoader that prints a line for each call that would query a database. */
-public final class Store implements MapLoader<Object, Object> {
+public class Store implements MapLoader<Object, Object> {
   @Override
   public Object load(Object key) {
     System.out.println("store: load");
