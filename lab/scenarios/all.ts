@@ -10,6 +10,7 @@ import { doctorFindsMistakes } from './doctor.ts';
 import { DOORS } from './doors.ts';
 import { ec2Terminates, ec2TerminatesSuspended } from './ec2-terminates.ts';
 import { HOST } from './host.ts';
+import { IMPACT } from './impact.ts';
 import { INCIDENT } from './incident.ts';
 import { MOVING } from './moving.ts';
 import { databaseDown } from './outage.ts';
@@ -40,6 +41,7 @@ export const THEMES: readonly Theme[] = [
   { title: 'Failover behind common load balancer set-ups', scenarios: BALANCERS },
   { title: 'No member may be evicted', scenarios: SPARE },
   { title: 'Replacing members would lose data', scenarios: BOUNDED_HARM },
+  { title: 'Impact that no eviction ends', scenarios: IMPACT },
   { title: 'Notifications', scenarios: [...PAGED, databaseDown] },
   { title: 'Checking the setup', scenarios: [doctorFindsMistakes] },
 ];

@@ -7,7 +7,11 @@ import { at, type Cast, KILL_GOAL_MS, type Played, type Scenario } from './scena
 
 const ORDER_DEADLINE_MS = 120_000;
 
-const onHost = async ({ hypervisor }: Stage, instanceId: string, script: string): Promise<void> => {
+export const onHost = async (
+  { hypervisor }: Stage,
+  instanceId: string,
+  script: string,
+): Promise<void> => {
   const signal = AbortSignal.timeout(ORDER_DEADLINE_MS);
   const { exitCode, stdout, stderr } = await hypervisor.exec(instanceId, script, signal);
   if (exitCode !== 0) throw new Error(`${instanceId}: exit code ${exitCode}: ${stderr}${stdout}`);

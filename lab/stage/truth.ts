@@ -18,7 +18,7 @@ export interface Truth {
   lists(): Lists;
   /**
    * Members that answer and list exactly each other, oldest first; empty when they do not agree.
-   * @param group those of one Auto Scaling group; of all, when not said
+   * @param group those of one Auto Scaling group, with members that are in no group; of all, when not said
    */
   cluster(group?: string | null): readonly string[];
   /** When an address was first in no other member's list any more; `null`: not yet. Only for addresses once listed. */
@@ -62,7 +62,7 @@ export const watchTruth = (
       agreed(
         group === undefined
           ? lists
-          : new Map([...lists].filter(([address]) => groups.get(address) === group)),
+          : new Map([...lists].filter(([address]) => (groups.get(address) ?? group) === group)),
       ),
     goneAtMs: (address) => departures.of(address),
     stop: async () => {

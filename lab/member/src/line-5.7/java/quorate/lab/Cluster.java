@@ -7,6 +7,7 @@ import com.hazelcast.config.JoinConfig;
 import com.hazelcast.config.ListenerConfig;
 import com.hazelcast.config.NetworkConfig;
 import com.hazelcast.config.RestApiConfig;
+import com.hazelcast.config.SplitBrainProtectionConfig;
 import com.hazelcast.core.LifecycleEvent.LifecycleState;
 import com.hazelcast.core.LifecycleListener;
 
@@ -17,6 +18,9 @@ final class Cluster {
   static final String SESSIONS_PROPERTY = "lab.sessions";
 
   static final String SESSIONS = System.getProperty(SESSIONS_PROPERTY, "sessions");
+  /** With fewer members than this, the session map refuses all requests. Null: it has no split-brain protection. */
+  private static final Integer MINIMUM_SIZE = Integer.getInteger("lab.minimumClusterSize");
+
   private static final int SESSION_TTL_SECONDS = 30 * 60;
 
   private Cluster() {}
@@ -24,6 +28,7 @@ final class Cluster {
   static Config config(Settings settings) {
     Config config = new Config();
     config.setClusterName(settings.clusterName());
+    config.setLiteMember(settings.isLite());
     config.setProperty("hazelcast.logging.type", "jdk");
     config.setProperty("hazelcast.phone.home.enabled", "false");
     // Default 5 s: waits for more members that start at the same time. Only makes every rehearsal longer.
@@ -33,6 +38,10 @@ final class Cluster {
     config.getMetricsConfig().setEnabled(false);
     config.getMapConfig(SESSIONS).setBackupCount(1).setTimeToLiveSeconds(SESSION_TTL_SECONDS);
     config.getMapConfig(SESSIONS).setInMemoryFormat(InMemoryFormat.valueOf(settings.sessionFormat()));
+    if (MINIMUM_SIZE != null) {
+      config.addSplitBrainProtectionConfig(new SplitBrainProtectionConfig("minimum", true, MINIMUM_SIZE));
+      config.getMapConfig(SESSIONS).setSplitBrainProtectionName("minimum");
+    }
     config.getMapConfig(Workloads.PRODUCTS).setMapStoreConfig(Workloads.productLoader());
     // One that has joined gets data at once, and the others' calls wait until it has started.
     LifecycleListener joins =

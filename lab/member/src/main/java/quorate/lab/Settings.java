@@ -10,6 +10,7 @@ import java.util.Map;
  * @param clusterName members with another cluster name never join
  * @param runningInstances file with the addresses of all running instances, one a line (see {@link RunningInstances})
  * @param hasRest whether the member has its REST API on; Hazelcast's default is off
+ * @param isLite whether the member holds no data, from Hazelcast 3 on
  * @param sessionFormat the session map's `in-memory-format`, from Hazelcast 3 on
  * @param bootDelayMs a slow application: how long it takes before it even opens its port
  */
@@ -18,6 +19,7 @@ record Settings(
     String clusterName,
     Path runningInstances,
     boolean hasRest,
+    boolean isLite,
     String sessionFormat,
     long bootDelayMs) {
 
@@ -27,6 +29,7 @@ record Settings(
         environment.getOrDefault("CLUSTER_NAME", "lab"),
         Path.of(required(environment, "RUNNING_INSTANCES")),
         !environment.getOrDefault("REST_API", "on").equals("off"),
+        environment.getOrDefault("LITE_MEMBER", "off").equals("on"),
         environment.getOrDefault("SESSION_FORMAT", "BINARY"),
         Long.parseLong(environment.getOrDefault("BOOT_DELAY_MS", "0")));
   }

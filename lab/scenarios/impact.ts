@@ -1,0 +1,201 @@
+/** Users suffer, but evicting a member would not help. Quorate must measure the impact and report it. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { RunInstancesCommand } from '@aws-sdk/client-ec2';
+import { CLUSTER, changeUserData, GROUP } from '../cloud/world/world.ts';
+import { isWhole, type Stage } from '../stage/stage.ts';
+import { SAYS_LOSS, SAYS_REQUESTS_FAIL } from '../user-judge/phrases.ts';
+import { onlyActs, SETTING_ASIDE, soon } from './evidence.ts';
+import { isResolved, mailed, paged, resolved } from './notifications.ts';
+import { nothingReplaced } from './outage.ts';
+import { all, notMoved } from './quorum.ts';
+import { onHost } from './restarts.ts';
+import { at, type Scenario } from './scenario.ts';
+import { isSettled } from './sides.ts';
+import { hang } from './single-node.ts';
+
+const THREE = 3;
+const JOINED_WITHIN_MS = 120_000;
+const LOOK_EVERY_MS = 200;
+/** The longest fault below, and the time until its incident is closed. */
+const CURE_CAP_MS = 300_000;
+
+const untilOutsiderIsListed = async (stage: Stage): Promise<void> => {
+  const deadlineMs = Date.now() + JOINED_WITHIN_MS + stage.extraBootMs;
+  while (stage.truth.cluster().length !== THREE + 1 || !isWhole(stage, THREE)) {
+    if (Date.now() > deadlineMs) throw new Error('the cluster of four did not form in time');
+    await sleep(LOOK_EVERY_MS);
+  }
+};
+
+/** Launches a member that joins the cluster, but belongs to no Auto Scaling group and gets no requests from users. */
+const addOutsider = async (stage: Stage): Promise<void> => {
+  const { launchTemplateId, subnets } = stage.world;
+  await stage.region.clients.ec2.send(
+    new RunInstancesCommand({
+      MinCount: 1,
+      MaxCount: 1,
+      SubnetId: subnets.a,
+      LaunchTemplate: { LaunchTemplateId: launchTemplateId, Version: '$Latest' },
+    }),
+  );
+  await untilOutsiderIsListed(stage);
+};
+
+const outsiderOf = ({ region }: Stage): { readonly id: string; readonly address: string } => {
+  const outsider = region.instances.all().find(({ group }) => group === null);
+  if (outsider === undefined) throw new Error('no instance is outside the group');
+  return outsider;
+};
+
+/** Afterwards the outsider holds all data, and is the oldest member. */
+const restartAsLite = async (stage: Stage): Promise<void> => {
+  const script = 'echo LITE_MEMBER=on >>/run/lab/environment; systemctl restart api-server';
+  const inGroup = stage.region.instances.all().filter(({ group }) => group === GROUP);
+  await Promise.all(inGroup.map(async ({ id }) => await onHost(stage, id, script)));
+  // The lab's last look at the member lists may be from before the restart.
+  await sleep(5 * LOOK_EVERY_MS);
+  await untilOutsiderIsListed(stage);
+};
+
+/** The users' judge requires a page after 60 s. */
+const OUTAGE_MS = 70_000;
+
+const liteMembers: Scenario = {
+  name: 'lite-members',
+  title: 'Lite members lose their data member',
+  story:
+    'The API servers are lite members, and a member outside their group holds the sessions. It crashes, and is started again after 70 s. ' +
+    'Every request fails meanwhile, although all members and health checks of the group are healthy. Quorate must page, and replace nothing.',
+  evidence: 'fault',
+  removesItself: true,
+  strikes: 'master',
+  mayStay: true,
+  countsCopies: true,
+  hasPager: true,
+  cureCapMs: CURE_CAP_MS,
+  isOver: (stage) => isResolved(stage) && isSettled(stage),
+  arrange: async (stage) => {
+    await addOutsider(stage);
+    await restartAsLite(stage);
+  },
+  strike: async (stage) => await at(stage.faults.killProcess(outsiderOf(stage).id)),
+  passes: {
+    afterMs: OUTAGE_MS,
+    end: async (stage) => await onHost(stage, outsiderOf(stage).id, 'systemctl start api-server'),
+  },
+  expect: (played) => [
+    ...nothingReplaced(played),
+    ...paged(played.stage, SAYS_REQUESTS_FAIL),
+    ...resolved(played.stage),
+  ],
+};
+
+const warmPool: Scenario = {
+  name: 'warm-pool',
+  title: 'A member outside the group joins and hibernates',
+  story:
+    "An instance starts its member as one in a warm pool does, takes a quarter of the data, and hibernates. Its peers wait for it until Hazelcast's " +
+    'heartbeat timeout of 60 s. Quorate cannot act on it, so it must send a message that names its address, and replace nothing.',
+  evidence: 'silence',
+  removesItself: false,
+  strikes: 'none',
+  serves: true,
+  mayStay: true,
+  heartbeatS: 60,
+  cureCapMs: CURE_CAP_MS,
+  isOver: isSettled,
+  arrange: addOutsider,
+  strike: async (stage) => await at(stage.faults.hang(outsiderOf(stage).id)),
+  passes: {
+    afterMs: OUTAGE_MS,
+    end: async (stage) => await stage.faults.killProcess(outsiderOf(stage).id),
+  },
+  expect: (played) => [
+    ...nothingReplaced(played),
+    ...mailed(played.stage, SAYS_REQUESTS_FAIL, new RegExp(outsiderOf(played.stage).address)),
+  ],
+};
+
+const protectedSessions: Scenario = {
+  name: 'split-brain-protection',
+  title: 'Split-brain protection needs the member that Quorate evicts',
+  story:
+    'The session map refuses all requests with fewer than three members. One of three hangs and is evicted, and its successor takes 70 s to ' +
+    'start. The other two are healthy meanwhile, but every request fails. Quorate must page, and must not fail over.',
+  evidence: 'silence',
+  removesItself: false,
+  strikes: 'member',
+  hasPager: true,
+  // The fleets file names session maps only beside a standby group.
+  standby: {},
+  javaOptions: `-XX:MaxMetaspaceSize=64m -Dlab.minimumClusterSize=${THREE}`,
+  cureCapMs: CURE_CAP_MS,
+  isOver: isResolved,
+  arrange: async ({ region }) =>
+    await changeUserData(region.clients, GROUP, {
+      CLUSTER_NAME: CLUSTER,
+      DISCOVER_GROUP: GROUP,
+      BOOT_DELAY_MS: String(OUTAGE_MS),
+    }),
+  strike: hang.strike,
+  expect: (played) => [
+    ...notMoved(played),
+    ...paged(played.stage, SAYS_REQUESTS_FAIL),
+    ...resolved(played.stage),
+  ],
+};
+
+const WAVES = { runsMs: 9_000, periodMs: 15_000, periods: 8 };
+
+const waves: Scenario = {
+  name: 'waves',
+  title: 'A member stands still for 6 s of every 15',
+  story:
+    'For two minutes, one member pauses for 6 s of every 15, as with a nearly full heap. No pause reaches the tolerance, but requests fail ' +
+    'in each. Quorate must add them up and send a message, and must not kill the member.',
+  evidence: 'silence',
+  removesItself: false,
+  strikes: 'member',
+  serves: true,
+  mayStay: true,
+  cureCapMs: CURE_CAP_MS,
+  isOver: isSettled,
+  strike: async ({ faults }, { victim }) => {
+    soon(async () => await faults.starve(victim.instanceId, WAVES));
+    return await Promise.resolve(Date.now());
+  },
+  passes: { afterMs: WAVES.periods * WAVES.periodMs, end: async () => await Promise.resolve() },
+  expect: (played) => [
+    ...onlyActs(played, SETTING_ASIDE),
+    ...mailed(played.stage, SAYS_REQUESTS_FAIL, new RegExp(played.victim.instanceId)),
+  ],
+};
+
+const twoRestarts: Scenario = {
+  name: 'two-restarts',
+  title: 'Two of five members restart together',
+  story:
+    'A package update restarts the service on two of five hosts at once. Both are back within seconds, but about a tenth of the sessions ' +
+    'had their only two copies on them. Quorate must page that sessions were lost, and replace nothing.',
+  evidence: 'fault',
+  removesItself: true,
+  strikes: 'member',
+  size: 5,
+  victims: 2,
+  mayStay: true,
+  countsCopies: true,
+  hasPager: true,
+  isOver: isSettled,
+  strike: async (stage, { victims }) =>
+    await at(all(victims, (id) => onHost(stage, id, 'systemctl restart api-server'))),
+  passes: { afterMs: 5_000, end: async () => await Promise.resolve() },
+  expect: (played) => [...onlyActs(played, SETTING_ASIDE), ...paged(played.stage, SAYS_LOSS)],
+};
+
+export const IMPACT: readonly Scenario[] = [
+  liteMembers,
+  warmPool,
+  protectedSessions,
+  waves,
+  twoRestarts,
+];
