@@ -75,7 +75,7 @@ describe.skipIf(!canRun())('acting by hand in shadow mode', { timeout: 600_000 }
     ).stdout;
   const inService = async () => await group("Instances[?LifecycleState=='InService'].InstanceId");
 
-  beforeAll(async () => {
+  const deployAndSendRequests = async (): Promise<void> => {
     const started = await startRegion(PORT);
     region = started.region;
     Object.assign(environment, started.told);
@@ -92,7 +92,9 @@ describe.skipIf(!canRun())('acting by hand in shadow mode', { timeout: 600_000 }
       [first],
       `for n in $(seq ${REQUESTS}); do curl -s --noproxy "*" -m 2 ${url} || exit; done`,
     );
-  }, 400_000);
+  };
+
+  beforeAll(deployAndSendRequests, 400_000);
   afterAll(async () => {
     await endRegion(region);
     rmSync(folder, { recursive: true });

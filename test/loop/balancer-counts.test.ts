@@ -39,7 +39,8 @@ const played = async ({ minutes, readMs = 200, failsFromMinute = 99, policy }: G
       const untilMs = T0 + Math.min(n + 2, minutes) * MINUTE_MS;
       await watch(deps, { fleet: 'api', policy: { ...POLICY, ...policy }, id: `${n}`, untilMs });
     };
-    await clock.run(Promise.all(Array.from({ length: minutes }, async (_, n) => invocation(n))));
+    const invocations = Array.from({ length: minutes }, async (_, n) => await invocation(n));
+    await clock.run(Promise.all(invocations));
     const { summary } = fleet.store.row('api').state!;
     const ticks = fleet.reports.map(({ atMs }) => atMs);
     return { reads, summary, ticks, lines: countLines(summary, T0 + minutes * MINUTE_MS) };
