@@ -46,12 +46,12 @@ export const observe = async (context: ObserveContext, stored: State): Promise<O
   const followed = followedIn(stored);
   const seen = (side: GroupColor) => ({ side, nodes: stored.sides[side].nodes, followed });
   const begunAtMs = deps.clock.nowMs();
-  context.counts?.ask(deps, stored);
   const [inventory, other] = await Promise.all([
     cache.inventory(context, seen(stored.active), maxAgeMs),
     reader === null
       ? null
       : cache.inventory(context, seen(oppositeGroup(stored.active)), otherMaxAgeMs),
+    context.counts?.ask(deps, stored),
   ]);
   const state = withFollowedGroup(stored, inventory);
   const startedAtMs = deps.clock.nowMs();

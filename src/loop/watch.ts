@@ -51,9 +51,9 @@ export const watch = async (deps: Deps, options: WatchOptions): Promise<Watched>
 
 const runTicks = async (deps: Deps, options: WatchOptions): Promise<Watched> => {
   const { clock } = deps;
-  const readers = { cache: new InventoryCache(), counts: new CountsPoller() };
   const rechecks = new Rechecks();
   const isSingleTick = options.policy.tickEveryMs >= SINGLE_TICK_INTERVAL_MS;
+  const readers = { cache: new InventoryCache(), counts: new CountsPoller(isSingleTick) };
   const filling = createMemoryTrendStore(deps.store, options.fleet);
   let held: LeasedRow | null = null;
   // The state of the last tick, used for reporting while the store is unavailable.

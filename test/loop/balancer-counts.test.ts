@@ -73,9 +73,12 @@ describe("the load balancer's counts", () => {
     expect(reads).toHaveLength(5);
   });
 
-  it('reach the only tick of a low-cost invocation, if they arrive during its probes', async () => {
+  it('reach the only tick of a low-cost invocation, which waits a second for them at most', async () => {
     const policy = { tickEveryMs: MINUTE_MS, blindGapMs: 3 * MINUTE_MS };
-    const { summary } = await played({ minutes: 2, readMs: 10, policy });
+    const { summary } = await played({ minutes: 2, readMs: 900, policy });
     expect(summary?.counts).toMatchObject([{ errors: 1 }]);
+    const slow = await played({ minutes: 2, readMs: 9_000, policy });
+    const off = await played({ minutes: 2, readMs: null, policy });
+    expect(slow.ticks).toEqual(off.ticks.map((atMs) => expect.closeTo(atMs + 1_000, -2)));
   });
 });
