@@ -1,6 +1,7 @@
 import { beforeEach, describe, expect, it } from 'vitest';
 import { createReporter } from '../../src/adapters/aws/telemetry/reporter.ts';
 import type { Report } from '../../src/loop/ports.ts';
+import { reportsOf, SHADOW } from '../loop/told.ts';
 import { ENDED, HELD, QUIET, STARTING } from './reports.ts';
 import { useWire } from './use-wire.ts';
 import { FLEET, SETTINGS } from './wire-fleet.ts';
@@ -62,6 +63,24 @@ const metricsSent = (index: number) => {
   const data = inputsOf('PutMetricData')[index]?.['MetricData'] as readonly Datum[];
   return Object.fromEntries(data.map((datum) => [datum.MetricName, datum.Value ?? datum.Values]));
 };
+
+describe('a page', () => {
+  it("has the runbook among PagerDuty's links, if the fleets file names it", async () => {
+    const page = (await reportsOf(SHADOW)).find(({ message }) => message?.moment === 'person')!;
+    for (const fleet of [{ ...FLEET, runbookUrl: 'https://wiki.example.com/runbook' }, FLEET]) {
+      await makeReporter(fleet).report(page, new AbortController().signal);
+    }
+
+    const messages = entriesSent()
+      .flat()
+      .filter(({ DetailType }) => DetailType === 'Message');
+    const href = expect.stringMatching(/^https:\/\/wiki\.example\.com\/runbook#[a-z-]+$/);
+    expect(messages.map(({ Detail }) => JSON.parse(Detail).page.links)).toEqual([
+      [{ href, text: 'Runbook' }],
+      undefined,
+    ]);
+  });
+});
 
 describe('a test message', () => {
   it('goes the way of all messages, as urgent as the worst of them', async () => {

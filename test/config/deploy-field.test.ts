@@ -2,7 +2,7 @@
 import { mkdtempSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, inject, it } from 'vitest';
-import { readDeployment } from '../../src/config/read-fleets.ts';
+import { readDeployment, readFleetsFile } from '../../src/config/read-fleets.ts';
 import { readPlace } from '../../src/config/read-place.ts';
 import { ConfigInvalid } from '../../src/loop/errors.ts';
 
@@ -39,6 +39,12 @@ describe('deploy', () => {
     });
   });
 
+  it("gives every fleet the runbook's URL", () => {
+    const runbookUrl = 'https://wiki.example.com/ops/runbook.md?ref=main';
+    const fleets = readFleetsFile(file(`deploy: { runbookUrl: "${runbookUrl}" }\n${FLEET}`));
+    expect(fleets).toMatchObject([{ runbookUrl }]);
+  });
+
   it('may be left out, as in files that are older than it', () => {
     expect(readDeployment(file(FLEET))).toEqual({});
   });
@@ -48,6 +54,8 @@ describe('deploy', () => {
     ['subnets: [subnet-0a1b2c3d]', 'deploy.subnets: found 1; allowed: two subnets'],
     ['region: eu_central', 'deploy.region: found "eu_central"; allowed: an AWS region'],
     ['vpc: vpc-1', 'deploy.vpc'],
+    ['runbookUrl: "https://wiki.example.com/runbook#top"', 'without a user or a #fragment'],
+    ['runbookUrl: "https://ana@wiki.example.com/runbook"', 'without a user or a #fragment'],
     ['watcherMemory: 64', 'deploy.watcherMemory: found 64; allowed: megabytes from 192'],
     ['logRetentionDays: 31', 'deploy.logRetentionDays: found 31; allowed: 1, 3, 5'],
     ['tags: { "quorate:fleet": api }', 'neither aws: nor quorate:'],
