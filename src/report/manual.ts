@@ -168,7 +168,7 @@ const stoppedNote = (node: Diagnosis, acts: readonly Act[]): readonly string[] =
 const NO_FENCE =
   'Quorate would have its peers fence it, which is not safe by hand. They wait for it until their heartbeat timeout.';
 const FAILOVER =
-  'Quorate would fail over to the standby group, which no AWS CLI command can do. Set mode: act, run npx quorate deploy and then npx quorate failover --reason "why". Or rebuild in place: see "Act by hand" in the runbook.';
+  'Quorate would fail over to the standby group, which no AWS CLI command can do. Set mode: act, run npx --no-install quorate deploy and then npx --no-install quorate failover --reason "why". Or rebuild in place: see "Act by hand" in the runbook.';
 
 const graceful = ({ instanceId }: Pick<Target, 'instanceId'>): string =>
   `Quorate would replace ${instanceId} gracefully, which takes more than commands. Set mode: act and deploy, or replace the instance as your deployments do.`;
