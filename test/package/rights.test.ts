@@ -101,7 +101,8 @@ describe('rights', () => {
   it('of the query are what the watcher reads, no less and no more', () => {
     const reading = /:(Describe|List|Get)\w+$/;
     // Only the recorder reads the evidence of a kill, and only a new verification rule needs the probers' subnets.
-    const ofActions = new Set(['KillEvidence', 'SeeProbers', 'SeeSubnets']);
+    // Queries take the load balancer's counts from the state.
+    const ofActions = new Set(['KillEvidence', 'SeeProbers', 'SeeSubnets', 'ReadMetrics']);
     const watched = actionsOf(
       template.statementsOf('ScheduleRole').filter(({ Sid }) => !ofActions.has(Sid)),
     );
@@ -162,6 +163,7 @@ describe('rights', () => {
       'ScheduleRole KillOutcome',
       'ScheduleRole KillEvidence',
       'ScheduleRole Measure',
+      'ScheduleRole ReadMetrics',
       'ScheduleRole SeeRouting',
       'ScheduleRole SeeSubnets',
       'QueryRole See',
