@@ -52,7 +52,7 @@ export const roundMs = (nodes: number, memoryMb: number): number => {
 };
 
 /** The row of a fleet, deflated. */
-export const rowBytes = (nodes: number): number => 760 + 115 * nodes;
+export const rowBytes = (nodes: number): number => 860 + 115 * nodes;
 
 /** A tick's line in the log, with the 26 bytes that CloudWatch adds. */
 export const lineBytes = (nodes: number): number => 360 + 36 * nodes;

@@ -21,13 +21,20 @@ const instanceId = (n: number): string => `i-${hexOf(`instance ${n}`, 17)}`;
 const uuid = (n: number): string =>
   hexOf(`member ${n}`, 32).replace(/(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-');
 
+const COUNTS = [
+  { fromMs: T0 - 300_000, requests: 48_213, errors: 17, responseMs: 142 },
+  { fromMs: T0 - 240_000, requests: 51_976, errors: 3, responseMs: 98 },
+  { fromMs: T0 - 180_000, requests: 49_504, errors: 26, responseMs: 115 },
+];
+
 /** The state of a fleet that has been well for a while, each of its nodes since a time of its own. */
 const stateOf = (nodes: number): string => {
   const all = Array.from({ length: nodes }, (_, index) => index + 1);
   const sights = Object.fromEntries(all.map((n) => [n, inSync(...all)]));
   const state = play([{ fromMs: T0 - 20_000, scene: { sights } }], T0).at(-1)?.state;
   let times = 0;
-  return textOfState(state as State)
+  const summary = { ...state?.summary, counts: COUNTS, countsRead: { atMs: T0 - 1_234 } };
+  return textOfState({ ...state, summary } as State)
     .replaceAll(/i-(\d+)/g, (_, n) => instanceId(Number(n)))
     .replaceAll(/10\.0\.0\.(\d+)/g, (_, n) => `10.77.${Number(n) % 3}.${(Number(n) * 37) % 250}`)
     .replaceAll(/uuid-(\d+)/g, (_, n) => uuid(Number(n)))
