@@ -99,10 +99,10 @@ describe('quorate check --cost', () => {
     );
   });
 
-  it('grows with the nodes: the row of a fleet of twenty takes three KB, and its probes longer', async () => {
+  it('grows with the nodes: the row of a fleet of twenty takes four KB, and its probes longer', async () => {
     const { out } = await ask('--nodes', '20');
 
-    expect(out).toContain('43,800 minutes x 14 x 3 of 1 KB x $0.7625 a million');
+    expect(out).toContain('43,800 minutes x 14 x 4 of 1 KB x $0.7625 a million');
     expect(out).toContain('525,600 x 0.259 s x 1 GB');
     expect(out).toContain('525,600 lines x 1,080 bytes');
   });
