@@ -37,7 +37,12 @@ export const databaseDown: Scenario = {
       await all([...victims, ...peers], (id) => faults.database(id, 'up')),
   },
   expect: (played) => [
-    ...told(played, /: requests are failing, but all members are healthy/, LAST),
+    ...told(
+      played,
+      /: requests are failing/,
+      /needs you: requests are failing, but all members are healthy/,
+      LAST,
+    ),
     ...nothingReplaced(played),
   ],
 };

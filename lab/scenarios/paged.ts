@@ -32,8 +32,10 @@ export const told = ({ stage }: Played, ...subjects: readonly RegExp[]): readonl
 
 const LOOK_EVERY_MS = 500;
 
+/** The notification that requests fail names no remedy, so an operator waits for the next message. */
 const untilPaged = async (stage: Stage): Promise<void> => {
-  while (heardOf(stage).length === 0) await sleep(LOOK_EVERY_MS);
+  while (heardOf(stage).every((subject) => subject.endsWith(': requests are failing')))
+    await sleep(LOOK_EVERY_MS);
 };
 
 /** Every question and every harmless order. Those that hold Quorate back for a moment come last. */
@@ -103,7 +105,7 @@ const pagedLoss: Scenario = {
   name: 'paged-loss',
   title: 'Two of three members hang, and an operator decides',
   story:
-    'Two of three members hang, and the fleets file requires a manual decision. One notification says so and gives the command. The ' +
+    'Two of three members hang, and the fleets file requires a manual decision. A page says so and gives the command. The ' +
     'operator investigates and runs it, and the cluster is rebuilt.',
   restraint: 'tell',
   logsOut: true,
@@ -117,7 +119,14 @@ const pagedLoss: Scenario = {
     return await at(all(cast.victims, (id) => stage.faults.hang(id)));
   },
   expect: (played) => [
-    ...told(played, /needs you: quorum lost/, /rebuilding the cluster/, LAST),
+    ...told(
+      played,
+      /: requests are failing/,
+      /needs you: quorum lost/,
+      /rebuilding the cluster/,
+      /needs you: some sessions were probably lost/,
+      LAST,
+    ),
     ...tested(played),
     ...misread(typed, {
       status:
@@ -167,7 +176,7 @@ const pagedShadow: Scenario = {
   title: 'A member hangs for a minute in shadow mode',
   story:
     'A host suspends its member for a minute, as in a rehearsal. In shadow mode, Quorate decides but takes no action. Operators are ' +
-    'notified once of the member that it would have evicted, paged when the member still hangs 30 s later, and notified when it ' +
+    'notified once of the member that it would have evicted, paged when the member still hangs 20 s later, and notified when it ' +
     'recovers.',
   restraint: 'shadow',
   mustSpare: true,

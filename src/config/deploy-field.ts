@@ -9,7 +9,8 @@ const POLICY = /^arn:aws[a-z-]*:iam::(\d{12}|aws):policy\/[\w+=,.@/-]{1,640}$/;
 const EMAIL = /^[!-?A-~]{1,64}@[A-Za-z0-9.-]{1,253}$/;
 
 /** Every notification repeats the URL, so it has no credentials, and it gets its fragment from the alert. */
-const RUNBOOK_URL = /^https?:\/\/[A-Za-z0-9.-]{1,253}(:\d{1,5})?([/?][\w.~%!&()*+,;=:@/?-]{0,400})?$/;
+const RUNBOOK_URL =
+  /^https?:\/\/[A-Za-z0-9.-]{1,253}(:\d{1,5})?([/?][\w.~%!&()*+,;=:@/?-]{0,400})?$/;
 const RUNBOOK_ALLOWED =
   'a URL such as https://wiki.example.com/quorate/runbook, without a user or a #fragment';
 

@@ -23,6 +23,7 @@ import { withFacts } from './facts/compute.ts';
 import { withSilenceExcused } from './failover/sessions.ts';
 import { withFollowedGroup } from './following.ts';
 import { countsSummaryOf } from './incidents/balancer-counts.ts';
+import { dataAccountOf } from './incidents/data-loss.ts';
 import { impactSummaryOf } from './incidents/impact.ts';
 import { incidentAfter } from './incidents/incident.ts';
 import { diagnose } from './judge/diagnose.ts';
@@ -77,12 +78,15 @@ export const step = (policy: Policy, stored: State, observed: Observation): Step
   const state = withRechecksDue(situation, queried);
   const { state: learnt, cluster } = situation;
   const { nodes } = diagnosed;
+  const record = { ...situation, before, learnt, state };
+  const data = dataAccountOf(record);
   const summary = {
+    ...data.summary,
     ...summaryOf({ ...situation, state }, plan),
     ...impactSummaryOf(situation, before),
     ...countsSummaryOf(observation, before.summary),
   };
-  const incident = incidentAfter({ ...situation, before, learnt, state }, summary.impacts ?? []);
+  const incident = incidentAfter(record, summary, data);
   const { incident: _, ...others } = state;
   return {
     state: { ...others, summary, ...(incident !== null && { incident }) },

@@ -1,7 +1,7 @@
 /** The first screen of a report: what happened, for how long, what users lost, the probable cause, and what to change. */
 import type { Affected, Incident } from '../core/stored/history.ts';
 import type { Entry } from '../recording/read.ts';
-import { describeImpact, describeLoss } from '../text/impact-words.ts';
+import { describeData, describeImpact } from '../text/impact-words.ts';
 import { changesFor } from './advice.ts';
 import { countFigure, countSentences } from './balancer-counts.ts';
 import { causesOf } from './causes.ts';
@@ -218,9 +218,9 @@ const impactOf = (timeline: Timeline): readonly string[] => {
     lines.push(`${count(lost)} of ${plural(open, 'user')} had to log in again.`);
   } else if (incident !== null) {
     lines.push(
-      incident.loss
-        ? sentence(describeLoss(incident.loss))
-        : 'Quorate expects no session loss, but does not count sessions.',
+      incident.loss === undefined && incident.data === 'kept'
+        ? 'Quorate expects no session loss, but does not count sessions.'
+        : sentence(describeData(incident)),
     );
   }
   return lines.length === 0 ? ['The recording shows no effect on users.'] : lines;

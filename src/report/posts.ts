@@ -22,7 +22,10 @@ interface Posts {
 }
 
 /** @param link the URL of the alert's section in the runbook */
-export const postsOf = ({ moment, severity, incident, subject, text }: Told, link?: string): Posts => {
+export const postsOf = (
+  { moment, severity, incident, subject, text }: Told,
+  link?: string,
+): Posts => {
   const payload = { summary: subject, source: 'quorate', severity, custom_details: { text } };
   const links = link === undefined ? {} : { links: [{ href: link, text: 'Runbook' }] };
   return {

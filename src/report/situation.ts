@@ -1,11 +1,11 @@
 /** What a paged person wants to know first: what Quorate does, or what keeps it from acting, and what is left to do by hand. */
 
 import { overrideCommand } from '../core/acts.ts';
-import { protectsData } from '../core/alerts/alerts.ts';
+import { mainBlock, protectsData } from '../core/alerts/alerts.ts';
 import { SHORT_MS } from '../core/alerts/notifications.ts';
 import { EVICTABLE } from '../core/diagnosis.ts';
 import { inFlightOf } from '../core/evictions.ts';
-import { confirmedImpacts, impactOf } from '../core/incidents/impact.ts';
+import { confirmedImpacts, impactOf, isOutage } from '../core/incidents/impact.ts';
 import { isPartlyServed, requestsFailingSince } from '../core/judge/request-failures.ts';
 import { isLeftToAutoScaling } from '../core/reversible/protection.ts';
 import { ruleName } from '../core/safety/names.ts';
@@ -93,21 +93,30 @@ export const replaceSlow = (state: State): Command => {
   return isUseful && isAccepted(state, replace) ? replace : INVESTIGATE;
 };
 
+/** Even a few failing requests need a look after this long. A clean eviction is over by then. */
+const UNHANDLED_MS = 20_000;
+
 /** Impact that Quorate is not handling, or has not mitigated in time, always leaves something to do. */
 const unhandledOf = ({ state, nowMs }: Known, now: string): Situation | null => {
   const impacts = state.summary?.impacts ?? [];
   const confirmed = confirmedImpacts(impacts, nowMs);
   const unhandled = impacts.find((impact) => {
-    const { kind, instanceIds, pageAtMs } = impact;
-    if (kind !== 'member') return kind === 'quorum' || confirmed.includes(impact);
-    const isEvicting = evictionsOf(state).some(({ instanceId }) =>
-      instanceIds.includes(instanceId),
-    );
-    return !isEvicting || nowMs >= (pageAtMs ?? nowMs);
+    const { kind, sinceMs, seenAtMs = 0, pageAtMs } = impact;
+    if (!isOutage(impact)) return kind === 'quorum' || confirmed.includes(impact);
+    const isEvicting = evictionsOf(state).some(({ evictedAtMs }) => evictedAtMs === null);
+    if (isEvicting) return nowMs >= (pageAtMs ?? nowMs);
+    const isLong =
+      seenAtMs - sinceMs >= UNHANDLED_MS || state.summary?.outage?.isRecurring === true;
+    const isNow = seenAtMs === state.summary?.atMs;
+    return isLong || (isNow && (kind === 'member' || confirmed.includes(impact)));
   });
   if (unhandled === undefined) return null;
   const you = unhandled.kind === 'slow' ? replaceSlow(state) : INVESTIGATE;
-  return { now: `${describeImpact(unhandled.kind)}; ${now}`, you };
+  const isPast = isOutage(unhandled) && unhandled.seenAtMs !== state.summary?.atMs;
+  return {
+    now: `${isPast ? 'requests failed recently' : describeImpact(unhandled.kind)}; ${now}`,
+    you,
+  };
 };
 
 const retainedOf = ({ retained }: State, found: Situation): Situation =>
@@ -232,7 +241,7 @@ const inShadow = ({ nodes }: GroupState): Situation => {
 
 const heldOf = ({ state, nowMs }: Known): Situation | null => {
   const { summary } = state;
-  const first = summary?.holds.find(protectsData) ?? summary?.holds[0];
+  const first = mainBlock(summary?.holds ?? [], state);
   if (summary === undefined || first === undefined) return null;
   if (summary.mode === 'shadow') return inShadow(activeGroupState(state));
   if (summary.holds.every(({ code }) => code === 'kept')) {

@@ -8,6 +8,7 @@ import {
   type Plan,
   type SafetyBlock,
 } from '../core/acts.ts';
+import { mainBlock } from '../core/alerts/alerts.ts';
 import {
   type ClusterDiagnosis,
   type Diagnosis,
@@ -35,7 +36,12 @@ import {
 import type { StoredBlock } from '../core/stored/history.ts';
 import type { DeregisteredMember } from '../core/stored/reversible-changes.ts';
 import type { GroupState } from '../core/stored/side.ts';
-import { IMPACT_WORDS } from './impact-words.ts';
+import {
+  describeDepartures,
+  describeOutage,
+  describeUnserved,
+  IMPACT_WORDS,
+} from './impact-words.ts';
 
 /** What each phase waits for. */
 export const FAILOVER_WORDS: Readonly<Record<FailoverPhase, string>> = {
@@ -122,8 +128,25 @@ export const describeTick = (facts: TickFacts): string => {
   const outsiders = symptoms.length === 0 ? [] : outsiderWords(facts.state);
   const unrouted =
     impactOf(facts.state.summary, 'unrouted') === undefined ? [] : [IMPACT_WORDS.unrouted];
-  const parts = [cause, ...sick, ...felt, ...outsiders, ...unrouted, ...still, describePlan(facts)];
-  return `${parts.join('; ')}.`;
+  const { summary, incident } = facts.state;
+  const departures = incident?.loss === undefined ? describeDepartures(summary) : null;
+  const users = [
+    describeOutage(summary),
+    describeUnserved(summary),
+    departures && `data ${departures}`,
+  ];
+  const more = sick.length > NAMED_MAX ? [`${sick.length - NAMED_MAX} more unhealthy`] : [];
+  const members = [...sick.slice(0, NAMED_MAX), ...more];
+  const parts = [cause, ...users, ...members, ...felt, ...outsiders, ...unrouted, ...still];
+  return `${[...parts.filter((each) => each !== null), describePlan(facts)].join('; ')}.`;
+};
+
+/** The fields of the log line and `explain` have every member and every block. */
+const NAMED_MAX = 2;
+
+const mainBlockWords = ({ plan, state, nowMs }: TickFacts): string | undefined => {
+  const block = mainBlock(blocksOf(plan), state);
+  return block && `blocked by ${describeHold(block, nowMs)}`;
 };
 
 /** A member outside the group may be the one that hangs, and no prober looks at it. */
@@ -184,11 +207,10 @@ const describePlan = (facts: TickFacts): string => {
           ].join('; ')
         : describeEviction(inFlight);
     case 'hold':
-      return `blocked by ${heldWords(plan.holds, nowMs).join(', ')}`;
+      return mainBlockWords(facts) ?? 'blocked';
     case 'act': {
       const done = outcome === null ? `about to ${verbs(plan)}` : describeOutcome(plan, outcome);
-      const blocks = heldWords(blocksOf(plan), nowMs);
-      return blocks.length === 0 ? done : `${done}; blocked by ${blocks.join(', ')}`;
+      return [done, mainBlockWords(facts) ?? []].flat().join('; ');
     }
   }
 };

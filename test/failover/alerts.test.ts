@@ -28,7 +28,7 @@ it('a failover that fails verification pages, and the closing message says so', 
 it('an automatic rebuild pages, and the closing message says that every session is gone', async () => {
   const told = await toldOf(5, { happens: strike(3, 'dead'), policy: { standby: false } });
 
-  expect(told[0]?.moment).toBe('person');
+  expect(told.map(({ moment }) => moment)).toEqual(['begun', 'person', 'over']);
   expect(told.at(-1)?.subject).toBe('api: recovered, but all sessions were lost');
 });
 

@@ -96,15 +96,17 @@ describe('a cluster that loses quorum', () => {
         minutes: 4,
         later: { 3: becomes({ sights: members(4, 5, 6) }) },
       });
-      const [page, closing, ...more] = toldIn(reports);
+      const [notice, page, closing, ...more] = toldIn(reports);
 
+      expect(notice).toMatchObject({ moment: 'begun' });
       expect(page).toMatchObject({ moment: 'person' });
+      expect(page?.text).toContain('Data: all sessions were lost');
       expect(page?.afterMs).toBeLessThan(40_000);
       expect(statusAt(firstMessageIn(reports))).toMatchObject({ you: {}, verdict: 'unhealthy' });
       expect(closing?.subject).toContain('recovered, but all sessions were lost');
       expect(more).toEqual([]);
       const incident = reports.at(-1)?.incident;
-      expect(incident).toMatchObject({ impacts: ['quorum'], loss: { extent: 'all' } });
+      expect(incident).toMatchObject({ impacts: ['requests', 'quorum'], loss: { extent: 'all' } });
       expect(incident?.feltMs).toBeLessThanOrEqual(incident!.quietSinceMs! - incident!.sinceMs);
     },
   );
@@ -118,11 +120,21 @@ describe('a cluster that loses quorum', () => {
     });
 
     expect(told.map(({ moment }) => moment)).toEqual(['person', 'over']);
-    expect(told[1]?.text).toContain('Data: some sessions were probably lost: 2 of 3 members left');
+    expect(told[1]?.text).toContain(
+      'Data: some sessions were probably lost: about 33 %, because 2 of 3 members left',
+    );
   });
 
-  it('notifies when every process is new in the next tick', async () => {
+  it('pages when every process is new in the next tick', async () => {
     const told = await toldOf({ scene: { sights: members(4, 5, 6) }, minutes: 2 });
+
+    expect(told[0]?.subject).toBe('api needs you: all sessions were lost');
+  });
+
+  it('only notifies of that after a minute without a tick, in which a deployment may have handed over', async () => {
+    const policy = { tickEveryMs: 60_000, suspectTickEveryMs: 60_000, blindGapMs: 90_000 };
+    const later = { 2.5: becomes({ sights: members(4, 5, 6) }) };
+    const told = await toldOf({ scene: HEALTHY_THREE, policy, later, minutes: 9 });
 
     expect(told.map(({ moment, subject }) => [moment, subject])).toEqual([
       ['begun', expect.stringContaining('session loss is unknown')],
@@ -142,9 +154,9 @@ describe('a cluster that loses quorum', () => {
       minutes: 2,
     });
 
-    expect(told[0]).toMatchObject({ moment: 'person' });
-    expect(told[0]?.afterMs).toBeLessThan(30_000);
-    expect(told[0]?.text).toContain(
+    expect(told[1]).toMatchObject({ moment: 'person' });
+    expect(told[1]?.afterMs).toBeLessThan(30_000);
+    expect(told[1]?.text).toContain(
       'Auto Scaling: HealthCheck and ReplaceUnhealthy stay suspended',
     );
   });
@@ -156,8 +168,10 @@ describe('a cluster that loses quorum', () => {
     });
 
     expect(told.map(({ subject }) => subject)).toEqual([
+      'api: requests are failing',
       'api needs you: split-brain: no partition has quorum',
     ]);
+    expect(told[1]?.text).toContain('Do not restart members');
   });
 });
 
@@ -181,9 +195,9 @@ describe('impact without a loss of quorum', () => {
     const scene = three({ ...works(1, 2, 3, 4), application: NO_ANSWER });
     const told = await toldOf({ scene, minutes: 2 });
 
-    expect(told).toHaveLength(1);
-    expect(told[0]?.afterMs).toBeLessThan(30_000);
-    expect(told[0]?.text).toContain('outside the group, which Quorate does not probe: 10.0.0.4');
+    expect(told.map(({ moment }) => moment)).toEqual(['begun', 'person']);
+    expect(told[1]?.afterMs).toBeLessThan(30_000);
+    expect(told[1]?.text).toContain('outside the group, which Quorate does not probe: 10.0.0.4');
   });
 
   it('notifies when requests fail on two members, and pages if they still get traffic', async () => {
@@ -207,10 +221,10 @@ describe('impact without a loss of quorum', () => {
     );
     const told = await toldOf({ scene, later, minutes: 1 });
 
-    expect(told.map(({ moment }) => moment)).toEqual(['person']);
+    expect(told.map(({ moment }) => moment)).toEqual(['begun', 'person']);
   });
 
-  it('pages when an eviction has not helped 30 s after the tolerance', async () => {
+  it('pages when an eviction has not helped in time', async () => {
     const onAct: Script['onAct'] = (fleet) => {
       fleet.outcomes = { kill: 'failed', fence: 'failed', replace: 'failed', terminate: 'failed' };
       return () => undefined;
@@ -219,7 +233,7 @@ describe('impact without a loss of quorum', () => {
 
     expect(told.map(({ moment }) => moment)).toEqual(['begun', 'person']);
     expect(told[1]?.afterMs).toBeLessThan(45_000);
-    expect(told[1]?.text).toContain('kill failed');
+    expect(told[1]?.text).toContain('failed steps: kill');
   });
 
   it('pages for a terminated member that stays listed despite the fence', async () => {
@@ -299,15 +313,15 @@ describe('no message is sent', () => {
   const leaving = (n: number): Instance =>
     instance(n, { lifecycle: 'Terminating', target: 'draining' });
 
-  it('for a scale-in', async () => {
+  it('for a scale-in by one', async () => {
     const scene = {
       ...HEALTHY_THREE,
-      instances: [instance(1), leaving(2), leaving(3)],
-      inventory: { desired: 1 },
+      instances: [instance(1), instance(2), leaving(3)],
+      inventory: { desired: 2 },
     };
 
     expect(
-      await toldOf({ scene, minutes: 3, later: { 1: becomes({ sights: members(1) }) } }),
+      await toldOf({ scene, minutes: 3, later: { 1: becomes({ sights: members(1, 2) }) } }),
     ).toEqual([]);
   });
 

@@ -135,7 +135,8 @@ it('backs off and pages when a ghost stays listed despite the fence', async () =
   const fences = attempts(fleet, 'fence', 3);
   expect(fences.length).toBeLessThan(22);
   expect(gapsOf(fences).at(-1)).toBeGreaterThanOrEqual(120);
-  expect(messagesAbout(fleet, 'I16').map(({ moment }) => moment)).toContain('person');
+  expect(fleet.reports.filter(({ message }) => message?.moment === 'person')).toHaveLength(1);
+  expect(messagesAbout(fleet, 'I16')).toMatchObject([{ isFollowUp: true }]);
   expect(blocksOf(fleet).at(-1)).toMatchObject({ rail: 'I16', instanceId: 'i-3', untilMs: null });
 });
 

@@ -8,6 +8,7 @@ import { HEALTHY_THREE, POLICY, T0 } from '../core/world.ts';
 import { FakeFleet } from '../fakes/fleet.ts';
 import { inSimulatedTime } from '../fakes/simulated-time.ts';
 import { VirtualClock } from '../fakes/virtual-clock.ts';
+import { toldIn } from './told.ts';
 
 const MINUTE_MS = 60_000;
 
@@ -17,9 +18,11 @@ interface Given {
   readonly readMs?: number | null;
   readonly failsFromMinute?: number;
   readonly policy?: Partial<Policy>;
+  /** The 5xx responses among the 1,200 requests of each minute. */
+  readonly errorsIn?: (minute: number) => number;
 }
 
-const played = async ({ minutes, readMs = 200, failsFromMinute = 99, policy }: Given) =>
+const played = async ({ minutes, readMs = 200, failsFromMinute = 99, policy, errorsIn }: Given) =>
   await inSimulatedTime(async () => {
     const clock = new VirtualClock(T0);
     const fleet = new FakeFleet(clock, HEALTHY_THREE);
@@ -28,10 +31,15 @@ const played = async ({ minutes, readMs = 200, failsFromMinute = 99, policy }: G
       const minute = Math.floor((clock.nowMs() - T0) / MINUTE_MS);
       reads.push(minute);
       await clock.sleep(readMs ?? 0);
-      const fromMs = T0 + (minute - 3) * MINUTE_MS;
+      const value = (errorsIn ? [minute - 1, minute] : [minute]).map((each) => ({
+        fromMs: T0 + (each - 3) * MINUTE_MS,
+        requests: 1_200,
+        errors: errorsIn?.(each) ?? each,
+        responseMs: 14,
+      }));
       return minute >= failsFromMinute
         ? { ok: false, error: 'access denied' }
-        : { ok: true, value: [{ fromMs, requests: 1_200, errors: minute, responseMs: 14 }] };
+        : { ok: true, value };
     };
     const deps = { ...fleet.deps(), ...(readMs !== null && { balancerMetrics: { read } }) };
     const invocation = async (n: number): Promise<void> => {
@@ -43,7 +51,8 @@ const played = async ({ minutes, readMs = 200, failsFromMinute = 99, policy }: G
     await clock.run(Promise.all(invocations));
     const { summary } = fleet.store.row('api').state!;
     const ticks = fleet.reports.map(({ atMs }) => atMs);
-    return { reads, summary, ticks, lines: countLines(summary, T0 + minutes * MINUTE_MS) };
+    const told = toldIn(fleet.reports);
+    return { reads, summary, ticks, told, lines: countLines(summary, T0 + minutes * MINUTE_MS) };
   });
 
 describe("the load balancer's counts", () => {
@@ -54,6 +63,15 @@ describe("the load balancer's counts", () => {
       'requests   3 of 1,200 requests got a 5xx; mean response time 14 ms',
       '           in the minute that ended 3m 00s ago (CloudWatch)',
     ]);
+  });
+
+  it('notify of errors in two minutes running, and never page', async () => {
+    const { told } = await played({ minutes: 4, errorsIn: (minute) => (minute > 0 ? 900 : 0) });
+    expect(told).toMatchObject([
+      { moment: 'begun', subject: 'api: the load balancer reports errors' },
+    ]);
+    const once = await played({ minutes: 4, errorsIn: (minute) => (minute === 1 ? 900 : 0) });
+    expect(once.told).toEqual([]);
   });
 
   it('delay no tick, and are absent when turned off', async () => {

@@ -86,13 +86,12 @@ describe('a page', () => {
     async (failover) => {
       const told = await toldOf({ scene: ALL_WAIT, policy: { failover }, minutes: 2 });
 
-      expect(told.map(({ moment }) => moment)).toEqual(['person']);
-      expect(told[0]?.afterMs).toBeLessThan(30_000);
-      expect(told[0]?.text).toContain(
-        'all members respond and all are waiting: look at a shared dependency',
-      );
-      expect(told[0]?.text).toContain('HealthCheck and ReplaceUnhealthy stay suspended');
-      expect(told[0]?.text).not.toMatch(/rebuild|quorate failover|no member responds/);
+      expect(told.map(({ moment }) => moment)).toEqual(['begun', 'person']);
+      expect(told[1]?.afterMs).toBeLessThan(30_000);
+      expect(told[1]?.text).toContain('all members respond and all are waiting');
+      expect(told[1]?.text).toContain('First step: check what the members share');
+      expect(told[1]?.text).toContain('HealthCheck and ReplaceUnhealthy stay suspended');
+      expect(told[1]?.text).not.toMatch(/rebuild|quorate failover|no member responds/);
     },
   );
 
@@ -116,8 +115,8 @@ describe('a page', () => {
     const told = await toldOf({ scene: POISON.scene, onAct, minutes: 2 });
     const pages = told.filter(({ moment }) => moment === 'person');
 
-    expect(pages.at(-1)?.text).toMatch(/partition 7.*follows the data/);
-    expect(pages.length).toBeLessThan(3);
+    expect(told.at(-1)?.text).toMatch(/partition 7.*follows the data/);
+    expect(pages).toHaveLength(1);
   });
 
   it.each([
@@ -126,9 +125,9 @@ describe('a page', () => {
   ])('is sent once when the last-copy rule spares %s', async (_, script) => {
     const told = await toldOf(script);
 
-    expect(told.map(({ moment }) => moment)).toEqual(['person']);
-    expect(told[0]?.text).toContain('i-4 responds and may hold the only copy');
-    expect(told[0]?.text).toMatch(
+    expect(told.map(({ moment }) => moment)).toEqual(['begun', 'person']);
+    expect(told[1]?.text).toContain('i-4 responds and may hold the only copy');
+    expect(told[1]?.text).toMatch(
       /You: npx --no-install quorate evict --fleet api i-4 .*may lose data/,
     );
   });
@@ -151,7 +150,7 @@ describe('slowness pages nobody', () => {
   });
 });
 
-describe('the command in a page is read-only, or the decision code accepts it', () => {
+describe('a page has ten short lines and one command, which is read-only or accepted by the decision code', () => {
   const READ_ONLY = /^(explain|plan|probe|history|status)\b|--dry-run/;
   const paused = ({ store }: FakeFleet): void =>
     store.put('api', { pause: { by: 'ana@desk', reason: 'patching', atMs: T0, untilMs: null } });
@@ -200,6 +199,12 @@ describe('the command in a page is read-only, or the decision code accepts it', 
     const [, command = ''] = /^You: npx --no-install quorate (.*) \(/m.exec(page?.text ?? '') ?? [];
     const [kind, , , instanceId] = command.split(' ');
 
+    const lines = page!.text.split('\n');
+
+    expect(lines.length).toBeLessThanOrEqual(10);
+    expect(lines.filter((line) => line.length > 220 || line.endsWith('...'))).toEqual([]);
+    expect(page!.text.match(/npx /g)).toHaveLength(1);
+    expect(lines.at(-1)).toMatch(/^Runbook: docs\/runbook.md#/);
     expect(kind).toBe(expected);
     if (READ_ONLY.test(command) || kind === 'resume') return;
     // The same scene again, in which an operator runs that command two seconds after the page.

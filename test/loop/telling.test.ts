@@ -17,6 +17,9 @@ import { HUNG, heals, LOST, obeys, REPLACED, reportsOf, type Told, toldOf } from
 
 const moments = (told: readonly Told[]) => told.map(({ moment }) => moment);
 const MINUTE_MS = 60_000;
+const replaced: typeof heals = (fleet) => {
+  fleet.scene = REPLACED;
+};
 
 describe('people are told', () => {
   it('of an eviction twice: when it begins, and when a newcomer has the place', async () => {
@@ -66,12 +69,12 @@ describe('people are told', () => {
     const policy = { failover: 'tell', tickEveryMs: 5_000, suspectTickEveryMs: 5_000 } as const;
     const told = await toldOf({ scene: LOST, policy, minutes: 40, later: { 36: heals } });
 
-    expect(moments(told)).toEqual(['person', 'reminder', 'reminder', 'over']);
-    const [first = 0, second = 0, third = 0] = told.map(({ afterMs }) => afterMs);
+    expect(moments(told)).toEqual(['begun', 'person', 'reminder', 'reminder', 'over']);
+    const [, first = 0, second = 0, third = 0] = told.map(({ afterMs }) => afterMs);
     expect(first).toBeLessThan(MINUTE_MS);
     expect(Math.round((second - first) / MINUTE_MS)).toBe(15);
     expect(Math.round((third - second) / MINUTE_MS)).toBe(15);
-    expect(told[0]?.text).toContain(
+    expect(told[1]?.text).toContain(
       'You: npx --no-install quorate failover --fleet api --reason "..."',
     );
   });
@@ -102,7 +105,7 @@ describe('people are told', () => {
     const policy = { mode: 'shadow', failover: 'tell' } as const;
     const told = await toldOf({ scene: LOST, policy, minutes: 30 });
 
-    expect(moments(told)).toEqual(['person']);
+    expect(moments(told)).toEqual(['begun', 'person']);
   });
 
   it('of a rail that keeps a sick member in the cluster, with what they can do', async () => {
@@ -110,14 +113,14 @@ describe('people are told', () => {
     const told = await toldOf({ scene, minutes: 10 });
     const reports = await reportsOf({ scene, minutes: 10 });
 
-    expect(moments(told)).toEqual(['person']);
+    expect(moments(told)).toEqual(['begun', 'person']);
     // Each of the ten invocations knows what the last one held.
     const isHeld = reports.map(({ plan }) => plan.kind === 'hold' && plan.holds.length > 0);
     const unknown = reports.filter(
       ({ heldBefore = [] }, n) => isHeld[n] && heldBefore.length === 0,
     );
     expect(unknown).toHaveLength(1);
-    expect(told[0]?.text).toMatch(/\(I11\): the group does not carry the tag .* tag it/);
+    expect(told[1]?.text).toMatch(/\(I11\): the group does not carry the tag .* tag it/);
   });
 
   it('of the fourth sick member within an hour, which only a person may have evicted', async () => {
@@ -127,11 +130,11 @@ describe('people are told', () => {
     const policy = { fleetKillsMax: 1 };
     const told = await toldOf({ scene: HUNG, onAct: obeys, policy, later: { 3: hangs } });
 
-    expect(moments(told)).toEqual(['begun', 'over', 'person']);
-    expect(told[2]?.text).toMatch(
+    expect(moments(told)).toEqual(['begun', 'over', 'begun', 'person']);
+    expect(told[3]?.text).toMatch(
       /rate limit \(I9\): 1 kill in the last 60 min: .* is reached, 5\d min more\./,
     );
-    expect(told[2]?.text).toContain(
+    expect(told[3]?.text).toContain(
       'You: npx --no-install quorate evict --fleet api i-1 --reason "..."',
     );
   });
@@ -143,7 +146,7 @@ describe('people are told', () => {
       const failing = { ...works(1, 2, 4), application };
       if (act.kind === 'replace') fleet.scene = { sights: { 1: failing, 2: failing, 4: failing } };
     };
-    const told = await toldOf({ scene: HUNG, onAct, later: { 4: heals } });
+    const told = await toldOf({ scene: HUNG, onAct, later: { 3: replaced } });
 
     expect(moments(told)).toEqual(['begun', 'person', 'over']);
     expect(told[1]?.subject).toBe(
@@ -169,15 +172,14 @@ describe('people are told', () => {
       fleet.scene = ways([2, 3], [3, 2]);
     };
     const told = await toldOf({
-      scene: HUNG,
-      onAct: obeys,
-      minutes: 20,
-      later: { 0.7: cut, 15: heals },
+      scene: HEALTHY_THREE,
+      minutes: 6,
+      later: { 0.7: cut, 4: heals },
     });
 
     expect(told.map(({ subject }) => subject)).toEqual([
-      'api: evicting unhealthy member i-3',
-      'api needs you: members cannot reach each other',
+      'api: the network between members is cut',
+      'api needs you: the network between members is cut',
       'api: recovered',
     ]);
   });
@@ -187,8 +189,8 @@ describe('people are told', () => {
     const scene = { ...HUNG, instances, inventory: { desired: 2 } };
     const told = await toldOf({ scene, later: { 3: heals } });
 
-    expect(moments(told)).toEqual(['person', 'over']);
-    expect(told[0]?.text).toContain(
+    expect(moments(told)).toEqual(['begun', 'person', 'over']);
+    expect(told[1]?.text).toContain(
       'You: npx --no-install quorate evict --fleet api i-3 --reason "..."',
     );
   });
@@ -212,11 +214,11 @@ describe('people are told', () => {
     const reports = await reportsOf({ scene, later: { 3: heals } });
     const told = await toldOf({ scene, later: { 3: heals } });
 
-    expect(moments(told)).toEqual(['person', 'over']);
-    expect(told[0]?.text).toContain(
+    expect(moments(told)).toEqual(['begun', 'person', 'over']);
+    expect(told[1]?.text).toContain(
       'the application fails on i-1, i-2, i-3, although every member is healthy.',
     );
-    expect(told[0]?.afterMs).toBeLessThan(MINUTE_MS);
+    expect(told[1]?.afterMs).toBeLessThan(MINUTE_MS);
     expect(reports.filter(({ usersFail }) => usersFail?.isNew)).toHaveLength(1);
   });
 
@@ -238,7 +240,7 @@ describe('people are told', () => {
     const sights = { 1: works(1, 2, 3), 2: works(1, 2, 3), 3: works(1, 2, 3) };
     const told = await toldOf({ scene: { sights, instances }, minutes: 6 });
 
-    expect(told.map(({ text }) => text.split('\n')[0])).toEqual([
+    expect(told.map(({ text }) => text.split('\n')[1])).toEqual([
       'Why: the load balancer reports no healthy target, although every member is healthy.',
     ]);
   });

@@ -8,7 +8,7 @@
 import type { Act, GroupAction, Performed } from '../../src/core/acts.ts';
 import type { ReplicationReport } from '../../src/core/observed/failover.ts';
 import { type GroupColor, oppositeGroup } from '../../src/core/observed/identity.ts';
-import type { ExtraProbes, PeerCheck } from '../../src/core/observed/probes.ts';
+import type { ExtraProbes, PeerCheck, UnservedData } from '../../src/core/observed/probes.ts';
 import type { Policy } from '../../src/core/policy.ts';
 import type { Sight } from '../../src/findings/sight.ts';
 import * as w from '../core/world.ts';
@@ -320,7 +320,20 @@ export class Truth {
       sighted: true,
       sights: Object.fromEntries(sights) as Record<string, Sight>,
       crossings: questions.crossings.map((pair) => this.#cross(observer, pair, asked.deadlineMs)),
+      ...this.#unserved(observer, nodes),
     };
+  }
+
+  /** The prober samples the partitions that no member of the group owns, through a member that answers. */
+  #unserved(observer: string, nodes: readonly Node[]): { unserved?: UnservedData } {
+    const via = nodes.find((node) => this.#isReached(observer, node) && isAnswering(node));
+    if (via === undefined || this.groups[via.side].size.outsider === undefined) return {};
+    const owners = this.groups[via.side].listOf(via, this.nowMs).filter(({ isLite }) => !isLite);
+    if (owners.length === 0) return { unserved: { share: 1, cause: 'noOwner', names: [] } };
+    const silent = owners.filter((node) => node.lifecycle === OUTSIDE && node.process === 'hung');
+    const names = silent.map(({ address }) => address);
+    const share = silent.length / owners.length;
+    return share === 0 ? {} : { unserved: { share, cause: 'outsideOwner', names } };
   }
 
   #isReached(observer: string, node: Node): boolean {

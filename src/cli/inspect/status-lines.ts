@@ -1,5 +1,6 @@
 /** The status for people: at most 80 columns, worst nodes first. */
 
+import { mainBlock } from '../../core/alerts/alerts.ts';
 import { expectedLossOf } from '../../core/failover/copy-problems.ts';
 import { impactOf } from '../../core/incidents/impact.ts';
 import type { Pause } from '../../core/observed/commands.ts';
@@ -17,6 +18,12 @@ import { adviceWords, RETIRE, situationOf } from '../../report/situation.ts';
 import { isStale, type Status } from '../../report/status.ts';
 import { statusCaveats } from '../../report/status-report.ts';
 import { pausesInForce } from '../../requests/pause-list.ts';
+import {
+  describeDepartures,
+  describeLoss,
+  describeOutage,
+  describeUnserved,
+} from '../../text/impact-words.ts';
 import { quoted } from '../../text/printable.ts';
 import { describeTolerance, describeVault, FAILOVER_WORDS, PHASES } from '../../text/tick-words.ts';
 import { labelled, span } from '../shared/layout.ts';
@@ -80,7 +87,7 @@ export const statusLines = (told: Told, flags: string, terminal: Terminal): read
   ];
 };
 
-/** How it is, what Quorate does, and what to do: a person who is paged needs no more than these three. */
+/** How it is, what Quorate does, and what to do: a person who is paged needs no more. */
 const firstLines = (
   told: Status & { readonly state: State },
   flags: string,
@@ -96,8 +103,17 @@ const firstLines = (
       ? [paint(terminal, 'red', `Not watched for ${age}: this status is out of date.`)]
       : labelled('now', situation.now)),
     ...labelled('you', adviceWords(situation, flags)),
+    ...optional('users', describeOutage(state.summary)),
+    ...optional('', describeUnserved(state.summary)),
+    ...optional('data', dataWords(state)),
   ];
 };
+
+const optional = (label: string, text: string | null): readonly string[] =>
+  text === null ? [] : labelled(label, text);
+
+const dataWords = ({ incident, summary }: State): string | null =>
+  incident?.loss === undefined ? describeDepartures(summary) : describeLoss(incident.loss);
 
 /** A fleet whose condition never changed has been like that since before the first tick. */
 const lasting = ({ state, nowMs }: Status): string =>
@@ -116,15 +132,17 @@ const followingLines = ({ following }: State): readonly string[] =>
 const reasonLines = (state: State, nowMs: number): readonly string[] => {
   const { summary } = state;
   const { seats } = activeGroupState(state);
+  const { holds = [] } = summary ?? {};
+  const main = mainBlock(holds, state);
+  const others = [...new Set(holds.map(({ rail }) => rail))].filter((rail) => rail !== main?.rail);
   const held = seats.filter(({ instanceId }) => instanceId !== null).length;
   return [
     ...labelled(
       'because',
       summary?.because ?? `${held} of ${seats.length} member slots are filled`,
     ),
-    ...(summary === undefined || summary.holds.length === 0
-      ? []
-      : heldLines('blocked by', summary.holds, nowMs)),
+    ...(main === undefined ? [] : heldLines('blocked by', [main], nowMs)),
+    ...optional('', others.length === 0 ? null : `also by ${others.join(', ')}: see explain`),
   ];
 };
 

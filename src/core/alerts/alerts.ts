@@ -1,9 +1,9 @@
 /** Turns impact (core/incidents/impact.ts) into notifications and pages. Nothing here looks at the mode or the plan. */
 
-import { confirmedImpacts, impactOf } from '../incidents/impact.ts';
+import { confirmedImpacts, impactOf, isOutage } from '../incidents/impact.ts';
 import { failureOf, NO_QUORUM_CONDITIONS } from '../incidents/incident.ts';
-import { activeGroupState, type State } from '../state.ts';
-import type { Impact, NotificationState, Summary } from '../stored/history.ts';
+import { activeGroupState, evictionsOf, type State } from '../state.ts';
+import type { Impact, NotificationState, StoredBlock } from '../stored/history.ts';
 import type { Message } from './message.ts';
 
 /** A reason for a message. */
@@ -14,15 +14,16 @@ export interface Concern
   readonly key: string;
   /** The keys of other concerns that this message reports as well. */
   readonly covers?: readonly string[];
+  /** The keys that it covers only if it goes out as a page. */
+  readonly pageCovers?: readonly string[];
   /** The message is a page. */
   readonly needsPerson: boolean;
+  /** An outage pages once. Worse news pages again, once for each of these keys. */
+  readonly news?: string;
 }
 
 /** The key that records that an incident has paged. */
 export const PAGED = 'paged';
-
-/** A loss of sessions is an event. It stays a concern for this long, in case another message or a failed write delays its page. */
-const LOSS_NEWS_MS = 10_000;
 
 interface Alerts {
   /** These come before a message about what Quorate does. */
@@ -39,27 +40,29 @@ export const alertsOf = (state: State, told: NotificationState, nowMs: number): 
     (failover?.begunBy === 'loss' && impactOf(summary, 'quorum') !== undefined);
   // The page for a lost quorum stands for every symptom of it.
   const rest = isLost ? confirmed.filter(({ kind }) => kind === 'unrouted') : confirmed;
-  // That page is seconds away while quorum is in doubt, so notifications about members that failed since then wait.
-  const doubtSinceMs = impactOf(summary, 'quorum')?.sinceMs ?? Infinity;
-  const others = rest.flatMap((impact) => {
-    const concern = concernOf(impact, told, nowMs);
-    const waits = impact.kind === 'member' && impact.sinceMs > doubtSinceMs;
-    return concern === null || (waits && !concern.needsPerson) ? [] : [concern];
-  });
+  const lacksQuorum = impactOf(summary, 'quorum') !== undefined;
   return {
     urgent: [
       ...(isLost ? [lostQuorum(state)] : []),
       ...rollback(state),
       ...unverifiedCopy(state),
-      ...lostSessions(state, told, nowMs),
+      // The page for a lost quorum is seconds away, and reports the loss too.
+      ...(lacksQuorum && !isLost ? [] : lostSessions(state, told)),
     ],
-    others,
+    others: [
+      ...outageConcerns(state, told, rest.filter(isOutage), nowMs),
+      ...rest.filter((each) => !isOutage(each)).flatMap((each) => concernsOf(each, nowMs)),
+    ],
   };
 };
 
-/** A loss of quorum pages again when it becomes certain, needs a decision or turns out to be a stall, because the operator's options change. */
+/** Whether the incident's latest outage has had its page. */
+export const hasOutagePaged = ({ pagedAtMs, outageSinceMs }: NotificationState): boolean =>
+  (pagedAtMs ?? -Infinity) >= (outageSinceMs ?? Infinity);
+
+/** A loss of quorum is reported again when it becomes certain, needs a decision or turns out to be a stall, because the operator's options change. */
 export const lostQuorum = (state: State): Concern => {
-  const { summary, failover } = state;
+  const { summary, failover, incident } = state;
   const isCertain = NO_QUORUM_CONDITIONS.includes(activeGroupState(state).cluster);
   const isStalled = summary?.isStalled === true;
   const needsDecision =
@@ -72,31 +75,45 @@ export const lostQuorum = (state: State): Concern => {
     'no quorum',
   ];
   const rules = (summary?.holds ?? []).filter(protectsData).map(({ rail }) => rail);
-  const covers = [
-    ...keys,
-    ...rules,
-    ...memberKeys(summary),
-    ...(failover === null ? [] : ['failover']),
-  ];
-  return { topic: 'lost', key: keys[0] ?? '', covers, needsPerson: true };
+  const covers = [...keys, ...rules, ...(failover === null ? [] : ['failover'])];
+  // The message states the loss, or the loss that the failover expects.
+  const statesLoss = failover !== null || (incident?.loss?.extent ?? 'unknown') !== 'unknown';
+  return {
+    topic: 'lost',
+    key: keys[0] ?? '',
+    covers,
+    pageCovers: statesLoss ? ['sessions'] : [],
+    needsPerson: true,
+    news: 'no quorum',
+  };
 };
 
 /** The last-copy rule (I13) and the remedy check (I14) leave the decision to a person. */
 export const protectsData = ({ rail }: { readonly rail: string }): boolean =>
   rail === 'I13' || rail === 'I14';
 
-/** The keys of the pages for members that have an impact now. */
-export const memberKeys = (summary: Summary | undefined): readonly string[] =>
-  (summary?.impacts ?? []).filter(({ kind }) => kind === 'member').map(pageKeyOf);
-
-const pageKeyOf = ({ kind, instanceIds }: Impact): string => {
-  if (kind === 'member') return `member ${instanceIds[0]}`;
-  return kind === 'requests' ? 'users' : `${kind} page`;
+/**
+ * The one block that a message or a status names. Without quorum it is the failover that counts, and not the eviction of single members.
+ * Otherwise a rule that protects data comes first, because it does not end by itself.
+ */
+export const mainBlock = <Block extends Pick<StoredBlock, 'rail' | 'instanceId'>>(
+  blocks: readonly Block[],
+  state: State,
+): Block | undefined => {
+  const ofFleet = blocks.find(({ instanceId }) => instanceId === null);
+  return (
+    blocks.find(({ rail }) => rail === 'I14') ??
+    (NO_QUORUM_CONDITIONS.includes(activeGroupState(state).cluster) ? ofFleet : undefined) ??
+    blocks.find(protectsData) ??
+    ofFleet ??
+    blocks[0]
+  );
 };
 
 const TOPICS: Readonly<Record<string, Message['topic']>> = {
   member: 'member',
   requests: 'users',
+  errors: 'errors',
   blind: 'blind',
   unrouted: 'unrouted',
   network: 'network',
@@ -105,29 +122,64 @@ const TOPICS: Readonly<Record<string, Message['topic']>> = {
   slow: 'slow',
 };
 
-const concernOf = (
-  impact: Impact,
-  { topics, victims }: NotificationState,
-  nowMs: number,
-): Concern | null => {
-  const { kind, instanceIds, pageAtMs } = impact;
+const concernsOf = ({ kind, pageAtMs }: Impact, nowMs: number): readonly Concern[] => {
   const topic = TOPICS[kind];
-  if (topic === undefined) return null;
-  const pageKey = pageKeyOf(impact);
-  const about = { topic, ...(kind === 'member' && { victims: instanceIds }) };
-  if (pageAtMs !== null && nowMs >= pageAtMs) {
-    return { ...about, key: pageKey, covers: [kind], needsPerson: true };
+  if (topic === undefined) return [];
+  return pageAtMs !== null && nowMs >= pageAtMs
+    ? [{ topic, key: `${kind} page`, covers: [kind], needsPerson: true }]
+    : [{ topic, key: kind, needsPerson: false }];
+};
+
+/** A kill ends an outage within this time, which is worth waiting for before somebody is woken. */
+const KILL_MS = 6_000;
+
+/** An outage has one notification and one page, whatever its forms. Any other message in its time stands for them. */
+const outageConcerns = (
+  state: State,
+  told: NotificationState,
+  forms: readonly Impact[],
+  nowMs: number,
+): readonly Concern[] => {
+  const { summary } = state;
+  const [first] = forms;
+  if (first === undefined || summary === undefined) return [];
+  const { kind, sinceMs, seenAtMs, pageAtMs } = first;
+  const members = forms.flatMap((each) => (each.kind === 'member' ? each.instanceIds : []));
+  const suspects = [...members, ...summary.suspects.map(({ instanceId }) => instanceId)];
+  const lacksQuorum = impactOf(summary, 'quorum') !== undefined;
+  // Without quorum, a member that looks unhealthy may be the one that has the data.
+  const topic = kind === 'member' && lacksQuorum ? 'users' : (TOPICS[kind] ?? 'users');
+  const about = { topic, victims: members.length > 0 ? members : suspects };
+  const isKilling = evictionsOf(state).some(({ startedAtMs }) => nowMs - startedAtMs < KILL_MS);
+  const isDue = seenAtMs === nowMs && nowMs >= (pageAtMs ?? Infinity) + (isKilling ? KILL_MS : 0);
+  // The page for a lost quorum is seconds away while quorum is in doubt.
+  if (isDue && !lacksQuorum) {
+    const key = hasOutagePaged(told) ? PAGED : `page ${sinceMs}`;
+    return [{ ...about, key, covers: ['users'], needsPerson: true }];
   }
-  const isReported =
-    topics.includes(pageKey) || (kind === 'member' && victims.includes(instanceIds[0] ?? ''));
-  const key = kind === 'member' ? `${pageKey} notice` : kind;
-  return isReported ? null : { ...about, key, needsPerson: false };
+  if ((told.atMs ?? -Infinity) >= sinceMs) return [];
+  // The message says that a sole suspect is evicted unless it recovers, so a clean eviction stays at two messages.
+  const isAnnounced =
+    new Set(suspects).size === 1 &&
+    summary.mode === 'act' &&
+    summary.holds.length === 0 &&
+    summary.outage?.isRecurring !== true &&
+    !lacksQuorum;
+  const covers = ['requests', ...(isAnnounced ? ['eviction'] : [])];
+  return [{ ...about, key: `outage ${sinceMs}`, covers, needsPerson: false }];
 };
 
 const rollback = ({ failover }: State): readonly Concern[] =>
   failureOf(failover) === null
     ? []
-    : [{ topic: 'rollback', key: `rollback ${failover?.fence}`, needsPerson: true }];
+    : [
+        {
+          topic: 'rollback',
+          key: `rollback ${failover?.fence}`,
+          needsPerson: true,
+          news: 'rollback',
+        },
+      ];
 
 /** Traffic was switched although the session copy has a problem. This pages even if the incident has paged before. */
 const unverifiedCopy = ({ failover, active }: State): readonly Concern[] =>
@@ -138,18 +190,17 @@ const unverifiedCopy = ({ failover, active }: State): readonly Concern[] =>
           key: `copy ${failover.fence}`,
           covers: ['sessions'],
           needsPerson: true,
+          news: 'copy',
         },
       ]
     : [];
 
-/** A person who was paged already reads of the loss in the closing message. */
-const lostSessions = (
-  { incident }: State,
-  { topics }: NotificationState,
-  nowMs: number,
-): readonly Concern[] => {
+const lostSessions = ({ incident }: State, { topics }: NotificationState): readonly Concern[] => {
   const loss = incident?.loss;
-  if (loss === undefined || nowMs - loss.atMs >= LOSS_NEWS_MS || topics.includes(PAGED)) return [];
-  if (loss.extent !== 'unknown') return [{ topic: 'sessions', key: 'sessions', needsPerson: true }];
-  return loss.isUnseen ? [{ topic: 'sessions', key: 'unseen loss', needsPerson: false }] : [];
+  if (loss?.isPending !== true || (loss.extent === 'unknown' && !loss.isUnseen)) return [];
+  const isProbable = loss.extent !== 'unknown';
+  const key = isProbable ? 'sessions' : 'unseen loss';
+  return topics.includes(key)
+    ? []
+    : [{ topic: 'sessions', key, needsPerson: isProbable, news: key }];
 };

@@ -28,6 +28,7 @@ export interface Message {
     | 'release'
     | 'left'
     | 'member'
+    | 'errors'
     | 'blind'
     | 'unrouted'
     | 'network'
@@ -50,4 +51,6 @@ export interface Message {
   /** The state including what `act` mode would have begun. In `act` mode it equals `state`. */
   readonly planned: State;
   readonly pause: Pause | null;
+  /** It needs an operator, but the outage has paged already. */
+  readonly isFollowUp?: true;
 }

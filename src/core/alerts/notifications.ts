@@ -21,7 +21,15 @@ import { activeGroupState, evictionsOf, type State } from '../state.ts';
 import type { StepResult } from '../step.ts';
 import type { NotificationState } from '../stored/history.ts';
 import type { NodeCondition } from '../stored/side.ts';
-import { alertsOf, type Concern, lostQuorum, memberKeys, PAGED, protectsData } from './alerts.ts';
+import {
+  alertsOf,
+  type Concern,
+  hasOutagePaged,
+  lostQuorum,
+  mainBlock,
+  PAGED,
+  protectsData,
+} from './alerts.ts';
 import type { Message } from './message.ts';
 import { remind } from './reminders.ts';
 
@@ -55,7 +63,11 @@ export const tellPeople = (tick: Tick, state: State): Telling => {
 
 const tellOfIncident = (tick: Tick, { told: before, ...state }: State): Telling => {
   const { nowMs, pause } = tick.observation;
-  const known = before ?? { ...NOTHING, sinceMs: nowMs };
+  const { outage } = state.summary ?? {};
+  const known = {
+    ...(before ?? { ...NOTHING, sinceMs: nowMs }),
+    ...(outage && { outageSinceMs: outage.sinceMs }),
+  };
   const heldSinceMs = blocksOf(tick.stepped.plan).length > 0 ? (known.heldSinceMs ?? nowMs) : null;
   const lasted = { heldForMs: nowMs - (heldSinceMs ?? nowMs), sinceMs: known.sinceMs };
   const { urgent, others } = alertsOf(state, known, nowMs);
@@ -89,13 +101,31 @@ const tellOfIncident = (tick: Tick, { told: before, ...state }: State): Telling 
     state,
     planned: planned.state,
     pause,
+    ...(moment === 'begun' && concern?.needsPerson === true && { isFollowUp: true as const }),
   };
-  // A page that names an action in back-off stands for the page that this block would cause later.
-  const paged = [PAGED, ...blocks.filter(({ rail }) => rail === 'I16').map(keyOf)];
+  if (isOver) return { state: afterClosing(state), message };
+  // A page that names a block stands for the message that this block would cause later.
+  const block = NAMING_A_BLOCK.includes(topic) ? mainBlock(blocks, state) : undefined;
+  const named = block === undefined ? [] : [keyOf(block)];
+  const paged = [PAGED, ...named, ...(concern?.pageCovers ?? []), ...[concern?.news ?? []].flat()];
   const topics = added(known.topics, [key, ...covers, ...(moment === 'person' ? paged : [])]);
+  const sent = { sinceMs, atMs: nowMs, ...(moment === 'person' && { pagedAtMs: nowMs }) };
+  return { state: { ...state, told: { ...told, ...sent, topics, victims } }, message };
+};
+
+const NAMING_A_BLOCK: readonly Message['topic'][] = ['lost', 'member', 'users', 'launch', 'held'];
+
+/** What the closed incident has reported must not open the next one. */
+const afterClosing = (state: State): State => {
+  const { summary, incident } = state;
+  const without = <T extends object, K extends keyof T>(from: T, key: K): Omit<T, K> => {
+    const { [key]: _, ...rest } = from;
+    return rest;
+  };
   return {
-    state: isOver ? state : { ...state, told: { ...told, sinceMs, atMs: nowMs, topics, victims } },
-    message,
+    ...state,
+    ...(summary && { summary: without(summary, 'outage') }),
+    ...(incident?.loss && { incident: { ...incident, loss: without(incident.loss, 'isPending') } }),
   };
 };
 
@@ -126,12 +156,14 @@ const added = (known: readonly string[], more: readonly string[]): readonly stri
 
 const momentOf = (
   { policy, observation: { nowMs } }: Tick,
-  { atMs, topics }: NotificationState,
+  told: NotificationState,
   concern: Concern | null,
 ): Message['moment'] | null => {
   if (concern === null) return null;
-  const { key, needsPerson } = concern;
-  if (atMs === null || !topics.includes(key)) return needsPerson ? 'person' : 'begun';
+  const { atMs, topics } = told;
+  const { key, needsPerson, news } = concern;
+  const mayPage = !hasOutagePaged(told) || (news !== undefined && !topics.includes(news));
+  if (atMs === null || !topics.includes(key)) return needsPerson && mayPage ? 'person' : 'begun';
   const isUrgent = isRepeated(concern) && policy.mode === 'act';
   return isUrgent && nowMs - atMs >= REMIND_MS ? 'reminder' : null;
 };
@@ -232,12 +264,10 @@ const heldBy = (
   const isSure = isLost ? policy.failover === 'tell' && ofFleet.length > 0 : needsPerson;
   if (heldForMs < (isSure ? HELD_MS : SOON_MS)) return null;
   if (isLost) return { ...lostQuorum(state), holds };
-  const key = keyOf(first);
-  const covers = needsPerson ? memberKeys(summary) : [];
-  return { topic: 'held', key, covers, needsPerson, holds };
+  return { topic: 'held', key: keyOf(first), needsPerson, holds };
 };
 
-/** The page for a lost quorum may have gone out before such a rule blocked. The rule's reason then needs a page of its own. */
+/** The page for a lost quorum may have gone out before such a rule blocked. The rule's reason then needs a message of its own. */
 const sparedWithoutQuorum = (blocks: readonly SafetyBlock[]): Concern | null => {
   const holds = blocks.filter(protectsData).toSorted((a, b) => b.rail.localeCompare(a.rail));
   const [first] = holds;

@@ -1,6 +1,6 @@
 /** Carries the load balancer's counts from tick to tick. They are read once a minute, and no action depends on them. */
 import type { Observation } from '../observation.ts';
-import type { Summary } from '../stored/history.ts';
+import type { BalancerCounts, Summary } from '../stored/history.ts';
 
 export const MINUTE_MS = 60_000;
 /** CloudWatch may have only part of a minute's data until this long after its end (Netflix/atlas, pull request 1300). */
@@ -24,3 +24,14 @@ export const countsSummaryOf = (
       : { atMs: nowMs, ...(!read.ok && { error: read.error.slice(0, ERROR_CHARS_MAX) }) };
   return { counts, ...(countsRead && { countsRead }) };
 };
+
+const ERROR_SHARE = 0.05;
+/** With fewer errors in a minute, a single client that retries decides the share. */
+const ERRORS_MIN = 10;
+
+/** Over 5 % of the requests got a 5xx in each of the last two minutes. */
+export const hasManyErrors = (counts: readonly BalancerCounts[]): boolean =>
+  counts
+    .slice(-2)
+    .filter(({ requests, errors }) => errors >= ERRORS_MIN && errors > ERROR_SHARE * requests)
+    .length === 2;

@@ -1,114 +1,178 @@
 /**
- * Estimates what an incident did to the data. Quorate never reads sessions, so the estimate rests on which processes
- * survived and, in a failover, on the report of session replication. It assumes one synchronous backup, which is
- * Hazelcast's default.
+ * Estimates the loss of sessions. Quorate never reads them, so the estimate follows the membership: sessions were probably lost when
+ * more members than there are backups have gone since backups were last in sync. After a traffic switch it rests on the report of
+ * session replication.
  */
 import type { Situation } from '../acts.ts';
 import { clusterHasQuorum } from '../diagnosis.ts';
 import { doubtAboutCopy } from '../failover/copy-problems.ts';
 import { isRestoring, reportOf } from '../failover/sessions.ts';
-import { activeGroupState, type State } from '../state.ts';
+import { backupsOf } from '../judge/backups.ts';
+import { findingsOf } from '../judge/round.ts';
+import { instanceIn } from '../observation.ts';
+import { isSame } from '../observed/identity.ts';
+import { activeGroupState, evictionsOf, hostOf, type State } from '../state.ts';
 import type { Failover } from '../stored/failover.ts';
-import type { DataLoss, Incident } from '../stored/history.ts';
+import type { DataLoss, Holder, Summary } from '../stored/history.ts';
 import type { GroupState } from '../stored/side.ts';
+import { unservedIn } from './failing-share.ts';
+import { isScaledToZero } from './impact.ts';
 
-type Holders = NonNullable<Incident['holders']>;
-type Estimate = Omit<DataLoss, 'atMs'>;
+export type Estimate = Omit<DataLoss, 'atMs'>;
 
 interface Tick extends Situation {
   readonly before: State;
 }
 
-/** Members that cannot report on backups are taken to have re-replicated after this long. */
-const ASSUMED_IN_SYNC_MS = 300_000;
+export interface DataAccount {
+  readonly summary: Pick<Summary, 'holders' | 'isOutOfSync'>;
+  readonly holders: readonly Holder[];
+  /** A loss that became known in this tick. */
+  readonly loss: Estimate | null;
+  /** Members have left, and nothing shows that their data had a copy. */
+  readonly isUnchecked: boolean;
+}
+
+/** Hazelcast's default: one synchronous backup. */
+const BACKUPS = 1;
 /** Bounds the size of the row. Larger clusters get no estimate. */
 const HOLDERS_MAX = 16;
+/** Members that leave within a calm tick of each other cannot have waited for new backups. */
+const TOGETHER_MS = 3_000;
+/** A member that was silent for this long before it left did not stop in good order. */
+const SILENT_MS = 5_000;
 
-const LEAST_FIRST: readonly string[] = ['unknown', 'some', 'all'];
-
-/** @param incident the incident as of this tick, with the holders and the loss that were known before it */
-export const dataLossAfter = (
-  tick: Tick,
-  incident: Incident,
-): Pick<Incident, 'holders' | 'loss'> => {
+export const dataAccountOf = (tick: Tick): DataAccount => {
   const { before, state, cluster, observation } = tick;
-  const { nowMs } = observation;
   const side = activeGroupState(state);
-  const holders = incident.holders ?? holdersOf(activeGroupState(before));
-  const hasSwitched = state.active !== before.active;
-  // Missing members may return until the cluster has quorum again without them.
-  if (!hasSwitched && !clusterHasQuorum(cluster)) return { holders };
-  const estimate = hasSwitched
-    ? lossBySwitch(tick, before.failover)
-    : lossByMembers(side, holders, incident);
-  const rankOf = (loss?: Estimate | null): number => LEAST_FIRST.indexOf(loss?.extent ?? '');
-  const isInSync = side.resync === null || nowMs - side.resync.sinceMs >= ASSUMED_IN_SYNC_MS;
+  const fresh = { summary: {}, holders: holdersOf(side), isUnchecked: false };
+  if (state.active !== before.active)
+    return { ...fresh, loss: lossBySwitch(tick, before.failover) };
+  if (isScaledToZero(observation)) return { ...fresh, loss: null };
+  const known = before.summary?.holders ?? holdersOf(activeGroupState(before));
+  const earlier = lossAmong(known);
+  const updated = known.map((each) => withDeparture(tick, each));
+  // Members that join after a loss do not make its share smaller.
+  const holders = lossAmong(updated) === null ? withJoiners(updated, fresh.holders) : updated;
+  const gone = holders.filter(({ goneAtMs }) => goneAtMs !== undefined);
+  const estimate = lossAmong(holders);
+  const isNew = estimate !== null && estimate.detail !== earlier?.detail;
+  const isGoneForGood = gone.length === holders.length;
+  const isSettled = clusterHasQuorum(cluster) && (gone.length === 0 || isInSync(tick, gone));
+  const isOutOfSync = saysOutOfSync(tick) ?? before.summary?.isOutOfSync === true;
   return {
-    holders: isInSync || hasSwitched || estimate !== null ? holdersOf(side) : holders,
-    ...(estimate !== null &&
-      rankOf(estimate) > rankOf(incident.loss) && { loss: { ...estimate, atMs: nowMs } }),
+    summary: isSettled || isGoneForGood ? {} : { holders, ...(isOutOfSync && { isOutOfSync }) },
+    holders,
+    loss: ownerlessData(tick) ?? (isNew ? asSeen(tick, estimate) : null),
+    isUnchecked:
+      holders.length === 0 ||
+      gone.length > (backupsOf(activeGroupState(before)).members.length > 0 ? BACKUPS : 0) ||
+      (!clusterHasQuorum(cluster) && holders.some(({ uuid }) => uuid === '')),
   };
 };
 
-/**
- * A loss that no other sign has opened an incident for: the cluster is healthy, and lists none of the processes that held the data.
- * Between two ticks they may also have been replaced one at a time, without a loss.
- */
-export const unseenLoss = (tick: Tick): Pick<Incident, 'holders' | 'loss'> | null => {
-  const { before, state, observation } = tick;
-  const side = activeGroupState(state);
-  const listed = side.core.flatMap((id) => side.nodes[id]?.view ?? []);
-  if (state.active !== before.active || listed.length === 0) return null;
-  const isListed = ({ instanceId, uuid }: Holders[number]): boolean => {
-    const node = side.nodes[instanceId];
-    return node !== undefined && listed.includes(node.address) && [node.uuid, ''].includes(uuid);
-  };
-  const holders = before.summary?.holders ?? holdersOf(activeGroupState(before));
-  if (holders.length === 0 || holders.some(isListed)) return null;
-  const detail = 'every member was replaced or restarted between two checks';
-  return {
-    holders: holdersOf(side).filter(isListed),
-    loss: { extent: 'unknown', detail, isUnseen: true, atMs: observation.nowMs },
-  };
-};
-
-/** The processes that the cluster lists or, if it has fallen apart, listed last. */
-export const holdersOf = ({ nodes, core }: GroupState): Holders => {
+/** The processes that the cluster lists. */
+const holdersOf = ({ nodes, core }: GroupState): readonly Holder[] => {
   const holders = Object.entries(nodes)
     .filter(([id, { listedSinceMs }]) => listedSinceMs !== null || core.includes(id))
     .map(([instanceId, { uuid }]) => ({ instanceId, uuid }));
   return holders.length > HOLDERS_MAX ? [] : holders;
 };
 
-const lossByMembers = (
-  { nodes }: GroupState,
-  holders: Holders,
-  { members, impacts = [], cluster }: Incident,
-): Estimate | null => {
-  const hadNoQuorum = impacts.includes('quorum') || cluster === 'QuorumLost' || cluster === 'Down';
-  const gone = holders.filter(({ instanceId, uuid }) => {
-    const node = nodes[instanceId];
-    return node?.listedSinceMs == null || (uuid !== '' && node.uuid !== uuid);
-  });
-  if (holders.length > 0 && gone.length === holders.length) {
-    return { extent: 'all', detail: 'no member that held them survived' };
-  }
-  // While the cluster has quorum, a member that leaves without a fault hands over its partitions first.
-  const failed = gone.filter(
-    ({ instanceId }) => hadNoQuorum || members.some((each) => each.instanceId === instanceId),
-  );
-  if (failed.length > 1) {
-    const detail = `${failed.length} of ${holders.length} members left before backups were in sync again`;
-    return { extent: 'some', detail };
-  }
-  if (cluster === 'Split' || members.some(({ condition }) => condition === 'Island')) {
-    return { extent: 'unknown', detail: 'writes to a separated member may not have been merged' };
-  }
-  const isUntracked = holders.length === 0 || holders.some(({ uuid }) => uuid === '');
-  return hadNoQuorum && isUntracked
-    ? { extent: 'unknown', detail: 'Quorate cannot tell which members restarted' }
-    : null;
+/** A new process holds data only in a cluster with an earlier holder. */
+const withJoiners = (known: readonly Holder[], listed: readonly Holder[]): readonly Holder[] => {
+  const present = known.filter(({ goneAtMs }) => goneAtMs === undefined);
+  const isKnown = (each: Holder): boolean =>
+    present.some(isSame(each)) || known.some((it) => isSame(each)(it) && it.uuid === each.uuid);
+  const joiners = listed.filter((each) => !isKnown(each));
+  const isSameCluster = listed.some((each) => present.some(isSame(each)));
+  return isSameCluster ? [...known, ...joiners].slice(-2 * HOLDERS_MAX) : known;
 };
+
+/** A member is gone when its process has ended, or when a cluster with quorum has dropped it. */
+const withDeparture = (tick: Tick, holder: Holder): Holder => {
+  const { state, before, cluster, observation } = tick;
+  const { nowMs } = observation;
+  const { instanceId, uuid, goneAtMs } = holder;
+  const hasFailed = hostOf(state, instanceId)?.report?.service === 'failed';
+  if (goneAtMs !== undefined) return hasFailed ? { ...holder, isAbrupt: true } : holder;
+  const [was, node] = [before, state].map((each) => activeGroupState(each).nodes[instanceId]);
+  const hasQuorum = clusterHasQuorum(cluster);
+  const hasEnded =
+    node === undefined ||
+    node.refusedAtMs !== was?.refusedAtMs ||
+    instanceIn(observation, instanceId)?.ec2State === 'terminated';
+  // A merge gives a running process a new uuid too, and keeps its data.
+  const isNewProcess = uuid !== '' && ![uuid, ''].includes(node?.uuid ?? '');
+  const wasApart = was?.strayingSinceMs != null || activeGroupState(before).cluster === 'Split';
+  if (!hasEnded && !(isNewProcess && !wasApart) && !(hasQuorum && node.listedSinceMs === null))
+    return { ...holder, uuid: node.uuid || uuid };
+  const isAbrupt =
+    hasFailed ||
+    before.summary?.isOutOfSync === true ||
+    evictionsOf(before).some(isSame(holder)) ||
+    (!hasQuorum && !hasEnded) ||
+    Object.values(was?.streaks ?? {}).some(
+      ({ sinceMs, faultSinceMs }) => (faultSinceMs ?? nowMs) - sinceMs >= SILENT_MS,
+    );
+  return { ...holder, goneAtMs: nowMs, ...(isAbrupt && { isAbrupt }) };
+};
+
+/** What the members answered about their backups in this tick; `null`: nothing. */
+const saysOutOfSync = ({ cluster, observation }: Tick): boolean | null => {
+  const answers = cluster.core
+    .flatMap((id) => findingsOf(id, observation.rounds))
+    .flatMap(({ copies }) => (copies === undefined || copies.isUntold === true ? [] : [copies]));
+  return answers.length === 0 ? null : answers.some(({ areMade }) => !areMade);
+};
+
+/** The members are asked about their backups only once they no longer list a process that has ended. */
+const isInSync = ({ state }: Tick, gone: readonly Holder[]): boolean => {
+  const side = activeGroupState(state);
+  const isStillListed = ({ instanceId }: Holder): boolean => {
+    const { listedSinceMs = null, failingSinceMs = null } = side.nodes[instanceId] ?? {};
+    return listedSinceMs !== null && failingSinceMs !== null;
+  };
+  return (
+    side.resync === null && backupsOf(side).askingSinceMs === null && !gone.some(isStillListed)
+  );
+};
+
+const lossAmong = (holders: readonly Holder[]): Estimate | null => {
+  const times = holders.flatMap(({ goneAtMs }) => goneAtMs ?? []).toSorted((a, b) => a - b);
+  if (times.length > 0 && times.length === holders.length)
+    return { extent: 'all', detail: 'no member that held them survived' };
+  const wereTogether = times.some((atMs, at) => atMs - (times[at - BACKUPS] ?? 0) <= TOGETHER_MS);
+  if (times.length <= BACKUPS || !(wereTogether || holders.some(({ isAbrupt }) => isAbrupt)))
+    return null;
+  // The chance that a partition's owner and its backup are both among the members that left.
+  const [gone, all] = [times.length, holders.length];
+  const percent = Math.round((100 * gone * (gone - 1)) / (all * (all - 1)));
+  const detail = `about ${percent} %, because ${gone} of ${all} members left before backups were in sync again`;
+  return { extent: 'some', detail };
+};
+
+/** Between rare ticks, members that seem to have left together may have been replaced one at a time. */
+const asSeen = ({ before, nodes, observation }: Tick, estimate: Estimate): Estimate => {
+  const isWatched = observation.nowMs - activeGroupState(before).lastTickMs <= UNWATCHED_MS;
+  const hasFailures =
+    before.incident !== undefined ||
+    before.summary?.outage !== undefined ||
+    nodes.some(({ suspicion }) => suspicion !== null);
+  if (isWatched || hasFailures) return estimate;
+  const detail = 'several members were replaced or restarted between two checks';
+  return { extent: 'unknown', detail, ...(estimate.extent === 'all' && { isUnseen: true }) };
+};
+
+/** A member restarts and gets its backups within this time at best. */
+const UNWATCHED_MS = 15_000;
+
+const ownerlessData = ({ before, observation }: Tick): Estimate | null =>
+  unservedIn(observation.rounds)?.cause === 'noOwner' &&
+  before.summary?.unserved?.cause === 'noOwner' &&
+  before.incident?.loss?.extent !== 'all'
+    ? { extent: 'all', detail: 'the cluster has no member left that stores data' }
+    : null;
 
 const lossBySwitch = ({ observation }: Tick, failover: Failover | null): Estimate | null => {
   if (failover === null) return null;

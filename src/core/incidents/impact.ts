@@ -4,22 +4,23 @@
  * explain or remediate is still reported. No action depends on it.
  */
 import type { Situation } from '../acts.ts';
-import { type Diagnosis, isSlotFilledFrom, quorumOf, toleratedSuspicion } from '../diagnosis.ts';
+import { type Diagnosis, isSlotFilledFrom, quorumOf } from '../diagnosis.ts';
 import { hasTrafficLeft } from '../following.ts';
 import { graceOf } from '../judge/grace.ts';
 import { majorityPartitionOf } from '../judge/membership.ts';
 import { peerVerdict } from '../judge/peers.ts';
-import { isFailureUserVisible } from '../judge/request-failures.ts';
 import { findingsOf } from '../judge/round.ts';
 import { instanceIn, type Observation } from '../observation.ts';
 import { type Address, type InstanceId, oppositeGroup } from '../observed/identity.ts';
 import { type Instance, type Inventory, isLeaving } from '../observed/inventory.ts';
 import { failingApplications } from '../observed/probes.ts';
-import type { Policy } from '../policy.ts';
+import { suspensionsOf } from '../reversible/suspension-records.ts';
 import { activeGroupState, type State } from '../state.ts';
-import type { Impact, Summary } from '../stored/history.ts';
-import type { GroupState, MemberState } from '../stored/side.ts';
-import { holdersOf } from './data-loss.ts';
+import type { Impact, Outage, Summary } from '../stored/history.ts';
+import { type GroupState, hasRecentFailures, type MemberState } from '../stored/side.ts';
+import { hasManyErrors } from './balancer-counts.ts';
+import { failingShareOf, unservedIn } from './failing-share.ts';
+import { dueTimesOf, isOngoing, outageAfter } from './outage.ts';
 
 /** The time in ms from the first observation of an impact until its notification and its page; `null`: no page. */
 interface Delays {
@@ -31,9 +32,8 @@ const pageAfter = (ms: number): Delays => ({ notifyMs: ms, pageMs: ms });
 
 /** Every impact that a prober sees is reported within 30 s, which leaves 10 s for the ticks before and after this delay. */
 const CONFIRM_MS = 20_000;
-/** Quorate has this long after a member's tolerance to mitigate, before an operator is paged. */
-const MITIGATE_MS = 30_000;
 
+/** The kinds that are no outage, and have delays of their own. */
 const DELAYS = {
   /** The inventory cannot be read, or no prober sees the cluster. The alarm `blind` pages after two minutes. */
   blind: { notifyMs: CONFIRM_MS, pageMs: null },
@@ -44,12 +44,10 @@ const DELAYS = {
   quorum: pageAfter(CONFIRM_MS + 2_000),
   /** No listener forwards to the active group. The inventory that shows this may be 15 s old already. */
   unrouted: pageAfter(8_000),
-  /** A member is unresponsive, stalled or an island past its tolerance. An eviction normally reports it first. */
-  member: { notifyMs: 10_000, pageMs: MITIGATE_MS },
-  /** The network between members is cut. */
-  network: { notifyMs: 10_000, pageMs: MITIGATE_MS },
-  /** Requests fail on several members, or on the only one that serves. */
-  requests: { notifyMs: CONFIRM_MS, pageMs: CONFIRM_MS + MITIGATE_MS },
+  /** The application fails on several members, and the load balancer routes around them. Otherwise it is an outage. */
+  requests: { notifyMs: CONFIRM_MS, pageMs: null },
+  /** The load balancer counts errors that the probers do not see. The counts are minutes old already. */
+  errors: { notifyMs: 0, pageMs: null },
   /** Members report that backups are not in sync. Re-replication normally takes seconds. */
   backups: pageAfter(270_000),
   /** New instances did not join within their startup grace. */
@@ -58,55 +56,50 @@ const DELAYS = {
   slow: { notifyMs: 0, pageMs: null },
 } as const satisfies Record<string, Delays>;
 
-export type ImpactKind = keyof typeof DELAYS;
+/** The forms of an outage, which the outage clock times: an unhealthy member, a cut network, or neither. */
+const OUTAGE_FORMS = ['member', 'network', 'requests'] as const;
 
-/** One outage may appear as each of these in turn. */
-const OUTAGE_FORMS: readonly string[] = [
-  'blind',
-  'quorum',
-  'requests',
-  'member',
-  'network',
-] satisfies ImpactKind[];
+export type ImpactKind = keyof typeof DELAYS | (typeof OUTAGE_FORMS)[number];
+
+export const isOutage = ({ kind, pageAtMs }: Impact): boolean =>
+  pageAtMs !== null && OUTAGE_FORMS.some((form) => form === kind);
 
 interface Found extends Partial<Delays>, Pick<Impact, 'routedTo'> {
-  readonly kind: ImpactKind;
+  readonly kind: keyof typeof DELAYS;
   readonly instanceIds: readonly InstanceId[];
 }
 
 /** Bounds the size of the row. */
 const MEMBERS_MAX = 8;
-
-/** An impact that returns within this time has not ended. A failing member may answer several probes in a row. */
-const LAPSE_MS = 10_000;
-
-const ticksRarely = ({ suspectTickEveryMs }: Policy): boolean => suspectTickEveryMs > CONFIRM_MS;
-
-const isSameImpact =
-  ({ kind, instanceIds }: Pick<Impact, 'kind' | 'instanceIds'>) =>
-  (other: Impact): boolean =>
-    other.kind === kind && (kind !== 'member' || other.instanceIds[0] === instanceIds[0]);
+/** A loss of quorum that has lasted this long is no single missed probe, and names the outage that pages. */
+const QUORUM_DOUBT_MS = 5_000;
 
 /** The part of a tick's summary that alerts and `status` read. */
 export const impactSummaryOf = (situation: Situation, before: State): Partial<Summary> => {
-  const { summary } = before;
-  const { nowMs } = situation.observation;
-  const isRecent = ({ seenAtMs = 0 }: Impact): boolean => nowMs - seenAtMs < LAPSE_MS;
-  const [known, recent] = [summary?.impacts ?? [], (summary?.lapsed ?? []).filter(isRecent)];
-  const impacts = impactsOf(situation, known, recent);
-  const lapsed = [...known, ...recent].filter((each) => !impacts.some(isSameImpact(each)));
+  const { observation, cluster } = situation;
+  const { inventory, nowMs } = observation;
+  const { impacts: known = [], routingDueAtMs: due } = before.summary ?? {};
+  const isSeen = inventory.ok && !isBlind(situation, inventory.value);
+  const { outage, forms } = isSeen
+    ? outageOf(situation, before, inventory.value)
+    : { outage: before.summary?.outage, forms: [] };
+  const found: readonly Found[] = isSeen
+    ? otherImpacts(situation, before, inventory.value, forms)
+    : [{ kind: 'blind', instanceIds: [] }];
+  // An impact that cannot be seen has not ended.
+  const unseen = isSeen ? [] : known.filter(({ kind }) => kind !== 'blind');
+  const impacts = [...found.map(datedBy(known, outage, nowMs)), ...forms, ...unseen];
   const isNewlyUnrouted = impacts.some(
     ({ kind, sinceMs }) => kind === 'unrouted' && sinceMs === nowMs,
   );
-  const dueAtMs = routingDueAtMs(situation, summary?.routingDueAtMs, isNewlyUnrouted);
-  const needsHolders =
-    before.incident === undefined && impacts.some(({ kind }) => kind === 'quorum');
+  const dueAtMs = routingDueAtMs(situation, due, isNewlyUnrouted);
+  const unserved = unservedIn(observation.rounds);
   return {
     ...(impacts.length > 0 && { impacts }),
-    ...(lapsed.length > 0 && { lapsed }),
-    ...(needsHolders && { holders: summary?.holders ?? holdersOf(activeGroupState(before)) }),
-    ...(situation.cluster.isStalled === true && { isStalled: true }),
-    ...(isScaledToZero(situation.observation) && { isScaledToZero: true }),
+    ...(outage && { outage }),
+    ...(unserved && { unserved: { cause: unserved.cause, names: unserved.names.slice(0, 3) } }),
+    ...(cluster.isStalled === true && { isStalled: true }),
+    ...(isScaledToZero(observation) && { isScaledToZero: true }),
     ...(dueAtMs !== undefined && { routingDueAtMs: dueAtMs }),
     ...(hasElbHealthChecks(situation) && { hasElbHealthChecks: true }),
   };
@@ -117,59 +110,62 @@ const hasElbHealthChecks = ({ state, observation: { inventory } }: Situation): b
   inventory.ok &&
   inventory.value.isCheckedByBalancer === true &&
   (!inventory.value.suspended.includes('ReplaceUnhealthy') ||
-    state.still?.processes.includes('ReplaceUnhealthy') === true);
+    suspensionsOf(state).some(
+      ({ side, processes }) => side === state.active && processes.includes('ReplaceUnhealthy'),
+    ));
 
 /** @param known the impacts of the previous tick, which date the ones that continue */
-const impactsOf = (
-  situation: Situation,
-  known: readonly Impact[],
-  lapsed: readonly Impact[],
-): readonly Impact[] => {
-  const { inventory, nowMs } = situation.observation;
-  // An impact that cannot be seen has not ended.
-  const isUnseen = !inventory.ok || isBlind(situation, inventory.value);
-  const found: readonly Found[] = isUnseen
-    ? [{ kind: 'blind', instanceIds: [] }]
-    : visibleImpacts(situation, inventory.value, known);
-  const previous = unreportedOutage(known, lapsed, found);
-  const blind = previous?.kind === 'blind' ? previous : undefined;
-  const dated = ({ kind, ...rest }: Found): Impact => {
-    const { notifyMs, pageMs, ...details } = { ...DELAYS[kind], ...rest };
-    const same = [...known, ...lapsed].find(isSameImpact({ ...details, kind }));
-    // An outage that changes its form does not start its delay again. Slow members, for example, look stalled in some
-    // ticks and fail requests in the others.
-    const inheritedMs =
-      previous !== undefined && previous !== blind && OUTAGE_FORMS.includes(kind)
-        ? Math.max(previous.sinceMs, previous.notifyAtMs - notifyMs)
-        : nowMs;
-    const sinceMs = Math.min(same?.sinceMs ?? nowMs, inheritedMs);
-    // Blind time may have hidden failing requests. It brings their notification forward, but never a page.
-    const dueAtMs = kind === 'requests' ? [same, blind].flatMap((x) => x?.notifyAtMs ?? []) : [];
+const datedBy =
+  (known: readonly Impact[], outage: Outage | undefined, nowMs: number) =>
+  ({ kind, ...rest }: Found): Impact => {
+    const { notifyMs, pageMs, instanceIds, ...details } = { ...DELAYS[kind], ...rest };
+    const sinceMs = known.find((each) => each.kind === kind && !isOutage(each))?.sinceMs ?? nowMs;
+    const latestMs =
+      kind === 'quorum' && outage !== undefined && isOngoing(outage, nowMs)
+        ? Math.max(outage.pageAtMs ?? Infinity, sinceMs + QUORUM_DOUBT_MS)
+        : Infinity;
     return {
       ...details,
       kind,
-      instanceIds: details.instanceIds.slice(0, MEMBERS_MAX),
+      instanceIds: instanceIds.slice(0, MEMBERS_MAX),
       sinceMs,
       seenAtMs: nowMs,
-      notifyAtMs: Math.min(sinceMs + notifyMs, ...dueAtMs),
-      pageAtMs: pageMs === null ? null : sinceMs + pageMs,
+      notifyAtMs: Math.min(sinceMs + notifyMs, latestMs),
+      pageAtMs: pageMs === null ? null : Math.min(sinceMs + pageMs, latestMs),
     };
   };
-  return [...found.map(dated), ...(isUnseen ? known.filter(({ kind }) => kind !== 'blind') : [])];
-};
 
-/** The outage that has just disappeared, before it was due. A blind tick saw no other one. */
-const unreportedOutage = (
-  known: readonly Impact[],
-  lapsed: readonly Impact[],
-  found: readonly Found[],
-): Impact | undefined =>
-  [...visibleAmong(known), ...lapsed].find(
-    ({ kind, seenAtMs = 0, notifyAtMs }) =>
-      OUTAGE_FORMS.includes(kind) &&
-      seenAtMs < notifyAtMs &&
-      !found.some((each) => each.kind === kind),
-  );
+/** Advances the outage clock, and names the forms that the outage has in this tick. */
+const outageOf = (
+  situation: Situation,
+  before: State,
+  inventory: Inventory,
+): { readonly outage: Outage | undefined; readonly forms: readonly Impact[] } => {
+  const { policy, nodes, observation } = situation;
+  const { nowMs, rounds } = observation;
+  const members = idsOf(nodes.filter((node) => hurtsCluster(situation, node)));
+  const known = before.summary?.impacts ?? [];
+  const cut = networkCut(situation, known);
+  const outage = outageAfter(policy, before.summary?.outage, {
+    nowMs,
+    sinceLastTickMs: nowMs - activeGroupState(before).lastTickMs,
+    share: failingShareOf(situation, inventory),
+    isConfirmed: members.length + cut.length > 0,
+    wasConfirmed: known.some(({ kind }) => kind === 'member' || kind === 'network'),
+  });
+  if (outage === undefined || !isOngoing(outage, nowMs)) return { outage, forms: [] };
+  const { sinceMs, seenAtMs } = outage;
+  const form = (kind: ImpactKind, ids: readonly InstanceId[]): Impact => {
+    const instanceIds = ids.slice(0, MEMBERS_MAX);
+    return { kind, instanceIds, sinceMs, seenAtMs, ...dueTimesOf(outage, nowMs) };
+  };
+  const causes = [
+    ...members.slice(0, MEMBERS_MAX).map((id) => form('member', [id])),
+    ...(cut.length > 0 ? [form('network', cut)] : []),
+  ];
+  const forms = causes.length > 0 ? causes : [form('requests', failingApplications(rounds))];
+  return { outage, forms };
+};
 
 /** While Quorate is blind, the other impacts are only remembered. */
 const visibleAmong = (impacts: readonly Impact[]): readonly Impact[] => {
@@ -177,23 +173,18 @@ const visibleAmong = (impacts: readonly Impact[]): readonly Impact[] => {
   return blind.length > 0 ? blind : impacts;
 };
 
-const visibleImpacts = (
+const otherImpacts = (
   situation: Situation,
+  before: State,
   inventory: Inventory,
-  known: readonly Impact[],
+  outageForms: readonly Impact[],
 ): readonly Found[] => {
-  const members = situation.nodes.filter((node) => hurtsCluster(situation, node));
+  const known = before.summary?.impacts ?? [];
   const slow = idsOf(situation.nodes.filter((node) => node.slow !== undefined));
-  // A member's tolerance has confirmed its failure. The wait for its eviction's message is not worth a whole rare tick.
-  const atOnce = ticksRarely(situation.policy) && { notifyMs: 0 };
   return [
     ...lostQuorum(situation),
     ...unrouted(situation, inventory, known),
-    ...idsOf(members)
-      .slice(0, MEMBERS_MAX)
-      .map((id): Found => ({ kind: 'member', instanceIds: [id], ...atOnce })),
-    ...(members.length > 0 ? [] : failingRequests(situation, inventory, known)),
-    ...networkCut(situation, known),
+    ...(outageForms.length > 0 ? [] : [...routedAround(situation), ...countedErrors(before)]),
     ...missingBackups(situation, known),
     ...failedLaunches(situation, inventory),
     ...(slow.length > 0 ? [{ kind: 'slow', instanceIds: slow } as const] : []),
@@ -311,61 +302,43 @@ const hurtsCluster = (situation: Situation, node: Diagnosis): boolean => {
  * until the heartbeat timeout. Peer checks tell this from a fault of one prober. They rotate and pause during a stall,
  * so the impact lasts for as long as members answer only one prober.
  */
-const networkCut = ({ nodes, state }: Situation, known: readonly Impact[]): readonly Found[] => {
+const networkCut = (
+  { nodes, state }: Situation,
+  known: readonly Impact[],
+): readonly InstanceId[] => {
   const { cuts, nodes: memory } = activeGroupState(state);
-  const instanceIds = idsOf(nodes).filter(
+  const apart = idsOf(nodes).filter(
     (id) => Object.values(memory[id]?.streaks ?? {}).filter(({ reached }) => !reached).length === 1,
   );
   const isCut = nodes.some(
     ({ instanceId, condition }) =>
       condition === 'Unreachable' &&
-      instanceIds.includes(instanceId) &&
+      apart.includes(instanceId) &&
       cuts.some(({ to }) => to === instanceId),
   );
-  const continues = instanceIds.length > 0 && known.some(({ kind }) => kind === 'network');
-  return isCut || continues ? [{ kind: 'network', instanceIds }] : [];
+  // A member that fails on and off misses peer checks too.
+  const isFlapping = Object.values(memory).some(
+    (node) => node.listedSinceMs !== null && hasRecentFailures(node),
+  );
+  if (isFlapping) return [];
+  const severed = idsOf(nodes.filter(({ condition }) => condition === 'Severed'));
+  return [...(isCut || known.some(({ kind }) => kind === 'network') ? apart : []), ...severed];
 };
 
-/** Counts only applications that have served before: one that warms up, or a wrong path in the fleets file, is no outage. */
-const failingRequests = (
-  { policy, nodes, state, cluster, observation: { rounds, nowMs } }: Situation,
-  inventory: Inventory,
-  known: readonly Impact[],
-): readonly Found[] => {
-  const memory = activeGroupState(state).nodes;
-  const failingSinceMs = known.find(({ kind }) => kind === 'requests')?.sinceMs ?? Infinity;
-  // One hung member fails requests on all of them. It becomes an impact of its own when its tolerance ends, unless that
-  // takes too long. Several failing members have a shared cause, which is reported without waiting for their tolerances.
-  const tolerated = nodes.filter((node) => {
-    const { listedSinceMs = null, late } = memory[node.instanceId] ?? {};
-    const suspicion = toleratedSuspicion(node, nowMs);
-    // A slow member looks stalled until each late reply arrives, so its tolerance never ends.
-    const isOnlySlow = late !== undefined && suspicion?.evidence === 'stuck';
-    const isRecent = suspicion !== null && nowMs - suspicion.sinceMs < CONFIRM_MS;
-    // A member that fails long after the requests did is not their cause.
-    const isCause = isRecent && suspicion.sinceMs - failingSinceMs < policy.faultToleranceMs;
-    return isCause && listedSinceMs !== null && !isOnlySlow;
-  });
-  // Without a healthy member nobody is listed, and that does not end the impact.
-  const continues = cluster.core.length === 0 && known.some(({ kind }) => kind === 'requests');
-  const unserved = failingApplications(rounds);
-  const serving = idsOf(inService(inventory)).filter((id) => {
-    const member = memory[id];
-    if (member?.unservedSinceMs === undefined) return false;
-    // A member that its peers have dropped still fails requests for as long as the same process answers.
-    const runsApart = cluster.core.length > 0 && member.lastView !== null && isFormerMember(member);
-    return continues || member.listedSinceMs !== null || (runsApart && unserved.includes(id));
-  });
-  const failing = unserved.filter((id) => serving.includes(id));
-  // With rare ticks, waiting for a culprit would delay the alert by a whole tick.
-  const isWaiting = tolerated.length === 1 && !ticksRarely(policy);
-  if (isWaiting || failing.length === 0) return [];
-  const found = { kind: 'requests', instanceIds: failing } as const;
-  if (failing.length === serving.length) return [{ ...found, ...pageAfter(CONFIRM_MS) }];
-  if (failing.length === 1) return [];
-  // A load balancer that routes around the failing members has mitigated the impact.
-  return [isFailureUserVisible(failing, inventory) ? found : { ...found, pageMs: null }];
+/** Counts only members that have served before: one that warms up, or a wrong path in the fleets file, is no failure. */
+const routedAround = ({ state, observation }: Situation): readonly Found[] => {
+  const { nodes } = activeGroupState(state);
+  const instanceIds = failingApplications(observation.rounds).filter(
+    (id) => nodes[id]?.unservedSinceMs !== undefined && nodes[id].listedSinceMs !== null,
+  );
+  return instanceIds.length > 1 ? [{ kind: 'requests', instanceIds }] : [];
 };
+
+/** The counts are minutes late, so they may describe an outage that the probers have seen. */
+const countedErrors = ({ summary, incident }: State): readonly Found[] =>
+  (incident?.feltMs ?? 0) === 0 && hasManyErrors(summary?.counts ?? [])
+    ? [{ kind: 'errors', instanceIds: [] }]
+    : [];
 
 const missingBackups = (
   { cluster, state, observation }: Situation,

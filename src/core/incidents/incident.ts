@@ -1,21 +1,15 @@
 /** Updates the record of the current incident in each tick. The record is for reporting; no action depends on it. */
 import type { Diagnosed, Situation } from '../acts.ts';
-import {
-  BLOCKING_CONDITIONS,
-  type ClusterDiagnosis,
-  isEvictable,
-  isSlotFilledFrom,
-} from '../diagnosis.ts';
-import { isFailureUserVisible, requestsFailingSince } from '../judge/request-failures.ts';
+import { type ClusterDiagnosis, isEvictable, isSlotFilledFrom } from '../diagnosis.ts';
+import { requestsFailingSince } from '../judge/request-failures.ts';
 import { instanceIn } from '../observation.ts';
 import { type InstanceId, isSame } from '../observed/identity.ts';
 import { isLeaving } from '../observed/inventory.ts';
-import { failingApplications } from '../observed/probes.ts';
 import { planNext } from '../plan.ts';
 import { activeGroupState, evictionsOf, type State } from '../state.ts';
 import { type Failover, reasonToUndo } from '../stored/failover.ts';
-import type { Affected, Impact, Incident } from '../stored/history.ts';
-import { dataLossAfter, unseenLoss } from './data-loss.ts';
+import type { Affected, Incident, Summary } from '../stored/history.ts';
+import type { DataAccount, Estimate } from './data-loss.ts';
 import { confirmedImpacts, isScaledToZero } from './impact.ts';
 
 /** One tick, with the previous state (`before`) and the state after diagnosis but before planning (`learnt`). */
@@ -30,7 +24,11 @@ const MEMBERS_MAX = 8;
 const TEXT_MAX = 200;
 
 /** Returns `null` if nothing is wrong and the last incident ended in an earlier tick. */
-export const incidentAfter = (tick: TickRecord, impacts: readonly Impact[]): Incident | null => {
+export const incidentAfter = (
+  tick: TickRecord,
+  { impacts = [], outage }: Summary,
+  data: DataAccount,
+): Incident | null => {
   const { before, cluster, policy, observation } = tick;
   const { nowMs } = observation;
   const known = before.incident?.endedMs === null ? before.incident : null;
@@ -38,12 +36,8 @@ export const incidentAfter = (tick: TickRecord, impacts: readonly Impact[]): Inc
   const isJudged = cluster.condition !== 'Blind' && cluster.condition !== 'Unknown';
   const affected = isJudged ? affectedIn(tick, known?.members ?? []) : (known?.members ?? []);
   const isTrouble = confirmed.length > 0 || (isJudged && isTroubled(tick, affected));
-  const isInDoubt = impacts.some(({ kind }) => kind === 'quorum' || kind === 'blind');
-  const isQuiet = known === null && !isTrouble && !isInDoubt;
-  const lost = isQuiet ? unseenLoss(tick) : null;
-  if (known === null && !isTrouble && lost === null) return null;
-  const isFeltNow =
-    confirmed.some(({ kind }) => USER_FACING_IMPACTS.includes(kind)) || areRequestsAffected(tick);
+  if (known === null && !isTrouble && data.loss === null) return null;
+  const isFeltNow = outage?.seenAtMs === nowMs || confirmed.some(({ kind }) => kind === 'unrouted');
   const sinceMs = known?.sinceMs ?? beginningOf(tick, [...affected, ...confirmed]);
   // A new incident also counts the time within the tolerance, because requests were already affected then.
   const tickMs = Math.min(nowMs - activeGroupState(before).lastTickMs, policy.blindGapMs);
@@ -75,13 +69,33 @@ export const incidentAfter = (tick: TickRecord, impacts: readonly Impact[]): Inc
     ...(kinds.length > 0 && { impacts: kinds }),
     ...(failure !== null && { failoverFailure: failure.slice(0, TEXT_MAX) }),
   };
-  if (lost !== null) return { ...incident, ...lost };
-  const holders = known?.holders ?? before.summary?.holders;
-  return { ...incident, ...dataLossAfter(tick, { ...incident, ...(holders && { holders }) }) };
+  return withData(tick, incident, data);
 };
 
-/** The kinds of impact that make requests fail. */
-const USER_FACING_IMPACTS: readonly string[] = ['quorum', 'unrouted', 'member', 'network'];
+const LEAST_FIRST: readonly string[] = ['unknown', 'some', 'all'];
+
+const withData = (
+  { state, before, observation }: TickRecord,
+  incident: Incident,
+  { holders, loss, isUnchecked }: DataAccount,
+): Incident => {
+  const found = loss ?? (incident.loss === undefined ? unmergedWrites(incident) : null);
+  const rank = (each?: Estimate): number => LEAST_FIRST.indexOf(each?.extent ?? '');
+  // Session replication knows better than the membership what the new group has.
+  const isNews =
+    found !== null && (state.active !== before.active || rank(found) >= rank(incident.loss));
+  return {
+    ...incident,
+    holders,
+    data: isUnchecked || incident.data === 'unchecked' ? 'unchecked' : 'kept',
+    ...(isNews && { loss: { ...found, isPending: true, atMs: observation.nowMs } }),
+  };
+};
+
+const unmergedWrites = ({ cluster, members }: Incident): Estimate | null =>
+  cluster === 'Split' || members.some(({ condition }) => condition === 'Island')
+    ? { extent: 'unknown', detail: 'writes to a separated member may not have been merged' }
+    : null;
 
 /** Why a failover is being rolled back; `null` if it is not, an operator aborted it, or the cluster recovered first. */
 export const failureOf = (failover: Failover | null): string | null =>
@@ -150,19 +164,6 @@ const beginningOf = (
     // A group that was empty overnight has had no quorum since the evening.
     seats.length > 0 ? (loss?.sinceMs ?? nowMs) : nowMs,
     ...signs.map(({ sinceMs }) => sinceMs),
-  );
-};
-
-const areRequestsAffected = (tick: TickRecord): boolean => {
-  const { nodes, state, observation } = tick;
-  const { inventory, rounds } = observation;
-  return (
-    isLost(tick) ||
-    nodes.some(({ condition }) => BLOCKING_CONDITIONS.includes(condition)) ||
-    // An application check that never passed may be misconfigured, and is no evidence that requests fail.
-    (activeGroupState(state).usersFail !== undefined &&
-      inventory.ok &&
-      isFailureUserVisible(failingApplications(rounds), inventory.value))
   );
 };
 

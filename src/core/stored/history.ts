@@ -19,8 +19,32 @@ const StoredBlock = v.looseObject({
 });
 export type StoredBlock = DataOf<typeof StoredBlock>;
 
-/** The processes that held the data when backups were last in sync (incidents/data-loss.ts). */
-const Holders = v.array(v.looseObject({ instanceId: InstanceId, uuid: v.string() }));
+/** A process that has held data since backups were last in sync (incidents/data-loss.ts). */
+const Holder = v.looseObject({
+  instanceId: InstanceId,
+  uuid: v.string(),
+  goneAtMs: v.exactOptional(Ms),
+  /** It left without a chance to hand its data over: it crashed, was killed, or stopped while backups were out of sync. */
+  isAbrupt: v.exactOptional(v.literal(true)),
+});
+export type Holder = DataOf<typeof Holder>;
+const Holders = v.array(Holder);
+
+/** The outage clock (incidents/outage.ts). */
+const Outage = v.looseObject({
+  sinceMs: Ms,
+  /** The last tick in which users were affected. */
+  seenAtMs: Ms,
+  /** The last tick in which requests failed, and their estimated share from 0 to 1. Absent: only data is at stake. */
+  failing: v.exactOptional(v.looseObject({ atMs: Ms, share: v.number() })),
+  /** The time in which users were affected, in slices of 10 s. */
+  affected: v.array(v.looseObject({ fromMs: Ms, ms: v.number() })),
+  /** When the notification and the page became due. Absent: not yet. */
+  notifyAtMs: v.exactOptional(Ms),
+  pageAtMs: v.exactOptional(Ms),
+  isRecurring: v.exactOptional(v.literal(true)),
+});
+export type Outage = DataOf<typeof Outage>;
 
 /** Something that hurts users or endangers their data (incidents/impact.ts). */
 const Impact = v.looseObject({
@@ -76,10 +100,14 @@ export const Summary = v.looseObject({
   ),
   /** Absent: there is no impact. */
   impacts: v.exactOptional(v.array(Impact)),
-  /** Impacts that ended a moment ago. One that returns keeps its start, so that an intermittent fault is reported too. */
-  lapsed: v.exactOptional(v.array(Impact)),
-  /** Present from the first tick without quorum, because the incident that needs them opens later. */
+  /** Absent: users were not affected in the last three minutes. */
+  outage: v.exactOptional(Outage),
+  /** Data that the cluster could not serve in this tick (`UnservedData`). */
+  unserved: v.exactOptional(v.looseObject({ cause: v.string(), names: v.array(v.string()) })),
+  /** Present while the cluster lacks quorum, and from a member's departure until backups are in sync again. */
   holders: v.exactOptional(Holders),
+  /** The members' last answer was that backups are not in sync. Present only with `holders`. */
+  isOutOfSync: v.exactOptional(v.literal(true)),
   /** The counts of the latest complete minutes, newest last. Absent: the fleet does not read them. Empty: unknown. */
   counts: v.exactOptional(v.array(BalancerCounts)),
   /** When the counts were last read, and why that failed. */
@@ -124,6 +152,8 @@ const DataLoss = v.looseObject({
   detail: v.string(),
   /** Nothing else shows that anything happened, so even an unknown extent is reported. */
   isUnseen: v.exactOptional(v.literal(true)),
+  /** No message has reported the loss yet. */
+  isPending: v.exactOptional(v.literal(true)),
   atMs: Ms,
 });
 export type DataLoss = DataOf<typeof DataLoss>;
@@ -154,9 +184,11 @@ export const Incident = v.looseObject({
   impacts: v.exactOptional(v.array(v.string())),
   /** Why a failover failed, even if a later one succeeded. */
   failoverFailure: v.exactOptional(v.string()),
+  /** The members that held the data when the incident began, or when backups were last in sync. */
   holders: v.exactOptional(Holders),
-  /** Absent: no loss is expected, or an earlier version recorded the incident. */
   loss: v.exactOptional(DataLoss),
+  /** Without a `loss`: `kept` if every session is known to have had a copy, else `unchecked`. Absent: not recorded. */
+  data: v.exactOptional(v.string()),
 });
 export type Incident = DataOf<typeof Incident>;
 
@@ -168,6 +200,9 @@ export const NotificationState = v.looseObject({
   heldSinceMs: v.nullable(Ms),
   /** When the last notification was due; `null`: there was none yet. */
   atMs: v.nullable(Ms),
+  /** When the last page was due, and when the last outage of the incident began. Each outage pages once. */
+  pagedAtMs: v.exactOptional(Ms),
+  outageSinceMs: v.exactOptional(Ms),
   /** The topics of the notifications sent. */
   topics: v.array(v.string()),
   /** Members that were evicted or, in shadow mode, would have been. */

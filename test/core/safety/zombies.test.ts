@@ -144,7 +144,8 @@ it('a member that stalls while scale-in drains it is evicted as any other', () =
 it('a restarted member of two that has not joined yet is no loss of quorum', () => {
   const nodes = { 2: { 1: 'down', 6: 'island', 9: 'healthy' } } as const;
   const { steps } = play({ size: 2, nodes, host: () => 'starting', untilS: 12 });
-  expect(steps.flatMap(({ state }) => state.summary?.impacts ?? [])).toEqual([]);
+  const impacts = steps.flatMap(({ state }) => state.summary?.impacts ?? []);
+  expect(impacts.map(({ kind }) => kind)).not.toContain('quorum');
 });
 
 describe('the rule for fleets of two', () => {
