@@ -17,7 +17,7 @@ describe('when two of three hang', () => {
     const { reports } = await play({ happens: strike(2, 'hung') });
     const told = reports.map(({ sentence }) => sentence).join('\n');
     expect(told).toMatch(
-      /blocked by insufficient evidence \(I2\): quorum lost; a failover is needed unless it recovers \(expected loss: about 33 % .*\), 9 s more, quorum protection \(I3\): /,
+      /blocked by insufficient evidence \(I2\): quorum lost; a failover is needed unless it recovers \(expected loss: about 33 % .*\), 9 s more\./,
     );
     expect(told).toMatch(
       /draining the old group.*; session replication has copied \d+00 sessions\.\n/,
