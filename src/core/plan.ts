@@ -9,8 +9,8 @@
  * Of several candidates, the one that has failed longest goes first. If all are blocked, the plan has kind `hold` and
  * lists every block. A final check (`lastLook`) just before the kill cancels the eviction if the member has recovered.
  *
- * The order of priority is: operators' commands, failover, the eviction in flight, a new eviction, graceful
- * replacement. Fences, snapshots, and suspensions and deregistrations (reversible/) are maintained alongside.
+ * The order of priority is: operators' commands, failover, a handover, the eviction in flight, a new eviction,
+ * graceful replacement. Fences, snapshots, and suspensions and deregistrations (reversible/) are maintained alongside.
  */
 
 import {
@@ -26,6 +26,8 @@ import {
   type Tick,
   withBlocks,
 } from './acts.ts';
+import { isBeingStopped, planHandover, withoutHandover } from './departures/handover.ts';
+import { planTakeover } from './departures/takeover.ts';
 import { type Diagnosis, isEvictable } from './diagnosis.ts';
 import { beginEviction, planEviction } from './evict/eviction.ts';
 import { maintainFences } from './evict/fence.ts';
@@ -99,10 +101,18 @@ const withReversibleChanges = (tick: Tick, given: Planned): Planned =>
   // In the tick of a traffic switch, the observation still describes the old group as the active one.
   (given.plan.kind === 'act' && given.plan.lastLook) || given.state.active !== tick.state.active
     ? given
-    : [planRegistrations, planSuspensions].reduce((planned, planOf) => {
+    : [planRegistrations, planSuspensions, planOwnDuties].reduce((planned, planOf) => {
         const due = planOf(tick, planned);
         return { state: due.state, plan: withUpkeep(planned.plan, due) };
       }, given);
+
+const planOwnDuties = (
+  tick: Tick,
+  { state }: Planned,
+): MaintenanceActions & Pick<Planned, 'state'> => ({
+  ...planTakeover(tick, state),
+  state,
+});
 
 /** Adds maintenance actions to any plan, so that a host that does not respond cannot delay the next eviction step. */
 const withUpkeep = (plan: Plan, { acts, reason, holds = [] }: MaintenanceActions): Plan => {
@@ -117,8 +127,9 @@ const withUpkeep = (plan: Plan, { acts, reason, holds = [] }: MaintenanceActions
 const planFleet = (given: Tick): Planned => {
   const commanded = decideOperatorCommand(given);
   if (commanded !== null) return withFirstFailoverStep(given, commanded);
-  if (given.state.failover !== null) return planFailover(given, given.state.failover);
-  if (hasTrafficLeft(given.observation.inventory)) return planRunningActions(given);
+  const other = { ...given, state: withoutHandover(given.state) };
+  if (given.state.failover !== null) return planFailover(other, given.state.failover);
+  if (hasTrafficLeft(given.observation.inventory)) return planRunningActions(other);
   const tick = withServing(given);
   const lost = planQuorumLoss(tick);
   const begun = lost === null ? null : withFirstFailoverStep(tick, lost);
@@ -186,13 +197,17 @@ const planMembers = (given: Tick): Planned => {
 };
 
 /** Continues the eviction in flight, or starts the next one, or else plans a graceful replacement. */
-const planMember = (tick: Tick): Planned => {
+const planMember = (given: Tick): Planned => {
+  const handover = planHandover(given);
+  if (handover?.plan.kind === 'act') return handover;
+  const tick = { ...given, state: handover?.state ?? withoutHandover(given.state) };
   const { state, nodes, observation } = tick;
   const inFlight = inFlightOf(state);
   if (inFlight !== null) return planEviction(tick, inFlight);
   const evictable = nodes
     .filter((node) => isEvictable(node, observation.nowMs))
     .filter((node) => !isFinishing(tick, node) && !isInStartupGrace(tick, node))
+    .filter((node) => !isBeingStopped(state, node))
     .sort((a, b) => sinceMs(a) - sinceMs(b) || (a.instanceId < b.instanceId ? -1 : 1));
   const judged = evictable.map((node) => ({
     node,
@@ -208,7 +223,9 @@ const planMember = (tick: Tick): Planned => {
   const blocks = judged.flatMap(({ holds }) => holds);
   if (judged.length > 0)
     return { state: waiting, plan: withBlocks(idlePlan(tick, waiting).plan, blocks) };
-  const planned = planReplacement(tick);
+  // A spare would come too late, and a replacement's own stop must not coincide with one of the handover.
+  const isHandingOver = handover !== null && state.retirement?.phase !== 'stop';
+  const planned = isHandingOver ? idlePlan(tick, state) : planReplacement(tick);
   const left = nodes.filter(({ isLeftToPeople }) => isLeftToPeople === true);
   return planned.plan.kind === 'watch' && left.length > 0
     ? blockedPlan(
@@ -252,6 +269,7 @@ const nextCheck = (situation: Situation): number => {
     activeGroupState(state).loss !== null ||
     isDoubtful ||
     isUnderWay(state) ||
+    state.handover !== undefined ||
     state.fences.length > 0;
   if (suspicions.length === 0 && !isBusy) return startedAtMs + policy.tickEveryMs;
   const fastTickAtMs = Math.max(nowMs, startedAtMs + policy.suspectTickEveryMs);

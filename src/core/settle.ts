@@ -1,6 +1,7 @@
 /** Records the outcome of a plan's actions in the state. Actions that were planned but not attempted are dropped. */
 
 import type { ActionOutcome, Outcome } from './acts.ts';
+import { withHandoverOutcome } from './departures/handover.ts';
 import { withOutcome } from './evict/fence.ts';
 import { withReplacementOutcome } from './evict/replacement.ts';
 import { withActionOutcome } from './evict/steps.ts';
@@ -82,7 +83,7 @@ const afterActions = (
     );
   });
   const updated = outcomes.reduce(
-    withScheduleOutcome,
+    (next, outcome) => withHandoverOutcome(withScheduleOutcome(next, outcome), outcome),
     withRegistrationOutcomes({ ...state, fences, retirement, failover, evictions }, outcomes),
   );
   return evictions.reduce<State>(

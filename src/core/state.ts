@@ -3,6 +3,7 @@ import * as v from 'valibot';
 import { OperatorCommandKind } from './observed/commands.ts';
 import { GroupColor, InstanceId } from './observed/identity.ts';
 import { Attempt, FailedLaunches } from './stored/attempts.ts';
+import { Handover, RefreshHold } from './stored/departures.ts';
 import { type Eviction, Fence, GracefulReplacement, Kill, Remedy } from './stored/eviction.ts';
 import { Failover, Retained, SnapshotState } from './stored/failover.ts';
 import { type DataOf, Integer, Ms } from './stored/fields.ts';
@@ -46,6 +47,8 @@ export const StoredFleetState = v.looseObject({
   retirement: v.optional(v.nullable(GracefulReplacement), null),
   /** No graceful replacement starts before this time, because the last one could not get a spare. */
   retireAfterMs: v.optional(Ms, 0),
+  handover: v.exactOptional(Handover),
+  refreshHold: v.exactOptional(RefreshHold),
   fences: v.optional(v.array(Fence), []),
   failover: v.optional(v.nullable(Failover), null),
   retained: v.exactOptional(Retained),

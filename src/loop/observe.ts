@@ -3,6 +3,7 @@
  * inventory error, an unknown command status.
  */
 
+import { isHolding } from '../core/departures/refresh.ts';
 import { followedIn, withFollowedGroup } from '../core/following.ts';
 import { impactOf } from '../core/incidents/impact.ts';
 import {
@@ -97,6 +98,8 @@ const VERIFYING: readonly FailoverPhase[] = ['verify', 'switch'];
 const needsFreshInventory = (state: State): boolean =>
   evictionsOf(state).length > 0 ||
   state.retirement !== null ||
+  state.handover !== undefined ||
+  isHolding(state.refreshHold) ||
   state.failover !== null ||
   activeGroupState(state).loss !== null ||
   hasSuspectMember(activeGroupState(state)) ||

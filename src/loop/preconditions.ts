@@ -13,13 +13,9 @@ import { reassignedAddresses } from '../core/evict/fence.ts';
 import { followedIn, followingOf } from '../core/following.ts';
 import type { Routing } from '../core/observed/failover.ts';
 import { type GroupColor, oppositeGroup, type Target } from '../core/observed/identity.ts';
-import {
-  type Inventory,
-  isDraining,
-  isLeaving,
-  withOwnStandby,
-} from '../core/observed/inventory.ts';
+import { type Inventory, withOwnStandby } from '../core/observed/inventory.ts';
 import type { Reading } from '../core/observed/reading.ts';
+import { isDraining, isLeaving } from '../core/observed/standing.ts';
 import { blocksKept } from '../core/safety/operator-intent.ts';
 import { ghostProblems, notOptedIn, ownershipProblems } from '../core/safety/ownership.ts';
 import { activeGroupState, type State } from '../core/state.ts';

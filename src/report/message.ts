@@ -115,7 +115,9 @@ const linesOf = (told: Told, message: Message, words: Words, flags: string): rea
   ];
   return [
     ...sentences.map((line) => printable(line, LINE_MAX)),
-    `You: ${toDo(you === null ? null : adviceWords({ you }, flags), isLeft)}`,
+    ...(words.aws === undefined
+      ? [`You: ${toDo(you === null ? null : adviceWords({ you }, flags), isLeft)}`]
+      : [`You: ${words.aws[0]}`, `Or: ${words.aws[1]}`]),
     `Next: ${nextWords(mode, message)}.`,
   ];
 };

@@ -14,6 +14,7 @@ import { activeGroupState, evictionsOf, type State } from '../core/state.ts';
 import type { Failover } from '../core/stored/failover.ts';
 import type { Summary } from '../core/stored/history.ts';
 import type { ClusterCondition, GroupState } from '../core/stored/side.ts';
+import { describeDeparture } from '../text/departure-words.ts';
 import { describeImpact, IMPACT_WORDS } from '../text/impact-words.ts';
 import { outsiderWords } from '../text/tick-words.ts';
 import { isStale, type Status } from './status.ts';
@@ -55,6 +56,7 @@ export const situationOf = (told: Status): Situation => {
     unroutedOf(state) ??
     lostOf(known) ??
     movingOf(state) ??
+    departingOf(state) ??
     unseenOf(state) ??
     heldOf(known) ??
     usersOf(state) ??
@@ -94,7 +96,7 @@ export const replaceSlow = (state: State): Command => {
 };
 
 /** Even a few failing requests need a look after this long. A clean eviction is over by then. */
-const UNHANDLED_MS = 20_000;
+const UNHANDLED_MS = 16_000;
 
 /** Impact that Quorate is not handling, or has not mitigated in time, always leaves something to do. */
 const unhandledOf = ({ state, nowMs }: Known, now: string): Situation | null => {
@@ -178,6 +180,14 @@ const movingOf = (state: State): Situation | null => {
   return retirement === null
     ? null
     : { now: `replacing ${retirement.instanceId} gracefully`, you: null };
+};
+
+const departingOf = (state: State): Situation | null => {
+  const now = describeDeparture(state);
+  const isStuck =
+    state.handover?.problem !== undefined || state.refreshHold?.failed[0] !== undefined;
+  const hasOtherBlocks = (state.summary?.holds ?? []).length > 0 && !isStuck;
+  return now === null || hasOtherBlocks ? null : { now, you: isStuck ? INVESTIGATE : null };
 };
 
 const unseenOf = (state: State): Situation | null => {

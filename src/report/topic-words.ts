@@ -3,6 +3,7 @@
 import { mainBlock } from '../core/alerts/alerts.ts';
 import type { Message } from '../core/alerts/message.ts';
 import { expectedLossOf } from '../core/failover/copy-problems.ts';
+import { lostPercent } from '../core/incidents/data-loss.ts';
 import { type ImpactKind, impactOf } from '../core/incidents/impact.ts';
 import { failureOf, isFullyRecovered } from '../core/incidents/incident.ts';
 import { ruleName } from '../core/safety/names.ts';
@@ -10,6 +11,7 @@ import { seconds } from '../core/seconds.ts';
 import { activeGroupState, evictionsOf, type State } from '../core/state.ts';
 import type { NodeCondition } from '../core/stored/side.ts';
 import type { Report } from '../loop/ports.ts';
+import { describeProblem, refreshCommands } from '../text/departure-words.ts';
 import {
   describeUnserved,
   IMPACT_WORDS,
@@ -41,6 +43,8 @@ export interface Words {
   readonly quorate: string;
   /** Absent: the advice that `status` gives. */
   readonly you?: Command;
+  /** Alternative commands of the AWS CLI, in place of `you`. */
+  readonly aws?: readonly [string, string];
 }
 
 export const WORDS: Readonly<
@@ -199,6 +203,33 @@ export const WORDS: Readonly<
           quorate: `keeps the ${failover.from} group running if any of its members responds`,
           you: { command: 'history', why: 'shows what happened' },
         },
+  departure: (_, { state: { handover } }) => {
+    const { leavers = [], members = 0 } = handover ?? {};
+    const percent = lostPercent(leavers.length, members);
+    return {
+      title: `AWS is taking ${leavers.length} of ${members} members away`,
+      section: 'members-are-leaving-together',
+      why: [
+        `${leavers.join(', ')} will be ended together`,
+        handover ? describeProblem(handover) : '',
+      ],
+      users: 'are served for now',
+      besides: `expected loss: ${percent === 100 ? 'every session' : `about ${percent} % of the sessions`}, unless the members shut down gracefully`,
+      quorate:
+        handover?.problem === 'late' ? 'stops as many as it can' : 'cannot hand their data over',
+    };
+  },
+  refresh: (told, { state: { refreshHold } }) => ({
+    title: 'the instance refresh is halted: its new members do not join',
+    section: 'instance-refresh-halted',
+    why: (refreshHold?.failed ?? []).map(
+      (id) => `${howIs(told, id)}, and has not joined the cluster`,
+    ),
+    users: 'are served by the old members',
+    quorate:
+      'keeps the refresh suspended, because it would terminate the members that hold the data',
+    ...(refreshHold && { aws: refreshCommands(refreshHold) }),
+  }),
   rollback: ({ cluster }, { state: { failover } }) => ({
     title: `the ${failover?.path === 'rebuild' ? 'rebuild' : 'failover'} failed`,
     section: 'failover-failed',

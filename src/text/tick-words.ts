@@ -36,6 +36,7 @@ import {
 import type { StoredBlock } from '../core/stored/history.ts';
 import type { DeregisteredMember } from '../core/stored/reversible-changes.ts';
 import type { GroupState } from '../core/stored/side.ts';
+import { describeDeparture } from './departure-words.ts';
 import {
   describeDepartures,
   describeOutage,
@@ -241,7 +242,10 @@ const describeWatching = ({ state, carried, inventory, nowMs }: TickFacts): stri
   const { failover, sides, retirement } = state;
   if (failover !== null) return describeFailover(failover, sides, { carried, nowMs });
   if (retirement === null) {
-    return ['watching', ...(inventory.ok ? notOptedIn(inventory.value) : [])].join(', but ');
+    return [
+      describeDeparture(state) ?? 'watching',
+      ...(inventory.ok ? notOptedIn(inventory.value) : []),
+    ].join(', but ');
   }
   const { instanceId, because, phase } = retirement;
   return `replacing ${instanceId} gracefully (${because}): ${PHASES[phase]}`;

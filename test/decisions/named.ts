@@ -138,6 +138,19 @@ const ORDINARY: readonly Story[] = [
     { at: at(), what: 'scaleIn', node: 3 },
     { at: at(), what: 'scaleIn', node: 4 },
   ]),
+  ...(
+    [
+      ['', PRODUCTION],
+      [', no backup reports', { ...PRODUCTION, ...VARIANTS['no backup reports'] }],
+      [', shadow mode', { ...PRODUCTION, policy: { mode: 'shadow' } }],
+    ] as const
+  ).map(([variant, fleet]) =>
+    story(`a scale-in by two with a long drain${variant}`, 7, { ...fleet, nodes: 5 }, [
+      { at: at(), what: 'scaleIn', node: 3 },
+      { at: at(), what: 'scaleIn', node: 4 },
+    ]),
+  ),
+  story('spot-three', 6, PRODUCTION, [{ at: at(), what: 'spot', nodes: allOf(3) }]),
   story('a link stays cut', 11, PRODUCTION, [
     { at: at(), what: 'link', nodes: [1, 2], lastsMs: Infinity },
   ]),

@@ -14,6 +14,7 @@ import {
   type Node,
   OUTSIDE,
 } from './node.ts';
+import { DRAIN_MS } from './nodes.ts';
 import type { Trouble } from './troubles.ts';
 import type { Truth } from './truth.ts';
 
@@ -41,7 +42,12 @@ export class Aws {
   #stale: Readonly<Record<GroupColor, readonly Instance[]>> = { blue: [], green: [] };
   /** The schedule that resumes a group's processes unless Quorate postpones it. */
   readonly #resumes = new Map<GroupColor, { atMs: number; processes: readonly string[] }>();
-  #refresh: { readonly left: Node[]; readonly everyMs: number; nextAtMs: number } | null = null;
+  #refresh: {
+    readonly left: Node[];
+    readonly everyMs: number;
+    readonly startedAtMs: number;
+    nextAtMs: number;
+  } | null = null;
 
   constructor(truth: Truth) {
     this.#truth = truth;
@@ -56,7 +62,12 @@ export class Aws {
     if (trouble.what === 'listener') truth.balancer.lead({ side: trouble.side }, nowMs);
     if (trouble.what === 'scaleOut') truth.groups[truth.active].scale(0, trouble.size, nowMs);
     if (trouble.what === 'refresh')
-      this.#refresh = { left: [...truth.staying()], everyMs: trouble.everyMs, nextAtMs: nowMs };
+      this.#refresh = {
+        left: [...truth.staying()],
+        everyMs: trouble.everyMs,
+        startedAtMs: nowMs,
+        nextAtMs: nowMs,
+      };
     for (const node of struck) {
       const group = truth.groups[node.side];
       if (trouble.what === 'scaleIn' && group.desired > 3) group.scaleIn(node, nowMs);
@@ -87,9 +98,10 @@ export class Aws {
       if (nowMs >= atMs) this.obey({ kind: 'unsuspend', side, processes });
     }
     const refresh = this.#refresh;
-    if (refresh !== null && nowMs >= refresh.nextAtMs) {
+    const isSuspended = groups[this.#truth.active].suspended.includes('InstanceRefresh');
+    if (refresh !== null && nowMs >= refresh.nextAtMs && !isSuspended) {
       const next = refresh.left.shift();
-      refresh.nextAtMs += refresh.everyMs;
+      refresh.nextAtMs = nowMs + refresh.everyMs;
       if (next === undefined) this.#refresh = null;
       else groups[next.side].terminate(next, nowMs);
     }
@@ -158,6 +170,18 @@ export class Aws {
       suspended,
       ...(size.hasElbChecks === true && { isCheckedByBalancer: true }),
       otherActors: this.#refresh !== null && side === truth.active ? [refresh] : [],
+      ...(this.#refresh !== null &&
+        side === truth.active && {
+          refresh: {
+            id: '1',
+            group: 'api-blue',
+            region: 'eu-west-1',
+            isAdvancing: true,
+            startedAtMs: this.#refresh.startedAtMs,
+            warmupMs: this.#refresh.everyMs,
+          },
+        }),
+      deregistrationDelayMs: size.drainMs ?? DRAIN_MS,
       departed: idsOf(
         own.filter((node) => !hasAddress(node, nowMs) && node.noticedFromMs === null),
       ),

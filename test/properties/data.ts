@@ -96,18 +96,6 @@ export class Data {
     }
   }
 
-  /** A graceful shutdown moves the member's copies to the others. @returns whether they could take them */
-  handOver(node: Node): boolean {
-    if (!this.members.includes(node) || !this.members.every(isWorking)) return false;
-    for (const partition of this.partitions.filter(({ holders }) => holders.includes(node))) {
-      const heir = this.members.find((each) => !partition.holders.includes(each));
-      partition.holders = partition.holders.flatMap((each) =>
-        each === node ? (heir ?? []) : each,
-      );
-    }
-    return true;
-  }
-
   /** One pass of session replication. @returns how many partitions gave no answer */
   copyOut(): number {
     let unreachable = 0;

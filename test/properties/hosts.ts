@@ -1,7 +1,7 @@
 /** SSM and the hosts behind it, which behave as infra/documents/ask-host.sh, kill-member.sh and stop-member.sh do. */
 import type { Act, HostQuery, MemberAction } from '../../src/core/acts.ts';
 import type { CommandStatus } from '../../src/core/observed/commands.ts';
-import { isHostUp, NEVER, type Node, SSM_MS } from './node.ts';
+import { isHostUp, isWorking, NEVER, type Node, SSM_MS } from './node.ts';
 import type { Nodes } from './nodes.ts';
 
 /** From the end of a document until SSM reports its result. */
@@ -89,7 +89,8 @@ export class Hosts {
       return { status: 'failed', detail, exitCode: NEWER_PROCESS };
     }
     const group = this.#groupOf(node);
-    if (act.kind === 'stop' && isRunning && !group.data.handOver(node)) {
+    // With the default shutdown hook a stop hands nothing over.
+    if (act.kind === 'stop' && isRunning && !group.data.members.every(isWorking)) {
       return { status: 'failed', detail: 'failed: pid 7 still runs', exitCode: STILL_RUNNING };
     }
     group.kill(node, nowMs);

@@ -19,7 +19,7 @@ import {
 } from './node.ts';
 import type { Fault, Restart, Size, Strain } from './troubles.ts';
 
-const DRAIN_MS = 8_000;
+export const DRAIN_MS = 8_000;
 /** Peers of a killed process see its connections break; those of a lost host wait for the heart-beat time-out. */
 const BREAK_MS = 400;
 /** From a network that is whole again until the smaller cluster has merged into the larger one. */

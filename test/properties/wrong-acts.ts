@@ -44,6 +44,12 @@ export const wrongWith = (truth: Truth, act: Act, record: State | null): string 
   if (isAside === true && act.kind === 'deregister' && isBack) return null;
   if (isAside === true && act.kind === 'register') return null;
   if (isAside === true && act.kind === 'deregister' && target.badSinceMs !== null) return null;
+  if (act.kind === 'replace' && target.terminatedAtMs <= truth.nowMs) return null;
+  // guarantee.ts judges the data of a member that is stopped before AWS takes it away.
+  if (record?.handover?.turn?.instanceId === target.instanceId)
+    return Math.min(target.reclaimedAtMs, target.terminatedAtMs) === NEVER
+      ? 'is not leaving'
+      : null;
   const eviction =
     record && evictionsOf(record).find(({ instanceId }) => instanceId === target.instanceId);
   if (!record || !(eviction || record.failover || record.retirement)) return 'has no record (I6)';

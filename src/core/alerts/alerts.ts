@@ -1,5 +1,6 @@
 /** Turns impact (core/incidents/impact.ts) into notifications and pages. Nothing here looks at the mode or the plan. */
 
+import { isHolding } from '../departures/refresh.ts';
 import { confirmedImpacts, impactOf, isOutage } from '../incidents/impact.ts';
 import { failureOf, NO_QUORUM_CONDITIONS } from '../incidents/incident.ts';
 import { activeGroupState, evictionsOf, type State } from '../state.ts';
@@ -46,6 +47,7 @@ export const alertsOf = (state: State, told: NotificationState, nowMs: number): 
       ...(isLost ? [lostQuorum(state)] : []),
       ...rollback(state),
       ...unverifiedCopy(state),
+      ...departures(state),
       // The page for a lost quorum is seconds away, and reports the loss too.
       ...(lacksQuorum && !isLost ? [] : lostSessions(state, told)),
     ],
@@ -167,6 +169,26 @@ const outageConcerns = (
     !lacksQuorum;
   const covers = ['requests', ...(isAnnounced ? ['eviction'] : [])];
   return [{ ...about, key: `outage ${sinceMs}`, covers, needsPerson: false }];
+};
+
+/** AWS is about to destroy data, or would if Quorate let it. */
+const departures = ({ handover, refreshHold }: State): readonly Concern[] => {
+  const concerns: readonly (Concern | false)[] = [
+    handover?.problem !== undefined && {
+      topic: 'departure',
+      key: 'departure',
+      pageCovers: ['sessions'],
+      needsPerson: true,
+    },
+    isHolding(refreshHold) &&
+      refreshHold.failed.length > 0 && {
+        topic: 'refresh',
+        key: 'refresh',
+        covers: ['launch', 'short'],
+        needsPerson: true,
+      },
+  ];
+  return concerns.filter((each) => each !== false);
 };
 
 const rollback = ({ failover }: State): readonly Concern[] =>

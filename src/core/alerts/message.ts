@@ -35,6 +35,8 @@ export interface Message {
     | 'backups'
     | 'launch'
     | 'slow'
+    | 'departure'
+    | 'refresh'
     | 'sessions'
     | 'rollback'
     | 'paused'

@@ -179,6 +179,7 @@ export const TOLD_ONCE: readonly Message['topic'][] = [
   'left',
   'sessions',
   'rollback',
+  'departure',
 ];
 
 /** In shadow mode what would be done counts. */

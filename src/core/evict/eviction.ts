@@ -8,7 +8,8 @@ import { NO_ANSWERS } from '../judge/process.ts';
 import { STOPPED_TIMERS } from '../judge/timers.ts';
 import { instanceIn, type Observation } from '../observation.ts';
 import { type InstanceId, isSame, targetOf } from '../observed/identity.ts';
-import { isDetached, isInOwnStandby, isLeaving, isReused } from '../observed/inventory.ts';
+import { isDetached, isInOwnStandby, isReused } from '../observed/inventory.ts';
+import { isHeldByHook, isLeaving } from '../observed/standing.ts';
 import { withSparedMember } from '../reversible/registrations.ts';
 import { withAttemptsOf, withBackOff, withoutAttempts } from '../safety/back-off.ts';
 import { destructionOf } from '../safety/destruction.ts';
@@ -131,6 +132,10 @@ export const planEviction = (tick: Tick, eviction: Eviction): Planned => {
     const detail = 'evicted and its instance terminated';
     return idlePlan(tick, endEviction(state, observation, withTerminationDone(eviction), detail));
   }
+  if (isLeftToHook(eviction, context)) {
+    const detail = "out of the cluster; the group's lifecycle hook decides when the instance goes";
+    return idlePlan(tick, endEviction(state, observation, eviction, detail));
+  }
   if (isRestarted(eviction, context)) return restartDiagnosis(tick, eviction);
   if (eviction.confirmedAtMs === null && !context.isGone) {
     return tick.holds.length > 0 ? blockedPlan(tick, state, tick.holds) : resume(tick, eviction);
@@ -186,6 +191,16 @@ const planIfDetached = (
         { ...blockedBy('I11', DETACHED_REASON, instanceId), code: 'detached' },
       ]);
 };
+
+/** The member is killed and out of the cluster. Forcing the termination would cut the team's hook short. */
+const isLeftToHook = (
+  eviction: Eviction,
+  { instance, listed, command }: EvictionContext,
+): boolean =>
+  instance !== null &&
+  isHeldByHook(instance) &&
+  listed === false &&
+  (evictionStepOf(eviction, 'kill')?.outcome === 'done' || command?.status === 'succeeded');
 
 /** Whether the host refused the kill because a newer process is running, and no later step has begun. */
 const isRestarted = ({ begunBy, rungs }: Eviction, { command }: EvictionContext): boolean =>

@@ -8,12 +8,13 @@
  * judge/host-reports.ts records the answers.
  */
 import type { HostQuery, Member, Planned, Situation } from '../acts.ts';
+import { isAwaitedByRefresh } from '../departures/refresh.ts';
 import type { Diagnosis } from '../diagnosis.ts';
 import { EMPTY_MEMORY_HISTORY, isMetered } from '../forecast/memory.ts';
 import { HOST_ANSWER_MS, reportCountsFromMs } from '../judge/host-reports.ts';
 import { instanceIn, type Observation } from '../observation.ts';
 import { type InstanceId, isSame, targetOf } from '../observed/identity.ts';
-import { isLeaving } from '../observed/inventory.ts';
+import { isLeaving } from '../observed/standing.ts';
 import { ownershipProblems } from '../safety/ownership.ts';
 import { blocksDuringRestart } from '../safety/restart-grace.ts';
 import { blocksAnyAction } from '../safety/rules.ts';
@@ -95,6 +96,7 @@ const needsHostReport = (tick: Situation, node: Member): boolean => {
   const { state, observation } = tick;
   if (!isFailing(state, node) || !mayQueryHost(observation, node.instanceId)) return false;
   if (blocksDuringRestart(tick, node.facts).length > 0) return true;
+  if (isAwaitedByRefresh(state, node.instanceId)) return true;
   const instance = instanceIn(observation, node.instanceId);
   const isGone =
     hostOf(state, node.instanceId)?.outage?.port === 'closed' &&

@@ -24,13 +24,8 @@ import type { Diagnosis } from '../diagnosis.ts';
 import { mayBeLoad } from '../forecast/memory.ts';
 import { instanceIn } from '../observation.ts';
 import { type InstanceId, isSame, targetOf } from '../observed/identity.ts';
-import {
-  type Instance,
-  type Inventory,
-  isDrained,
-  isInOwnStandby,
-  isLeaving,
-} from '../observed/inventory.ts';
+import { type Instance, type Inventory, isDrained, isInOwnStandby } from '../observed/inventory.ts';
+import { isLeaving } from '../observed/standing.ts';
 import { blocksReplacement, blocksSharedInstance } from '../safety/operator-intent.ts';
 import { blocksRemoval, refusalsOf } from '../safety/permit.ts';
 import { blocksQuorumLoss } from '../safety/quorum.ts';

@@ -8,7 +8,7 @@ import { isEvictable } from '../diagnosis.ts';
 import { isNewProcess } from '../judge/host-reports.ts';
 import { instanceIn } from '../observation.ts';
 import { isSame, targetOf } from '../observed/identity.ts';
-import { isLeaving } from '../observed/inventory.ts';
+import { isLeaving } from '../observed/standing.ts';
 import { blocksDestruction } from '../safety/gate.ts';
 import { blocksQuorumLoss } from '../safety/quorum.ts';
 import { blocksDeregistration } from '../safety/rules.ts';

@@ -4,7 +4,7 @@ import type { Diagnosis } from '../diagnosis.ts';
 import { isNewProcess, reportCountsFromMs, restartGraceOf } from '../judge/host-reports.ts';
 import { instanceIn } from '../observation.ts';
 import type { InstanceId } from '../observed/identity.ts';
-import { isLeaving } from '../observed/inventory.ts';
+import { isLeaving } from '../observed/standing.ts';
 import { activeGroupState, hostOf } from '../state.ts';
 import type { Outage } from '../stored/host-record.ts';
 import type { MemberState } from '../stored/side.ts';

@@ -7,7 +7,7 @@ import { canServeWithoutMember, isRepairable } from '../judge/quorum-loss.ts';
 import { findingsOf } from '../judge/round.ts';
 import { instanceIn } from '../observation.ts';
 import type { InstanceId } from '../observed/identity.ts';
-import { isLeaving } from '../observed/inventory.ts';
+import { isLeaving } from '../observed/standing.ts';
 import { activeGroupState, hostOf } from '../state.ts';
 import type { MemberState } from '../stored/side.ts';
 import { absenceOf, graceEndOf, mayBeRunning } from './absence.ts';

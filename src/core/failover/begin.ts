@@ -25,6 +25,7 @@ import { isOtherProcess } from '../judge/timers.ts';
 import { inventoryOf, type Observation } from '../observation.ts';
 import { isSame, oppositeGroup } from '../observed/identity.ts';
 import { type Instance, isInOwnStandby, type TargetState } from '../observed/inventory.ts';
+import { standingOf } from '../observed/standing.ts';
 import { lastCopyRisk } from '../safety/last-copy.ts';
 import { untagged } from '../safety/ownership.ts';
 import { failedRemedy } from '../safety/remedy.ts';
@@ -135,7 +136,9 @@ const isConfirmedByAws = ({ nodes, state, cluster: { core }, observation }: Tick
     nodes.some(
       (node) => node.instanceId === instanceId && !NOT_SERVING_CONDITIONS.includes(node.condition),
     );
-  const isReplaced = instances.some((each) => !seats.some(isSame(each)) && isAlive(each));
+  const isReplaced = instances.some(
+    (each) => !seats.some(isSame(each)) && standingOf(each) !== 'gone' && isAlive(each),
+  );
   const deregistered = [
     ...state.aside.filter(({ deregistrations }) => deregistrations),
     ...evictionsOf(state),

@@ -17,12 +17,8 @@ import { clusterHasQuorum, type GroupDiagnosis, quorumOf } from '../diagnosis.ts
 import { unprobedMembers } from '../judge/gone.ts';
 import { inventoryOf, type Observation } from '../observation.ts';
 import { type GroupColor, type InstanceId, isSame, targetOf } from '../observed/identity.ts';
-import {
-  type Instance,
-  type Inventory,
-  isLeaving,
-  type TargetState,
-} from '../observed/inventory.ts';
+import type { Instance, Inventory, TargetState } from '../observed/inventory.ts';
+import { isLeaving } from '../observed/standing.ts';
 import { blocksGroupWithTraffic } from '../safety/group.ts';
 import { blocksKept } from '../safety/operator-intent.ts';
 import { harmProblems } from '../safety/ownership.ts';

@@ -11,7 +11,7 @@ import { hasTrafficLeft } from '../following.ts';
 import { graceOf } from '../judge/grace.ts';
 import { instanceIn } from '../observation.ts';
 import { targetOf } from '../observed/identity.ts';
-import { isLeaving } from '../observed/inventory.ts';
+import { isLeaving } from '../observed/standing.ts';
 import { withKilledMembers } from '../reversible/registrations.ts';
 import { FAILOVER_PROCESSES } from '../reversible/suspensions.ts';
 import { activeGroupState } from '../state.ts';

@@ -5,8 +5,9 @@ import { clusterHasQuorum, type GroupDiagnosis, isEvictable, quorumOf } from '..
 import { lostSinceMs } from '../judge/quorum-loss.ts';
 import { inventoryOf } from '../observation.ts';
 import { targetOf } from '../observed/identity.ts';
-import { isLeaving, type TargetState } from '../observed/inventory.ts';
+import type { TargetState } from '../observed/inventory.ts';
 import { failingApplications, type Probe, type Round } from '../observed/probes.ts';
+import { isLeaving } from '../observed/standing.ts';
 import { registerForFailback } from '../reversible/registrations.ts';
 import { ownershipProblems } from '../safety/ownership.ts';
 import { activeGroupState, listedOn } from '../state.ts';

@@ -138,6 +138,10 @@ const isInSync = ({ state }: Tick, gone: readonly Holder[]): boolean => {
   );
 };
 
+/** The chance that a partition's owner and its backup are both among the members that are gone. */
+export const lostPercent = (gone: number, all: number): number =>
+  Math.round((100 * gone * (gone - 1)) / (all * (all - 1)));
+
 const lossAmong = (holders: readonly Holder[]): Estimate | null => {
   const times = holders.flatMap(({ goneAtMs }) => goneAtMs ?? []).toSorted((a, b) => a - b);
   if (times.length > 0 && times.length === holders.length)
@@ -145,9 +149,8 @@ const lossAmong = (holders: readonly Holder[]): Estimate | null => {
   const wereTogether = times.some((atMs, at) => atMs - (times[at - BACKUPS] ?? 0) <= TOGETHER_MS);
   if (times.length <= BACKUPS || !(wereTogether || holders.some(({ isAbrupt }) => isAbrupt)))
     return null;
-  // The chance that a partition's owner and its backup are both among the members that left.
   const [gone, all] = [times.length, holders.length];
-  const percent = Math.round((100 * gone * (gone - 1)) / (all * (all - 1)));
+  const percent = lostPercent(gone, all);
   const detail = `about ${percent} %, because ${gone} of ${all} members left before backups were in sync again`;
   return { extent: 'some', detail };
 };

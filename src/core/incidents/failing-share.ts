@@ -7,7 +7,7 @@ import { peerVerdict } from '../judge/peers.ts';
 import { findingsOf } from '../judge/round.ts';
 import { instanceIn } from '../observation.ts';
 import type { Address, InstanceId } from '../observed/identity.ts';
-import { type Instance, type Inventory, isLeaving } from '../observed/inventory.ts';
+import type { Instance, Inventory } from '../observed/inventory.ts';
 import {
   type Finding,
   failingApplications,
@@ -15,6 +15,7 @@ import {
   type Round,
   type UnservedData,
 } from '../observed/probes.ts';
+import { isLeaving } from '../observed/standing.ts';
 import { activeGroupState } from '../state.ts';
 import { hasRecentFailures } from '../stored/side.ts';
 

@@ -12,8 +12,9 @@ import { peerVerdict } from '../judge/peers.ts';
 import { findingsOf } from '../judge/round.ts';
 import { instanceIn, type Observation } from '../observation.ts';
 import { type Address, type InstanceId, oppositeGroup } from '../observed/identity.ts';
-import { type Instance, type Inventory, isLeaving } from '../observed/inventory.ts';
+import type { Instance, Inventory } from '../observed/inventory.ts';
 import { failingApplications } from '../observed/probes.ts';
+import { isLeaving } from '../observed/standing.ts';
 import { suspensionsOf } from '../reversible/suspension-records.ts';
 import { activeGroupState, type State } from '../state.ts';
 import type { Impact, Outage, Summary } from '../stored/history.ts';
@@ -293,7 +294,8 @@ const hurtsCluster = (situation: Situation, node: Diagnosis): boolean => {
   // A member that shuts down gracefully fails its health check while it hands over its partitions.
   const instance = instanceIn(observation, instanceId);
   const isStopping =
-    (instance !== undefined && isLeaving(instance)) || state.retirement?.instanceId === instanceId;
+    (instance !== undefined && isLeaving(instance)) ||
+    [state.retirement, state.handover?.turn].some((each) => each?.instanceId === instanceId);
   return !(isStopping && suspicion.evidence === 'fault');
 };
 

@@ -4,7 +4,7 @@ import { type ClusterDiagnosis, isEvictable, isSlotFilledFrom } from '../diagnos
 import { requestsFailingSince } from '../judge/request-failures.ts';
 import { instanceIn } from '../observation.ts';
 import { type InstanceId, isSame } from '../observed/identity.ts';
-import { isLeaving } from '../observed/inventory.ts';
+import { isLeaving } from '../observed/standing.ts';
 import { planNext } from '../plan.ts';
 import { activeGroupState, evictionsOf, type State } from '../state.ts';
 import { type Failover, reasonToUndo } from '../stored/failover.ts';

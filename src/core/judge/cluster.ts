@@ -22,9 +22,9 @@ import {
   type Inventory,
   isDetached,
   isInOwnStandby,
-  isLeaving,
 } from '../observed/inventory.ts';
 import { passedSelfTest, type Round } from '../observed/probes.ts';
+import { isLeaving } from '../observed/standing.ts';
 import type { State } from '../state.ts';
 import {
   GONE_AFTER_MS,

@@ -5,7 +5,8 @@
  */
 
 import type { InstanceId } from '../observed/identity.ts';
-import { type Instance, isLeaving } from '../observed/inventory.ts';
+import type { Instance } from '../observed/inventory.ts';
+import { isLeaving } from '../observed/standing.ts';
 import type { Policy } from '../policy.ts';
 import { evictionsOf, type State } from '../state.ts';
 import type { GroupState, MemberState } from '../stored/side.ts';

@@ -3,6 +3,7 @@
  * is older than the last start, reboot or pause says nothing about now. evict/host-queries.ts asks; safety/restart-grace.ts decides by it.
  */
 import type { Diagnosed } from '../acts.ts';
+import { isAwaitedByRefresh } from '../departures/refresh.ts';
 import type { Diagnosis } from '../diagnosis.ts';
 import type { CommandResult } from '../observed/commands.ts';
 import { isSame, targetOf } from '../observed/identity.ts';
@@ -41,13 +42,15 @@ export const withHostReports = (situation: Diagnosed): Diagnosed => {
   return { ...situation, state: { ...state, asked } };
 };
 
-/** A new instance that is still booting has no outage. */
+/** A new instance that is still booting has no outage, unless an instance refresh waits for it. */
 const isInOutage = (
   { state }: Diagnosed,
   { instanceId, suspicion, condition }: Diagnosis,
 ): boolean =>
   suspicion !== null &&
-  (condition === 'Dead' || activeGroupState(state).nodes[instanceId]?.hasWorked === true);
+  (condition === 'Dead' ||
+    activeGroupState(state).nodes[instanceId]?.hasWorked === true ||
+    isAwaitedByRefresh(state, instanceId));
 
 /** An earlier Quorate version may have recorded in `aside` that an operator stopped the service. */
 const newHostRecord = ({ state }: Diagnosed, node: Diagnosis): HostRecord => ({

@@ -15,11 +15,10 @@ import {
   type Impairment,
   type Instance,
   isDetached,
-  isDraining,
   isInForeignStandby,
-  isLeaving,
 } from '../observed/inventory.ts';
 import { failingApplications, type Round } from '../observed/probes.ts';
+import { isDraining, isLeaving } from '../observed/standing.ts';
 import type { Policy } from '../policy.ts';
 import { seconds } from '../seconds.ts';
 import type { State } from '../state.ts';

@@ -167,19 +167,25 @@ interface OpenCommand {
 
 export const openCommands = ({
   retirement,
+  handover,
   fences,
   asked = [],
   ...state
-}: Pick<State, 'evictions' | 'asked' | 'retirement' | 'fences'>): readonly OpenCommand[] => {
-  const stopId = retirement?.commandId ?? null;
+}: Pick<
+  State,
+  'evictions' | 'asked' | 'retirement' | 'handover' | 'fences'
+>): readonly OpenCommand[] => {
+  const stops = [retirement, handover?.turn && { ...handover.turn, ...handover.turn.stop }];
   return [
     ...evictionsOf(state).flatMap((eviction) => {
       const commandId = commandInFlight(eviction);
       return commandId === null ? [] : [{ commandId, instanceIds: [eviction.instanceId] }];
     }),
-    ...(retirement === null || stopId === null
-      ? []
-      : [{ commandId: stopId, instanceIds: [retirement.instanceId] }]),
+    ...stops.flatMap((each) =>
+      typeof each?.commandId === 'string'
+        ? [{ commandId: each.commandId, instanceIds: [each.instanceId] }]
+        : [],
+    ),
     ...asked.flatMap(({ commandId, instanceId }) =>
       commandId === null ? [] : [{ commandId, instanceIds: [instanceId] }],
     ),

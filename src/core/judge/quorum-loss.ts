@@ -2,8 +2,9 @@
 import type { Diagnosed } from '../acts.ts';
 import { BLOCKING_CONDITIONS, clusterHasQuorum, MIN_MEMBERS_FOR_QUORUM } from '../diagnosis.ts';
 import { instanceIn, type Observation } from '../observation.ts';
-import { type Instance, isLeaving } from '../observed/inventory.ts';
+import type { Instance } from '../observed/inventory.ts';
 import { failingApplications, passedSelfTest } from '../observed/probes.ts';
+import { isLeaving } from '../observed/standing.ts';
 import { activeGroupState, type State } from '../state.ts';
 import { graceOf } from './grace.ts';
 import { findingsOf } from './round.ts';

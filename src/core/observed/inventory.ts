@@ -84,6 +84,19 @@ export interface Inventory {
   /** Auto Scaling marks instances that the load balancer finds unhealthy (health check type ELB). */
   readonly isCheckedByBalancer?: true;
   readonly otherActors: readonly OtherActor[];
+  /** The active instance refresh. Absent: there is none, or it cannot be read. */
+  readonly refresh?: {
+    readonly id: string;
+    readonly group: string;
+    readonly region: string;
+    /** It will replace further instances: it is not being cancelled or rolled back. */
+    readonly isAdvancing: boolean;
+    readonly startedAtMs: number;
+    /** How long it waits for a new instance before it terminates the next one. */
+    readonly warmupMs: number;
+  };
+  /** The longest deregistration delay of the group's target groups. Absent: not known. */
+  readonly deregistrationDelayMs?: number;
   /** Terminated instances that Auto Scaling no longer lists. Members that still list them wait for them in vain. */
   readonly departed: readonly InstanceId[];
   readonly instances: readonly Instance[];
@@ -98,29 +111,6 @@ export interface Inventory {
 /** Whether EC2 has reassigned the target's address to another instance. */
 export const isReused = ({ instances }: Inventory, { instanceId, address }: Target): boolean =>
   instances.some((each) => each.address === address && each.instanceId !== instanceId);
-
-/** `ReplacingRootVolume` counts as leaving, because the instance refresh restarts and manages that instance. */
-const LEAVING = /^(Terminat|Detach|EnteringStandby|Standby|ReplacingRootVolume)/;
-
-/** Auto Scaling or an operator is removing the instance. */
-export const isLeaving = ({
-  lifecycle,
-  ec2State,
-  isRetiring,
-}: Pick<Instance, 'lifecycle' | 'ec2State' | 'isRetiring'>): boolean =>
-  (isRetiring !== true && LEAVING.test(lifecycle)) ||
-  ec2State === 'shutting-down' ||
-  ec2State === 'terminated';
-
-/**
- * Auto Scaling is terminating the instance and waits for the load balancer to drain it. The process keeps running
- * during that time (300 s by default). Lifecycle hooks run afterwards.
- */
-export const isDraining = ({
-  lifecycle,
-  ec2State,
-}: Pick<Instance, 'lifecycle' | 'ec2State'>): boolean =>
-  lifecycle === 'Terminating' && ec2State === 'running';
 
 const STANDBY = /^(Entering)?Standby$/;
 

@@ -14,7 +14,7 @@ import { peerVerdict } from '../judge/peers.ts';
 import { findingsOf } from '../judge/round.ts';
 import { instanceIn, inventoryOf } from '../observation.ts';
 import { isSame, type Target, targetOf } from '../observed/identity.ts';
-import { isLeaving } from '../observed/inventory.ts';
+import { isLeaving } from '../observed/standing.ts';
 import { ownershipProblems } from '../safety/ownership.ts';
 import { activeGroupState, evictionsOf, type State } from '../state.ts';
 import { type Failover, PREPARING_PHASES } from '../stored/failover.ts';

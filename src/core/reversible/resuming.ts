@@ -2,7 +2,8 @@
 import type { GroupAction, Tick } from '../acts.ts';
 import { inventoryOf } from '../observation.ts';
 import { targetOf } from '../observed/identity.ts';
-import { type Instance, isLeaving } from '../observed/inventory.ts';
+import type { Instance } from '../observed/inventory.ts';
+import { isLeaving } from '../observed/standing.ts';
 import type { Suspension } from './suspension-records.ts';
 
 type Processes = Pick<Suspension, 'side' | 'processes'>;

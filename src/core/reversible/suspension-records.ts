@@ -1,12 +1,12 @@
 /**
  * The record of the Auto Scaling processes that Quorate has suspended. Each process is stored with the reason that holds it, in the
- * field where earlier versions look for that reason: `failover.changed`, `retained` or `still`.
+ * field where earlier versions look for that reason: `failover.changed`, `retained`, `still` or `refreshHold`.
  */
 import type { ActionOutcome } from '../acts.ts';
 import type { GroupColor } from '../observed/identity.ts';
 import type { State } from '../state.ts';
 
-export type Owner = 'failover' | 'retained' | 'protection';
+export type Owner = 'failover' | 'retained' | 'protection' | 'refresh';
 
 export interface Suspension {
   readonly owner: Owner;
@@ -26,22 +26,29 @@ const read = (owner: Owner, stored: Stored | null | undefined): readonly Suspens
   return [{ owner, side, processes, untilMs, ...(scheduleMisses && { scheduleMisses }) }];
 };
 
-export const suspensionsOf = ({ failover, retained, still }: State): readonly Suspension[] => [
+export const suspensionsOf = ({
+  failover,
+  retained,
+  still,
+  refreshHold,
+}: State): readonly Suspension[] => [
   ...(failover?.changed ?? []).flatMap((each) =>
     each.what === 'processes' ? read('failover', each) : [],
   ),
   ...read('retained', retained),
   ...read('protection', still),
+  ...read('refresh', refreshHold),
 ];
 
 /** Whether the state has the record in which this suspension is stored. */
 export const hasPlaceFor = (state: State, { owner, side }: Suspension): boolean => {
   if (owner === 'failover') return state.failover !== null;
-  return (owner === 'retained' ? state.retained : state.still)?.side === side;
+  const places = { retained: state.retained, protection: state.still, refresh: state.refreshHold };
+  return places[owner]?.side === side;
 };
 
 export const withSuspensions = (state: State, suspensions: readonly Suspension[]): State => {
-  const { failover, retained, still } = state;
+  const { failover, retained, still, refreshHold } = state;
   const of = (wanted: Owner): readonly Omit<Suspension, 'owner'>[] =>
     suspensions.flatMap(({ owner, ...stored }) => (owner === wanted ? [stored] : []));
   return {
@@ -54,6 +61,7 @@ export const withSuspensions = (state: State, suspensions: readonly Suspension[]
       ],
     },
     ...(retained && { retained: { ...emptied(retained), ...of('retained')[0] } }),
+    ...(refreshHold && { refreshHold: { ...emptied(refreshHold), ...of('refresh')[0] } }),
     still: still && { ...emptied(still), ...of('protection')[0] },
   };
 };

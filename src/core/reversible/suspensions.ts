@@ -12,6 +12,7 @@ import {
   type Planned,
   type Tick,
 } from '../acts.ts';
+import { isHolding, REFRESH_PROCESS, withRefreshHold } from '../departures/refresh.ts';
 import { inventoryOf } from '../observation.ts';
 import type { GroupColor } from '../observed/identity.ts';
 import type { State } from '../state.ts';
@@ -55,7 +56,7 @@ const claimsOf = (
   protection: Protection,
   ledger: readonly Suspension[],
 ): readonly Claim[] => {
-  const { failover, retained, active } = tick.state;
+  const { failover, retained, active, refreshHold } = tick.state;
   const failingOver =
     failover === null || (isEnding(failover) && !mayHaveSwitched(tick, failover))
       ? []
@@ -87,6 +88,13 @@ const claimsOf = (
       reason:
         'suspend Auto Scaling health checks, which would replace healthy or restarting members',
     },
+    {
+      owner: 'refresh',
+      side: refreshHold?.side ?? active,
+      processes: isHolding(refreshHold) ? [REFRESH_PROCESS] : [],
+      retryAfterMs: RETRY_AFTER_MS,
+      reason: 'the instance refresh must wait until its new member has joined',
+    },
   ];
 };
 
@@ -114,7 +122,7 @@ export const planSuspensions = (
   given: Tick,
   { plan, state: next }: Planned,
 ): MaintenanceActions & Pick<Planned, 'state'> => {
-  const planned = withAbandoned(given, next);
+  const planned = withRefreshHold({ ...given, state: withAbandoned(given, next) });
   const protection = protectionOf({ ...given, state: planned });
   const tick = { ...given, state: { ...planned, still: protection.still } };
   const ledger = [
@@ -229,7 +237,9 @@ const reconcile = (
       (isDue ? held[0]?.reason : undefined) ??
       (waiting.length > 0
         ? 'Auto Scaling would replace healthy members that it has marked unhealthy'
-        : 'resume Auto Scaling health checks'),
+        : recorded.every(({ owner }) => owner === 'refresh')
+          ? 'resume the instance refresh'
+          : 'resume Auto Scaling health checks'),
   };
 };
 
@@ -262,6 +272,7 @@ const release = (
 };
 
 const releasedAtMs = ({ state: { failover, still } }: Tick, { owner }: Suspension): number => {
+  if (owner === 'refresh') return 0;
   if (owner === 'failover' || still === null) return failover?.phaseSinceMs ?? 0;
   return (isLeftToAutoScaling(still) ? still.curingAtMs : undefined) ?? still.badAtMs;
 };

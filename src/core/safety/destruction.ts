@@ -1,7 +1,8 @@
 /** Says which actions destroy something, and which stored operation each one belongs to. permit.ts has their rules. */
 import type { Act, Situation } from '../acts.ts';
-import { inventoryOf } from '../observation.ts';
+import { instanceIn, inventoryOf } from '../observation.ts';
 import { type GroupColor, type InstanceId, isSame } from '../observed/identity.ts';
+import { isUnnoticed } from '../observed/standing.ts';
 import type { State } from '../state.ts';
 import { PHASES_ALLOWING_EVICTION } from '../stored/failover.ts';
 import { isOverridden } from './gate.ts';
@@ -10,9 +11,16 @@ export type MemberKind = 'kill' | 'fence' | 'stop' | 'replace' | 'terminate';
 
 /**
  * `eviction`: its first step. `nextStep`: a later one. `failover`: a failover or a rebuild removes a failed member. `replacement`: a
- * graceful replacement stops its member, kills it when the stop fails, or takes its spare back.
+ * graceful replacement stops its member, kills it when the stop fails, or takes its spare back. `handover`: a member is stopped before AWS
+ * takes it away. `takeover`: Auto Scaling is told of an instance that EC2 has ended.
  */
-export type Purpose = 'eviction' | 'nextStep' | 'failover' | 'replacement';
+export type Purpose =
+  | 'eviction'
+  | 'nextStep'
+  | 'failover'
+  | 'replacement'
+  | 'handover'
+  | 'takeover';
 
 interface MemberDestruction {
   readonly kind: MemberKind;
@@ -45,9 +53,15 @@ export const destructionOf = (
       return state.fences.some(({ fence }) => fence === act.fence)
         ? null
         : onMember(state, planned, act.kind, act.target.instanceId);
+    case 'replace': {
+      const { instanceId } = act.target;
+      const instance = instanceIn(situation.observation, instanceId);
+      return instance !== undefined && isUnnoticed(instance)
+        ? { kind: act.kind, purpose: 'takeover', instanceId }
+        : onMember(state, planned, act.kind, instanceId);
+    }
     case 'kill':
     case 'stop':
-    case 'replace':
     case 'terminate':
       return onMember(state, planned, act.kind, act.target.instanceId);
     case 'dismiss':
@@ -88,13 +102,17 @@ const onMember = (
   instanceId,
   purpose: purposeOf(before, planned, instanceId),
   isCommanded:
-    kind === 'stop' ? planned.retirement?.orderId != null : isOverridden(planned, instanceId),
+    kind === 'stop'
+      ? planned.retirement?.instanceId === instanceId && planned.retirement.orderId !== null
+      : isOverridden(planned, instanceId),
 });
 
 const purposeOf = (before: State, planned: State, instanceId: InstanceId): Purpose | null => {
   const { failover, retirement } = planned;
   if (failover !== null && !PHASES_ALLOWING_EVICTION.includes(failover.phase)) return 'failover';
   const eviction = planned.evictions.find(isSame({ instanceId }));
+  if (eviction === undefined && planned.handover?.turn?.instanceId === instanceId)
+    return 'handover';
   if (eviction === undefined) return retirement === null ? null : 'replacement';
   if (eviction.confirmedAtMs === null) return 'eviction';
   if (before.evictions.some(({ fence }) => fence === eviction.fence)) return 'nextStep';

@@ -4,7 +4,8 @@
  */
 import { blockedBy, type SafetyBlock, type Situation } from '../acts.ts';
 import type { InstanceId } from '../observed/identity.ts';
-import { type Inventory, isLeaving, isReused } from '../observed/inventory.ts';
+import { type Inventory, isReused } from '../observed/inventory.ts';
+import { isLeaving, standingOf } from '../observed/standing.ts';
 import { activeGroupState } from '../state.ts';
 import { blocksKept } from './operator-intent.ts';
 
@@ -53,6 +54,8 @@ export const ownershipProblems = (
   if (instance === undefined) return [hold('I11', 'it is not in the group')];
   const holds: SafetyBlock[] = [];
   if (!inventory.groupTagged) holds.push(hold('I11', untagged('the group')));
+  // A terminated instance loses its tags and its address, and cannot be harmed.
+  if (standingOf(instance) === 'gone') return holds;
   if (!instance.tagged) holds.push(hold('I11', untagged('the instance')));
   const withSameAddress = inventory.instances.filter(({ address }) => address === instance.address);
   if (withSameAddress.length > 1)

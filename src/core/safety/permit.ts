@@ -25,6 +25,7 @@ import {
 import { blocksByGate, isOverridden } from './gate.ts';
 import { blocksUnfenceableGhost } from './ghost.ts';
 import { blocksForeignOrKept, blocksGroupWithTraffic } from './group.ts';
+import { blocksHandover } from './handover.ts';
 import { blocksKept, blocksReplacement } from './operator-intent.ts';
 import { blocksForeignTarget } from './ownership.ts';
 import { blocksQuorumLoss, type Removal } from './quorum.ts';
@@ -99,11 +100,17 @@ const MEMBER_RULES: Readonly<Record<MemberKind, Partial<Record<Purpose, readonly
   kill: { eviction: EVICTION, nextStep: NEXT_STEP, failover: IN_FAILOVER, replacement: [gate] },
   fence: { eviction: EVICTION, nextStep: NEXT_STEP, replacement: [gate] },
   // systemd turns a stop into a kill when its own timeout passes.
-  stop: { replacement: [owned, notKept, gate] },
+  stop: {
+    replacement: [owned, notKept, gate],
+    handover: [owned, notKept, blocksHandover, blocksByGate],
+  },
   replace: {
     nextStep: [...NEXT_STEP, groupUndisturbed],
     failover: IN_FAILOVER,
     replacement: [gateIfResponsive],
+    handover: [owned, notKept, gateIfResponsive],
+    // Nothing is left to destroy.
+    takeover: [],
   },
   terminate: { nextStep: [...NEXT_STEP, groupUndisturbed] },
 };

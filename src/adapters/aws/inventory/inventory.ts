@@ -9,11 +9,8 @@ import type { Instance, InstanceStateName } from '@aws-sdk/client-ec2';
 import { BY_TAG, type Fleet, fleetOn, noSuchSide } from '../../../config/fleet.ts';
 import type { Followed } from '../../../core/following.ts';
 import type { InstanceId } from '../../../core/observed/identity.ts';
-import {
-  type Inventory,
-  isLeaving,
-  type Instance as Observed,
-} from '../../../core/observed/inventory.ts';
+import type { Inventory, Instance as Observed } from '../../../core/observed/inventory.ts';
+import { isLeaving } from '../../../core/observed/standing.ts';
 import { QuorateError } from '../../../loop/errors.ts';
 import type { Clock, InventoryReader } from '../../../loop/ports.ts';
 import { readingOf, within } from '../sdk/call.ts';

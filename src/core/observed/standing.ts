@@ -1,0 +1,97 @@
+/** The one classification of an instance, from Auto Scaling's lifecycle state and EC2's state together. */
+import type { Instance, Inventory } from './inventory.ts';
+
+/**
+ * `leaving`: Auto Scaling is removing it. `gone`: EC2 has ended it, whatever Auto Scaling lists. `setAside`: a person or a warm pool
+ * keeps it out of service. `stopped`: it is in service, but EC2 has stopped it.
+ */
+export type Standing =
+  | 'serving'
+  | 'starting'
+  | 'leaving'
+  | 'gone'
+  | 'setAside'
+  | 'stopped'
+  | 'unknown';
+
+type States = Pick<Instance, 'lifecycle' | 'ec2State' | 'isRetiring'>;
+
+/** By the lifecycle state's first word: `Terminating:Wait` and `Terminating:Retained` are leaving too. */
+const BY_LIFECYCLE: ReadonlyMap<string, Standing> = new Map([
+  ['Pending', 'starting'],
+  ['InService', 'serving'],
+  ['Terminating', 'leaving'],
+  ['Terminated', 'leaving'],
+  // The instance refresh restarts and manages that instance.
+  ['ReplacingRootVolume', 'leaving'],
+  ['RootVolumeReplaced', 'starting'],
+  ['Detaching', 'setAside'],
+  ['Detached', 'setAside'],
+  ['EnteringStandby', 'setAside'],
+  ['Standby', 'setAside'],
+  ['Quarantined', 'setAside'],
+  ['Warmed', 'setAside'],
+]);
+
+/** For an instance that Auto Scaling has in service or is starting. */
+const BY_EC2_STATE: ReadonlyMap<string, Standing> = new Map([
+  ['pending', 'starting'],
+  ['stopping', 'stopped'],
+  ['stopped', 'stopped'],
+]);
+
+export const standingOf = ({ lifecycle, ec2State, isRetiring }: States): Standing => {
+  if (ec2State === 'terminated' || ec2State === 'shutting-down') return 'gone';
+  // Quorate's own Standby keeps the member in the cluster.
+  const own = isRetiring
+    ? 'serving'
+    : (BY_LIFECYCLE.get(lifecycle.split(':')[0] ?? '') ?? 'unknown');
+  if (ec2State === 'running' || (own !== 'serving' && own !== 'starting')) return own;
+  return BY_EC2_STATE.get(ec2State) ?? 'unknown';
+};
+
+/** The instance is no expected member any more: it is leaving, gone or set aside. */
+export const isLeaving = (instance: States): boolean =>
+  ['leaving', 'gone', 'setAside'].includes(standingOf(instance));
+
+/**
+ * Auto Scaling is terminating the instance, but its process still runs: while the load balancer drains it (300 s by default), in a
+ * lifecycle hook (an hour), or while it is retained (without limit).
+ */
+export const isDraining = ({ lifecycle, ec2State }: States): boolean =>
+  lifecycle.startsWith('Terminating') && ec2State === 'running';
+
+/** A team's lifecycle hook or retention policy holds the termination, and decides when the instance goes. */
+export const isHeldByHook = ({ lifecycle }: States): boolean =>
+  lifecycle === 'Terminating:Wait' || lifecycle === 'Terminating:Retained';
+
+/** EC2 has ended the instance, and Auto Scaling has not noticed. */
+export const isUnnoticed = (instance: States): boolean =>
+  instance.lifecycle === 'InService' && standingOf(instance) === 'gone';
+
+/** Before this, a scheduled event leaves time to replace the members one by one. */
+const IMMINENT_MS = 600_000;
+
+/**
+ * When AWS will take a running instance away: `atMs` is `null` where that is not known. `null`: no departure is announced.
+ * @param drainingSinceMs the earliest time at which a drain may have begun
+ */
+export const departureOf = (
+  instance: Instance,
+  { deregistrationDelayMs, readAtMs }: Inventory,
+  drainingSinceMs: number,
+): { readonly atMs: number | null } | null => {
+  if (instance.ec2State !== 'running') return null;
+  const announced = instance.impairments.filter(
+    ({ kind, atMs }) =>
+      kind === 'spotNotice' ||
+      (kind === 'scheduledEvent' && (atMs ?? Infinity) - readAtMs < IMMINENT_MS),
+  );
+  if (announced.length === 0 && !isDraining(instance)) return null;
+  const isTimed = isDraining(instance) && deregistrationDelayMs !== undefined;
+  const times = [
+    ...announced.flatMap(({ atMs }) => atMs ?? []),
+    ...(isTimed ? [drainingSinceMs + deregistrationDelayMs] : []),
+  ];
+  return { atMs: times.length === 0 ? null : Math.min(...times) };
+};

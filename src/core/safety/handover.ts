@@ -1,0 +1,32 @@
+/**
+ * The rules for stopping a member that AWS is about to take away. Such members count as gone already, so neither quorum (I3) nor the
+ * rate limit (I9) is asked. The last-copy rule (I13) still is.
+ */
+import { blockedBy, type SafetyBlock, type Situation } from '../acts.ts';
+import type { MemberFacts } from '../facts/facts.ts';
+import { departureOf } from '../observed/standing.ts';
+
+export const blocksHandover = (
+  { state, facts, observation: { inventory, nowMs } }: Situation,
+  { instanceId }: MemberFacts,
+): readonly SafetyBlock[] => {
+  const announced = inventory.ok
+    ? inventory.value.instances
+        .filter((each) => departureOf(each, inventory.value, nowMs) !== null)
+        .map((each) => each.instanceId)
+    : [];
+  const isRemoving =
+    state.evictions.some(({ evictedAtMs }) => evictedAtMs === null) ||
+    state.retirement?.phase === 'stop';
+  const stays = facts.cluster.majority.some(
+    (id) => !announced.includes(id) && facts.members.get(id)?.isHealthy === true,
+  );
+  const problems: readonly [boolean, SafetyBlock['rail'], string][] = [
+    [!announced.includes(instanceId), 'I2', 'AWS has not announced its departure'],
+    [!stays, 'I3', 'no healthy member would stay'],
+    [isRemoving, 'I1', 'another member is being removed'],
+  ];
+  return problems.flatMap(([applies, rail, reason]) =>
+    applies ? [blockedBy(rail, reason, instanceId)] : [],
+  );
+};
