@@ -8,7 +8,7 @@ import type {
   MemberProbeHistory,
   Round,
 } from '../core/observed/probes.ts';
-import { judge, noListWords } from './judge.ts';
+import { judge, type MemberVersion, noListWords } from './judge.ts';
 import { latencyFailure, latencyOf } from './latency.ts';
 import type { Names, Sight, SightedRound, Sights } from './sight.ts';
 import { toldBy } from './told.ts';
@@ -20,11 +20,12 @@ type KnownNodes = Readonly<Record<InstanceId, MemberProbeHistory>>;
 export const findingsOf = (
   sights: Sights,
   known: KnownNodes,
+  version?: MemberVersion,
 ): Readonly<Record<InstanceId, Finding>> =>
   Object.fromEntries(
     Object.entries(sights).map(([id, sight]) => [
       id,
-      findingOf(sight, withNamedView(sight), known[id]),
+      findingOf(sight, withNamedView(sight), known[id], version),
     ]),
   );
 
@@ -38,13 +39,18 @@ export const judgedRound = (round: Round | SightedRound, known: KnownNodes): Rou
 const NOTHING: Answered = { health: false, view: false };
 
 /** @param given as it came, for people */
-const findingOf = (given: Sight, sight: Sight, known: MemberProbeHistory | undefined): Finding => {
+const findingOf = (
+  given: Sight,
+  sight: Sight,
+  known: MemberProbeHistory | undefined,
+  version: MemberVersion | undefined,
+): Finding => {
   const { canary, application, memory, safe, client } = sight;
   const answered = known?.answered ?? NOTHING;
   // An older controller does not tell whether a node that it knows has worked.
   const hasWorked = known?.hasWorked ?? known !== undefined;
-  const judgement = judge(sight, answered, hasWorked);
-  const ifNew = judge(sight, NOTHING, hasWorked);
+  const judgement = judge(sight, answered, hasWorked, version);
+  const ifNew = judge(sight, NOTHING, hasWorked, version);
   const latency = latencyOf(canary);
   const ifStuck = (judgement.says === 'works' ? latencyFailure(latency) : null) ?? judgement;
   const view = viewOf(sight);

@@ -27,8 +27,14 @@ const WORKING_STATES: readonly string[] = ['ACTIVE', 'PASSIVE'];
 /**
  * @param answered what the process that is there has answered well before this round
  * @param hasWorked any process of the node has ever worked
+ * @param version selects the advice for an unreadable member
  */
-export const judge = (sight: Sight, answered: Answered, hasWorked: boolean): Judgement => {
+export const judge = (
+  sight: Sight,
+  answered: Answered,
+  hasWorked: boolean,
+  version: MemberVersion = '5.x',
+): Judgement => {
   const { tcp, canary, shut } = sight;
   if (shut?.by === 'peers' || (shut?.by === 'application' && !hasWorked)) {
     return unread(sight, wrongWords(sight.health) ?? SILENT, shutRemedy(shut));
@@ -43,7 +49,7 @@ export const judge = (sight: Sight, answered: Answered, hasWorked: boolean): Jud
   const cause = health === null ? wrongWords(sight.health) : null;
   return cause === null || viewOf(sight).answer === 'ok'
     ? { says: 'works' }
-    : unread(sight, cause, remedyOf(sight));
+    : unread(sight, cause, remedyOf(sight, SWITCH_ON[version]));
 };
 
 /** That it cannot be read is our trouble. Its application may fail by its own doing. */
@@ -114,17 +120,26 @@ const wrongWords = (probe: Probe<unknown>): string | null =>
   probe.answer === 'wrong' ? WRONG_WORDS[probe.cause] : null;
 
 /** How a person makes a member readable that never answered. It follows on the cause. */
-const remedyOf = ({ client }: Sight): string =>
+const remedyOf = ({ client }: Sight, switchOn: string): string =>
   client === undefined
-    ? ` and never answered before; is HEALTH_CHECK on? If not, ${SWITCH_ON}`
-    : `, and ${client.health.answer === 'wrong' ? client.health.detail : 'answers no client'}; or ${SWITCH_ON}`;
+    ? ` and never answered before; is HEALTH_CHECK on? If not, ${switchOn}`
+    : `, and ${client.health.answer === 'wrong' ? client.health.detail : 'answers no client'}; or ${switchOn}`;
 
 const shutRemedy = ({ port, by }: NonNullable<Sight['shut']>): string =>
   by === 'peers'
     ? `, and its peers list it on port ${port}: let the probers in on port ${port}`
     : `, and never answered there: let the probers in on port ${port}, or set member.port in the fleets file to its port`;
 
-const SWITCH_ON = 'set hazelcast.network.rest-api.enabled to true (docs/deploy.md)';
+const REST_API = 'set hazelcast.network.rest-api.enabled to true (docs/deploy.md)';
+/** On 3.12.13 the flag of later versions does nothing, and `hazelcast.rest.enabled` opens map writes without a password (measured). */
+const SWITCH_ON = {
+  '2.x': 'remove hazelcast.rest.enabled=false (docs/deploy.md)',
+  '3.x': 'set -Dhazelcast.http.healthcheck.enabled=true (before 3.12: docs/deploy.md)',
+  '4.x': REST_API,
+  '5.x': REST_API,
+} as const;
+
+export type MemberVersion = keyof typeof SWITCH_ON;
 
 /** Why the list of a member cannot be read; `null`: it can, or there was no answer at all. */
 export const noListWords = (sight: Sight): string | null => {

@@ -16,5 +16,8 @@ export const judgedLook = async (
   // An older controller passes over the mark. A newer one asks for findings from the next round on.
   if (request.known === undefined) return { ...reply, judges: true };
   const { sights, ...rest } = reply;
-  return packedReply({ ...rest, findings: findingsOf(sights, request.known) });
+  return packedReply({
+    ...rest,
+    findings: findingsOf(sights, request.known, fleet.member.version),
+  });
 };

@@ -4,6 +4,7 @@ import type { Instance } from '../../../src/core/observed/inventory.ts';
 import type { Probe } from '../../../src/core/observed/probes.ts';
 import type { Policy } from '../../../src/core/policy.ts';
 import { INITIAL_STATE, type State } from '../../../src/core/state.ts';
+import { judge } from '../../../src/findings/judge.ts';
 import type { Sight, View } from '../../../src/findings/sight.ts';
 import * as w from '../world.ts';
 
@@ -242,4 +243,12 @@ describe('a fleet that is looked at once a minute, whose members all close their
     expect(steps.at(-1)?.cluster.condition).toBe('Down');
     expect(actsIn(steps)).not.toEqual([]);
   });
+});
+
+it.each([
+  ['3.x', 'set -Dhazelcast.http.healthcheck.enabled=true'],
+  ['5.x', 'set hazelcast.network.rest-api.enabled to true'],
+] as const)('gives advice that fits %s', (version, advice) => {
+  const judgement = judge(closes(), { health: false, view: false }, false, version);
+  expect(JSON.stringify(judgement)).toContain(advice);
 });
