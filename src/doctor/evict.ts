@@ -4,6 +4,7 @@ import { listed } from '../audit/part.ts';
 import type { InstanceId } from '../core/observed/identity.ts';
 import { seconds } from '../core/seconds.ts';
 import { pausesInForce } from '../requests/pause-list.ts';
+import { classicBalancerWarnings } from './classic-balancer.ts';
 import { attemptAll, count, type Examination } from './examination.ts';
 import { quorate } from './fixes.ts';
 import { groupTagProblems, instanceTagProblems, targetGroupTagProblems } from './groups.ts';
@@ -17,6 +18,7 @@ export const checkEvict = async (examination: Examination): Promise<readonly Che
   ...instanceTagProblems(examination),
   ...(examination.inventory.groupTagged ? [] : groupTagProblems(examination, examination.group)),
   ...targetGroupTagProblems(examination, examination.group),
+  ...classicBalancerWarnings(examination.group),
   ...(await attemptAll({
     safety: checkSafety(examination),
     hosts: checkAllHosts(examination),

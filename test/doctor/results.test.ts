@@ -1,6 +1,7 @@
 /** How checks become a verdict and a notification, and cases that the lab's AWS cannot produce. */
 import { describe, expect, it } from 'vitest';
 import { denialIn } from '../../src/adapters/aws/doctor/simulation.ts';
+import { classicBalancerWarnings } from '../../src/doctor/classic-balancer.ts';
 import { incidentIn } from '../../src/doctor/incident.ts';
 import { checkReceivers } from '../../src/doctor/notify.ts';
 import { checkOfDenials } from '../../src/doctor/permissions.ts';
@@ -28,6 +29,13 @@ it.each([
 ])('summarises checks: %#', (checks, status, verdict) => {
   const capability = capabilityOf('evict', checks);
   expect([capability.status, verdictOf([capability])]).toEqual([status, verdict]);
+});
+
+it('warns of a Classic Load Balancer, and keeps the verdict', () => {
+  const checks = classicBalancerWarnings({ classicBalancers: ['shop'] });
+  expect(checks).toMatchObject([{ detail: expect.stringMatching(/^Classic Load Balancer shop:/) }]);
+  expect(verdictOf([capabilityOf('evict', [OK, ...checks])])).toBe('fine');
+  expect(classicBalancerWarnings({ classicBalancers: [] })).toEqual([]);
 });
 
 describe('a failure', () => {

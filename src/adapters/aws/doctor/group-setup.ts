@@ -19,6 +19,7 @@ export interface GroupSetup {
   readonly suspended: readonly string[];
   /** The attached target groups that still exist. */
   readonly targetGroups: readonly TargetGroupSetup[];
+  readonly classicBalancers: readonly string[];
   readonly launchTemplates: readonly TemplateUse[];
   readonly launchConfiguration: string | null;
 }
@@ -72,6 +73,7 @@ export const readGroupSetup = async (
     tag: tag === undefined ? 'missing' : present,
     suspended: (found.SuspendedProcesses ?? []).map(({ ProcessName = '' }) => ProcessName),
     targetGroups: await Promise.all(targetGroups),
+    classicBalancers: found.LoadBalancerNames ?? [],
     launchTemplates: templatesOf(found),
     launchConfiguration: found.LaunchConfigurationName ?? null,
   };
