@@ -1,40 +1,60 @@
 # Finds the Hazelcast member on this host for `quorate init`, prints one `name=value` a line, and changes nothing. It runs as root through
 # AWS-RunShellScript, because Quorate's own documents are not deployed yet. It connects only to ports of the member's JVM.
 #
-# The caller puts documents/client-protocol.sh above this text, and sets these variables:
+# The caller puts the scripts that it needs from documents/ above this text, and sets these variables:
 #   peers      the addresses of the group's other instances
 #   endpoints  PROTOCOL:PORT of the load balancer's health check, and of its traffic
 #   path       the health check's path, or nothing
+#   wanted     the port of the member to describe, or nothing
+#
+# Of several members it prints only `member=PORT OWNER` for each, so that the caller can ask which one is meant.
 #
 # Command lines, environments and logs may hold secrets. Only a cluster name and a version are printed from them.
-export LC_ALL=C
+set +u
+SSM_Service=none
 
 # ------------------------------------------------------------------------------------------------- the process
 
-sockets_of() { ss -ltnp 2>/dev/null | grep "pid=$1," | awk '{ print $4 }'; }
-
-# Hazelcast's usual range comes first, then a port that connects this JVM with a peer, then Payara Micro's default.
-member_port_of() { # pid
-  ports=$(sockets_of "$1" | sed 's/.*://' | sort -un)
-  echo "$ports" | grep -m 1 -xE '57[0-9]{2}' && return
-  connections=$(ss -tnp state established 2>/dev/null | grep "pid=$1," | awk '{ print $3, $4 }' | sed 's/\[::ffff://g; s/\]//g')
-  for each in $ports; do
-    for peer in $peers; do
-      echo "$connections" | grep -qE ":$each $peer:| $peer:$each\$" && echo "$each" && return
-    done
-  done
-  echo "$ports" | grep -x 6900
+ss_of() { # pid, options
+  local enter=
+  shares_namespace "$1" net || enter="nsenter --net=/proc/$1/ns/net"
+  $enter ss "$2" 2>/dev/null | grep "pid=$1,"
 }
 
-# Fails unless the member's JVM listens on the port.
+# Prints HOST_PORT=PORT for each port of a JVM that can be reached on the host. The two differ on a bridge network.
+ports_of() { # pid
+  for each in $(ss_of "$1" -ltnp | awk '{ sub(/.*:/, "", $4); print $4 }' | sort -un); do
+    if shares_namespace "$1" net; then echo "$each=$each"; else container_of "$1" | grep -oE "[0-9]+=$each/tcp" | sed 's|/tcp||;q'; fi
+  done
+}
+
+# Hazelcast's usual range comes first, then a port that connects this JVM with a peer, then the defaults of Confluence and Payara Micro.
+member_port_of() { # pid
+  ports=$(ports_of "$1")
+  echo "$ports" | grep -m 1 "^$wanted=" && return
+  echo "$ports" | grep -m 1 -E '=57[0-9]{2}$' && return
+  connections=$(ss_of "$1" -tnp | awk '$1 == "ESTAB" { print $4, $5 }' | sed 's/\[::ffff://g; s/\]//g')
+  for each in $ports; do
+    for peer in $peers; do
+      echo "$connections" | grep -qE ":${each#*=} $peer:| $peer:${each%=*}\$" && echo "$each" && return
+    done
+  done
+  echo "$ports" | grep -m 1 -E '=(580[1-8]|6900)$'
+}
+
+# Fails unless the member's JVM serves this port of the host.
 address_of() { # port
-  socket=$(sockets_of "$jvm" | grep -m 1 ":$1\$") || return 1
-  bound=$(echo "$socket" | grep -oE '([0-9]+\.){3}[0-9]+')
+  ports_of "$jvm" | grep -q "^$1=" || return 1
+  bound=$(ss -ltn "sport = :$1" | grep -m 1 -oE '([0-9]+\.){3}[0-9]+' | head -n 1)
   case $bound in '' | 0.0.0.0) echo 127.0.0.1 ;; *) echo "$bound" ;; esac
 }
 
-unit_of() { # pid
-  timeout 3 systemctl status --no-pager "$1" 2>/dev/null | head -n 1 | grep -oE '[A-Za-z0-9:_.@-]+\.service' | head -n 1
+# Sets `unit`, and `owner` to unit, docker, podman or process.
+find_owner() { # port
+  find_listeners "$1"
+  unit=$(actual_unit) owner=process
+  [ -z "$container" ] || owner=$engine
+  [ -z "$unit" ] || owner=unit
 }
 
 options() { cat "/proc/$jvm/environ" "/proc/$jvm/cmdline" | tr '\0' '\n'; }
@@ -43,6 +63,7 @@ options() { cat "/proc/$jvm/environ" "/proc/$jvm/cmdline" | tr '\0' '\n'; }
 logged() {
   {
     [ -z "$unit" ] || timeout 3 journalctl -u "$unit" -n 2000 -o cat --no-pager
+    [ -z "$container" ] || ask_engine logs --tail 2000 "$container" 2>&1
     for file in /proc/"$jvm"/fd/*; do
       case $file:$(readlink "$file") in */[12]:* | *.log | *.out) [ -f "$file" ] && tail -c 200000 "$file" ;; esac
     done
@@ -53,6 +74,9 @@ configured() {
   {
     file=$(options | sed -n 's/^-Dhazelcast\.config=//p' | tail -n 1)
     jar=$(options | grep -m 1 -xE '[^:]+\.[jw]ar')
+    # An absolute path is one of the JVM's own file system, which may be a container's.
+    case $file in /*) file=/proc/$jvm/root$file ;; esac
+    case $jar in /*) jar=/proc/$jvm/root$jar ;; esac
     cd "/proc/$jvm/cwd" || return
     for each in "$file" hazelcast.xml hazelcast.yaml hazelcast.yml; do [ -f "$each" ] && cat "$each"; done
     [ -f "$jar" ] && timeout 3 unzip -p "$jar" '*hazelcast.xml' '*hazelcast.y*ml'
@@ -131,18 +155,32 @@ tell_metrics() {
   done
 }
 
+list_containers
+members=
 for jvm in $(grep -l libjvm /proc/[0-9]*/maps 2>/dev/null | cut -d/ -f3); do
   port=$(member_port_of "$jvm") || continue
-  unit=$(unit_of "$jvm")
-  echo "port=$port"
-  echo "service=$unit"
-  if command -v curl >/dev/null; then
-    echo http=asked
-    tell_health
-    tell_metrics
-  fi
-  tell_member
-  exit 0
+  port=${port%=*}
+  if [ "$port" = "$wanted" ]; then members=$port:$jvm && break; fi
+  members="$members $port:$jvm"
 done
-echo 'failed: no JVM on this host listens on a Hazelcast port'
-exit 22
+set -- $(printf '%s\n' $members | sort -n)
+[ $# -gt 0 ] || finish 22 'failed: no JVM on this host listens on a Hazelcast port'
+if [ $# -gt 1 ]; then
+  for member in "$@"; do
+    find_owner "${member%:*}"
+    if [ -n "$unit" ]; then owner=$unit; fi
+    echo "member=${member%:*} $owner"
+  done
+  exit 0
+fi
+
+port=${1%:*} jvm=${1#*:}
+find_owner "$port"
+printf 'port=%s\nowner=%s\nservice=%s\n' "$port" "$owner" "$unit"
+if command -v curl >/dev/null; then
+  echo http=asked
+  tell_health
+  tell_metrics
+fi
+tell_member
+exit 0

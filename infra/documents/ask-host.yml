@@ -1,7 +1,8 @@
 # SSM command document. Parameters are data and never text of the script: environment variables, patterns besides.
 schemaVersion: '2.2'
 description: >-
-  Quorate: says whether the service of the cluster member on this instance runs, starts or has failed, and whether its JVM has memory left. Changes nothing.
+  Quorate: says whether the cluster member on this instance runs, starts or has failed, and whether its JVM has memory left. Changes nothing
+  but Quorate's record of what owns the member.
 parameters:
   InstanceId:
     type: String
@@ -10,8 +11,20 @@ parameters:
     interpolationType: ENV_VAR
   Service:
     type: String
-    description: The systemd unit that runs the member.
+    description: The systemd unit that runs the member, or none.
     allowedPattern: '^[A-Za-z0-9][A-Za-z0-9:_.@-]{0,127}$'
+    interpolationType: ENV_VAR
+  Port:
+    type: String
+    description: The port on which the probers last reached the member, or else member.port. Older controllers do not send it.
+    default: '0'
+    allowedPattern: '^[0-9]{1,5}$'
+    interpolationType: ENV_VAR
+  Reached:
+    type: String
+    description: Whether the probers have reached the present process on Port. If not, the port that the host has recorded counts.
+    default: 'no'
+    allowedPattern: '^(yes|no)$'
     interpolationType: ENV_VAR
 mainSteps:
   - action: aws:runShellScript
@@ -23,5 +36,10 @@ mainSteps:
       runCommand:
         - ${file(infra/documents/order.sh)}
         - ${file(infra/documents/processes.sh)}
+        - ${file(infra/documents/containers.sh)}
+        - ${file(infra/documents/owner.sh)}
+        - ${file(infra/documents/owner-unit.sh)}
+        - ${file(infra/documents/owner-container.sh)}
+        - ${file(infra/documents/owner-process.sh)}
         - ${file(infra/documents/counters.sh)}
         - ${file(infra/documents/ask-host.sh)}

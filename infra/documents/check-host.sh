@@ -1,8 +1,9 @@
-# Reports whether a kill and a fence would pass their preconditions on this host. It runs the functions that they run, but takes
-# no lock, reads and writes no fence number, and leaves no file. Run by the SSM agent as root, behind order.sh, processes.sh,
-# containers.sh and can-fence.sh.
+# Reports whether a kill, a stop, a start and a fence would pass their preconditions on this host. It runs the functions that they run, but takes
+# no lock, reads and writes no fence number, and leaves no file. Run by the SSM agent as root, behind the scripts that
+# check-host.yml lists.
 #
 # It prints the host's time as now=MS, then one line for each precondition: NAME=ok, NAME=unknown or NAME=reason.
+# `owner` says what owns the member, and `restart` whether that owner could start it again.
 
 # Agents before 3.3.2746 know no environment variables and put the values into the text instead.
 if [ -z "${SSM_Hosts+x}" ]; then export SSM_Hosts="{{Hosts}}"; fi
@@ -42,36 +43,57 @@ check_disk() {
   finish 1 'cannot store the fence number: neither /run/quorate nor /var/lib/quorate is writable'
 }
 
-# Without systemd the kill finds the member by its port. With a wrong unit, the right one would start the member again.
+# A unit that runs the member but is not named would start it again after a kill.
 check_unit() {
-  command -v systemctl >/dev/null || return 0
-  state=$(timeout 3 systemctl show -p LoadState -p ControlGroup "$SSM_Service") || { [ ! -d "$root/run/systemd/system" ]; return; }
-  listener=$(listening_pids "$SSM_Port" | head -n 1) actual=
-  # A container engine holds the port in a unit of its own.
-  if ! engine_part "$listener" >/dev/null; then
-    actual=$(grep -oE '[A-Za-z0-9:_.@-]+\.service$' "$root/proc/$listener/cgroup" | head -n 1)
+  [ "$SSM_Service" = none ] || [ "$owner" != unit ] || [ -z "$pids" ] || return 0
+  actual=$(actual_unit)
+  [ -z "$actual" ] || actual="port $SSM_Port belongs to $actual"
+  if [ "$SSM_Service" = none ]; then
+    [ -z "$actual" ] || finish 1 "$actual, which member.service does not name"
+    return 0
   fi
-  # A unit of type oneshot or forking may have no main process, and still owns the member.
-  case $actual in "$SSM_Service" | "$SSM_Service.service") return 0 ;; esac
-  case $state in *not-found*) problem='does not exist' ;; *) problem='is not running' ;; esac
-  if [ -n "$(main_process)" ]; then
-    [ -n "$actual" ] || return 0
-    # The unit may be known by an alias, so its control group decides.
-    case $state in *"/$actual"*) return 0 ;; *ControlGroup=/?*) problem='runs another process' ;; *) return 0 ;; esac
-  fi
-  [ -z "$actual" ] || problem="$problem, and port $SSM_Port belongs to $actual"
-  finish 1 "unit $SSM_Service $problem"
+  case $unit_problem in
+    # Without systemd the member is found by its port.
+    'cannot be read'*) [ ! -d "$root/run/systemd/system" ]; return ;;
+    '') if [ -n "$unit_main" ]; then unit_problem='runs another process'; else unit_problem='is not running'; fi ;;
+  esac
+  [ -z "$actual" ] || unit_problem="$unit_problem, and $actual"
+  finish 1 "unit $SSM_Service $unit_problem"
 }
 
 check_process() {
   require_sight
-  find_processes
-  look_into_containers
-  [ -n "$pids" ] || finish 1 "has no process in unit $SSM_Service or on port $SSM_Port"
+  locate_port
+  find_member
+  [ -z "$unseen" ] || finish 1 "$unseen"
+  [ -n "$pids" ] || finish 1 "has no member on ports $SSM_Port to $((10#$SSM_Port + member_ports - 1))"
   for pid in $pids; do
     [ "$pid" -gt 1 ] || finish 1 'runs the member as process 1, which is never killed'
     age_ms "$pid" >/dev/null || return 1
   done
+}
+
+# Whether the owner would keep the member down, and stop it gracefully. A missing member is the finding of check_process.
+check_control() {
+  if [ "$owner" = unit ]; then
+    [ "$(unit_property RefuseManualStop)" != yes ] || finish 1 "unit $SSM_Service has RefuseManualStop=yes"
+    return 0
+  fi
+  for pid in $listeners; do
+    if [ "$owner" = process ] && [ -n "$is_contained" ]; then
+      finish 1 'runs the member in a container that neither docker nor podman lists for root, so a restart policy could revive it'
+    fi
+    catches_sigterm "$pid" || finish 1 'runs a member that does not handle SIGTERM (-Xrs), so it cannot stop gracefully'
+  done
+  [ "$owner" != container ] || [ -n "$(container_main)" ] || finish 1 "gets no answer from $engine about the member's container"
+}
+
+can_restart() {
+  case $owner in
+    unit) [ "$(unit_property RefuseManualStart)" != yes ] ;;
+    container) [ "$(inspect '[.HostConfig.AutoRemove]' "$container")" = false ] ;;
+    *) return 1 ;;
+  esac
 }
 
 check_fence() {
@@ -85,4 +107,10 @@ check_fence() {
 echo "now=$(now_ms)"
 require_numbers Port
 require_unit
-for precondition in tools identity disk unit process fence; do report "$precondition"; done
+for precondition in tools identity disk process fence; do report "$precondition"; done
+# The subshell keeps a failure, which check_process has reported, from ending the script.
+located=$(locate_port && echo "$SSM_Port") && SSM_Port=$located
+find_member
+for precondition in unit control; do report "$precondition"; done
+if [ "$owner" = container ]; then echo "owner=$engine"; else echo "owner=$owner"; fi
+if can_restart; then echo restart=yes; else echo restart=no; fi

@@ -1,7 +1,7 @@
 # SSM command document. Parameters are data and never text of the script: environment variables, patterns besides.
 schemaVersion: '2.2'
 description: >-
-  Quorate: reports whether this instance could kill its cluster member and fence a peer. Changes nothing.
+  Quorate: reports whether this instance could kill, stop and start its cluster member, and fence a peer. Changes nothing.
 parameters:
   Hosts:
     type: String
@@ -11,12 +11,12 @@ parameters:
     interpolationType: ENV_VAR
   Service:
     type: String
-    description: The systemd unit that runs the member.
+    description: The systemd unit that runs the member, or none.
     allowedPattern: '^[A-Za-z0-9][A-Za-z0-9:_.@-]{0,127}$'
     interpolationType: ENV_VAR
   Port:
     type: String
-    description: The port the member listens on.
+    description: The first port of the range in which the member listens.
     allowedPattern: '^[0-9]{1,5}$'
     interpolationType: ENV_VAR
 mainSteps:
@@ -30,5 +30,9 @@ mainSteps:
         - ${file(infra/documents/order.sh)}
         - ${file(infra/documents/processes.sh)}
         - ${file(infra/documents/containers.sh)}
+        - ${file(infra/documents/owner.sh)}
+        - ${file(infra/documents/owner-unit.sh)}
+        - ${file(infra/documents/owner-container.sh)}
+        - ${file(infra/documents/owner-process.sh)}
         - ${file(infra/documents/can-fence.sh)}
         - ${file(infra/documents/check-host.sh)}

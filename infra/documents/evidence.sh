@@ -83,12 +83,12 @@ follow_output() { # pid, size of the file
   mv "$log-$1-stacks.new" "$log-$1-stacks.txt"
 }
 
-# From the dump of jcmd if that is complete, or else from the one in the log file or in the journal.
+# From the dump of jcmd if that is complete, or else from the one in the log file, the journal or the container's log.
 captured_stacks() { # prefix of the files of the process
   if grep -q '^JNI global ref' "$1-threads.txt"; then
     partition_stacks <"$1-threads.txt"
   elif [ -e "$1-journal" ]; then
-    timeout -s KILL 1 journalctl -u "$SSM_Service" --since "@$((captured_at_ms / 1000))" -o cat --no-pager | partition_stacks
+    owner output "$((captured_at_ms / 1000))" | partition_stacks
   else
     deadline_ms=$(($(now_ms) + 1000))
     while [ -e "$1-stacks.new" ] && [ "$(now_ms)" -lt "$deadline_ms" ]; do sleep 0.02; done

@@ -59,7 +59,7 @@ parameters:
     interpolationType: ENV_VAR
   Service:
     type: String
-    description: The systemd unit that runs the member.
+    description: The systemd unit that runs the member, or none.
     allowedPattern: '^[A-Za-z0-9][A-Za-z0-9:_.@-]{0,127}$'
     interpolationType: ENV_VAR
   Port:

@@ -1,11 +1,12 @@
 # Holds the cluster member on this host still (SIGSTOP), as a JVM that pauses for long does: a rehearsal, which people ask for and no
 # function may. When its time is over the member goes on by itself, whatever has become of the caller, the agent and Quorate. Run by the SSM
-# agent as root, behind order.sh, processes.sh and containers.sh.
+# agent as root, behind the scripts that hang-member.yml lists.
 #
 # Its own exit codes:
 #
 #   0 held still   20 no process of the member runs   21 it would not go on by itself
 #   22 cannot see which process listens, or which one it is in a container   23 it is process 1
+#   24 neither the member nor its owner was found
 
 # Agents before 3.3.2746 know no environment variables and put the values into the text instead.
 if [ -z "${SSM_InstanceId+x}" ]; then export SSM_InstanceId="{{InstanceId}}"; fi
@@ -63,9 +64,9 @@ refuse_late
 refuse_other_host
 take_lock rehearsal-lock
 
-find_processes
-look_into_containers
-[ -n "$pids" ] || finish 20 "failed: $SSM_Service does not run and nothing listens on port $SSM_Port"
+locate_port
+require_member
+[ -n "$pids" ] || finish 20 "failed: $(owner name) does not run and nothing listens on port $SSM_Port"
 held=
 for pid in $pids; do
   [ "$pid" -gt 1 ] || finish 23 'refused: it is process 1 of this host'

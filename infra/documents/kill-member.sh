@@ -1,11 +1,10 @@
-# Kills the cluster member on this host and proves it. Run by the SSM agent as root, behind order.sh, processes.sh,
-# containers.sh, counters.sh and evidence.sh.
+# Kills the cluster member on this host and proves it. Run by the SSM agent as root, behind the scripts that kill-member.yml lists.
 #
 # Its own exit codes:
 #
 #   0 killed, or already gone   14 the process is newer than the order   20 the process does not die
 #   21 something listens again   22 cannot see which process listens, or which one it is in a container
-#   23 it is process 1
+#   23 it is process 1   24 neither the member nor its owner was found
 
 # Agents before 3.3.2746 know no environment variables and put the values into the text instead.
 if [ -z "${SSM_InstanceId+x}" ]; then export SSM_InstanceId="{{InstanceId}}"; fi
@@ -14,10 +13,10 @@ if [ -z "${SSM_NotAfter+x}" ]; then export SSM_NotAfter="{{NotAfter}}"; fi
 if [ -z "${SSM_StartedBefore+x}" ]; then export SSM_StartedBefore="{{StartedBefore}}"; fi
 if [ -z "${SSM_Service+x}" ]; then export SSM_Service="{{Service}}"; fi
 if [ -z "${SSM_Port+x}" ]; then export SSM_Port="{{Port}}"; fi
+if [ -z "${SSM_Reached+x}" ]; then export SSM_Reached="{{Reached}}"; fi
 if [ -z "${SSM_CaptureMs+x}" ]; then export SSM_CaptureMs="{{CaptureMs}}"; fi
 
 check_parameters() {
-  require_sight
   require_numbers Fence NotAfter StartedBefore Port CaptureMs
   require_unit
 }
@@ -39,7 +38,6 @@ refuse_newer_processes() {
     if [ "$newer_ms" -gt 0 ]; then
       finish 14 "refused: pid $pid started $newer_ms ms after the member misbehaved, it is another process"
     fi
-    ticks_of[$pid]=$(start_ticks "$pid")
     told="$told$separator$pid (started $(date -u -d "@$((started / 1000))" +%FT%TZ))"
     separator=', '
   done
@@ -73,6 +71,9 @@ capture_jvm() { # pid
   if [ -n "$jcmd" ]; then
     timeout -s KILL "$limit" "${as_member[@]}" "$jcmd" "$1" Thread.print >"$log-$1-threads.txt" 2>&1 &
     timeout -s KILL "$limit" "${as_member[@]}" "$jcmd" "$1" VM.metaspace >"$log-$1-metaspace.txt" 2>&1 &
+  else
+    # No tool holds the kill back, so the JVM gets this long to write its thread dump.
+    timeout -s KILL "$limit" sleep 0.3 &
   fi
 }
 
@@ -108,14 +109,6 @@ capture_within() {
 
 # ---------------------------------------------------------------------------------------------------- killing
 
-kill_processes() {
-  ask_to_stop
-  for pid in $pids; do
-    if is_running "$pid"; then kill -KILL "$pid" 2>/dev/null; fi
-  done
-  timeout 2 systemctl kill -s SIGKILL "$SSM_Service" >/dev/null 2>&1 9>&-
-}
-
 prove() {
   deadline_ms=$(($(now_ms) + 2000))
   while :; do
@@ -138,22 +131,24 @@ refuse_other_host
 take_lock lock
 refuse_older_fence "$SSM_InstanceId"
 
-find_processes
-look_into_containers
+recall_port
+require_member
 refuse_newer_processes
-# No process was found, or those that were found have ended since.
+record_owner
+# The owner has no process, or those that were found have ended since.
 if [ -z "$told" ]; then
-  ask_to_stop
+  owner stop
   keep_down
-  finish 0 "already gone: $SSM_Service does not run and nothing listens on port $SSM_Port, fence $fence"
+  finish 0 "already gone: $(owner name) does not run and nothing listens on port $SSM_Port, fence $fence$caveat"
 fi
 capture_within
 refuse_late
-kill_processes
+owner kill
 prove
 keep_down
 # The result comes before the evidence too, because the controller's status call returns only the first 2,500 characters.
-result="killed pid $told, fence $fence"
+[ -z "$container" ] || told="$told in $(container_name)"
+result="killed pid $told, fence $fence$caveat"
 echo "$result"
 summarise_evidence 2>/dev/null 9>&-
 finish 0 "$result"

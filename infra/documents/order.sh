@@ -9,7 +9,7 @@
 #
 # The deployment tool reads dollar-brace-word-colon as a variable of its own: no such expansion here or below.
 set -u
-PATH=$PATH:/usr/sbin:/sbin
+PATH=$PATH:/usr/sbin:/sbin:/usr/local/bin:/snap/bin
 export LC_ALL=C
 # What is written here is evidence, and orders that root carries out: no other user may read or change it.
 umask 077

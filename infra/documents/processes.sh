@@ -1,32 +1,7 @@
-# The member's processes: those of its unit, and those that listen on its port.
+# What the kernel reports about processes: which ones listen, when they started, and how they are related.
 
 require_sight() {
   command -v ss >/dev/null || finish 22 'failed: this host has no ss (iproute2) to see which process listens'
-}
-
-# Sets `main`, `listeners` and, of both, `pids`. Usually main process and listener are one and the same; two if a wrapper
-# script started the JVM; the port alone where the unit is unknown or there is no systemd.
-find_processes() {
-  main=$(main_process)
-  listeners=$(listening_pids "$SSM_Port") ||
-    finish 22 "failed: something listens on port $SSM_Port and its process cannot be seen"
-  pids=$(printf '%s\n' $main $listeners | sort -un)
-}
-
-# Older versions of systemd let a service name any process its main one (sd_notify): it counts if it is in the unit's
-# control group. Of that, the last part is compared: systemctl may escape the slices before it.
-main_process() {
-  # On a host that is short of memory systemd may not answer, and systemctl would wait 25 s for it: longer than an order is valid.
-  unit=$(timeout 3 systemctl show -p MainPID -p ControlGroup "$SSM_Service" 2>/dev/null) || return 0
-  main_pid=${unit##*MainPID=}
-  main_pid=${main_pid%%$'\n'*}
-  is_number "$main_pid" && [ "$main_pid" -gt 1 ] || return 0
-  case $unit in *ControlGroup=/?*) ;; *) echo "$main_pid"; return 0 ;; esac
-  group=${unit##*ControlGroup=}
-  group=${group%%$'\n'*}
-  while read -r line; do
-    case $line/ in */"${group##*/}"/*) echo "$main_pid"; return 0 ;; esac
-  done 2>/dev/null <"/proc/$main_pid/cgroup"
 }
 
 # The processes that hold a socket that listens on the port. `ss -p` prints the names that processes gave themselves, and a name may
@@ -84,9 +59,42 @@ is_running() { # pid
   [ -n "${ticks_of[$1]-}" ] && [ "$(start_ticks "$1")" = "${ticks_of[$1]}" ] && [ "$(stat_field "$1" 3)" != Z ]
 }
 
-# A stop job keeps systemd from starting the service again, wherever the unit file lies; a mask in /run would be
-# shadowed by a unit file in /etc (systemd.unit(5)). It may take 90 s with a hung JVM, so this script does not wait for it.
-ask_to_stop() { timeout 2 systemctl stop --no-block "$SSM_Service" >/dev/null 2>&1 9>&-; }
+descends_from() { # pid, ancestor
+  local at=$1
+  while is_number "$at" && [ "$at" -gt 1 ]; do
+    [ "$at" != "$2" ] || return 0
+    at=$(stat_field "$at" 4)
+  done
+  return 1
+}
 
-# Whatever else might start it: a timer, a dependency, a person. The instance is about to be replaced.
-keep_down() { timeout 3 systemctl mask --runtime "$SSM_Service" >/dev/null 2>&1 9>&-; }
+children_of() { cat "/proc/$1/task/$1/children" 2>/dev/null; }
+
+program_of() { # pid
+  local path
+  path=$(readlink "/proc/$1/exe") || return 1
+  path=${path##*/}
+  echo "${path% (deleted)}"
+}
+
+# The name is tried first, because reading the memory map of a process that thrashes can block.
+is_jvm() { [ "$(program_of "$1")" = java ] || timeout -s KILL 1 grep -qs libjvm "/proc/$1/maps"; }
+
+has_jvm() { # pids
+  local each
+  for each in "$@"; do
+    if is_jvm "$each"; then return 0; fi
+  done
+  return 1
+}
+
+# SIGTERM is signal 15, which is bit 14 of the mask.
+catches_sigterm() { grep -qs '^SigCgt:.*[4-7c-f]...$' "/proc/$1/status"; }
+
+kill_pids() {
+  local each
+  for each in $pids; do
+    if is_running "$each"; then kill -KILL "$each" 2>/dev/null; fi
+  done
+  return 0
+}

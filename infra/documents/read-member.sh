@@ -1,5 +1,5 @@
 # Prints how the member on this host is set up, one `name=value` a line, and changes nothing. Run by the SSM agent as root, behind
-# order.sh, processes.sh, containers.sh, counters.sh and client-protocol.sh.
+# the scripts that read-member.yml lists.
 #
 # Of settings that are known by name it prints numbers and single words. Whatever else stands on a command line, in the environment or
 # in a configuration may be a secret.
@@ -10,15 +10,26 @@ if [ -z "${SSM_Port+x}" ]; then export SSM_Port="{{Port}}"; fi
 if [ -z "${SSM_Cluster+x}" ]; then export SSM_Cluster="{{Cluster}}"; fi
 
 # Of Hazelcast's properties, as a pattern of grep -E.
-properties='hazelcast\.(max\.no\.heartbeat\.seconds|shutdownhook\.(policy|enabled)|rest\.enabled)'
+properties='hazelcast\.(max\.no\.heartbeat\.seconds|shutdownhook\.(policy|enabled)|rest\.enabled|http\.healthcheck\.enabled)'
 
 # --------------------------------------------------------------------------------------------------- the host
 
 tell_host() {
   echo "refuses=$(can_refuse)"
-  timeout 3 systemctl show -p LoadState -p ActiveState -p TimeoutStopUSec "$SSM_Service" 2>/dev/null |
-    grep -E '^(LoadState|ActiveState|TimeoutStopUSec)=[a-z0-9 -]+$' || echo LoadState=unknown
   sed -nE 's/^MemTotal: +([0-9]+) kB/memory=\1k/p' /proc/meminfo
+  read_unit
+  [ "$SSM_Service" = none ] || echo "$unit_facts" | grep -E '^(LoadState|ActiveState|TimeoutStopUSec)=[a-z0-9 -]+$' || echo LoadState=unknown
+}
+
+# A container's own limits replace those of the host. Docker's stop timeout is 10 s unless it is set (docker-stop(1)).
+tell_owner() {
+  echo "owner=$owner"
+  [ -n "$container" ] || return 0
+  set -- $(inspect '[.HostConfig.Memory] [json .Config.StopTimeout]' "$container")
+  [ $# = 2 ] || return 0
+  if is_number "$1" && [ "$1" -gt 0 ]; then echo "memory=$1"; fi
+  [ "$2" != null ] || set -- "$1" 10
+  if [ "$owner" = container ] && is_number "$2"; then echo "TimeoutStopUSec=$2s"; fi
 }
 
 # ---------------------------------------------------------------------------------------------------- the JVM
@@ -134,13 +145,14 @@ require_unit
 case $SSM_Cluster in '' | -* | *[!A-Za-z0-9:_.@-]*) finish 10 'refused: Cluster is not a cluster name' ;; esac
 tell_host
 require_sight
-find_processes
-look_into_containers
+locate_port
+require_member
+tell_owner
 jvm=
 for pid in $pids; do
-  if grep -q libjvm "/proc/$pid/maps" 2>/dev/null; then jvm=$pid; fi
+  if is_jvm "$pid"; then jvm=$pid; fi
 done
-[ -n "$jvm" ] || finish 22 "failed: no JVM of $SSM_Service runs here"
+[ -n "$jvm" ] || finish 22 "failed: no JVM of $(owner name) runs here"
 tell_jvm "$jvm"
 tell_member "$jvm"
 finish 0 done

@@ -6,12 +6,12 @@ description: >-
 parameters:
   Service:
     type: String
-    description: The systemd unit that runs the member.
+    description: The systemd unit that runs the member, or none.
     allowedPattern: '^[A-Za-z0-9][A-Za-z0-9:_.@-]{0,127}$'
     interpolationType: ENV_VAR
   Port:
     type: String
-    description: The port the member listens on.
+    description: The first port of the range in which the member listens.
     allowedPattern: '^[0-9]{1,5}$'
     interpolationType: ENV_VAR
   Cluster:
@@ -30,6 +30,10 @@ mainSteps:
         - ${file(infra/documents/order.sh)}
         - ${file(infra/documents/processes.sh)}
         - ${file(infra/documents/containers.sh)}
+        - ${file(infra/documents/owner.sh)}
+        - ${file(infra/documents/owner-unit.sh)}
+        - ${file(infra/documents/owner-container.sh)}
+        - ${file(infra/documents/owner-process.sh)}
         - ${file(infra/documents/counters.sh)}
         - ${file(infra/documents/can-fence.sh)}
         - ${file(infra/documents/client-protocol.sh)}

@@ -1,10 +1,10 @@
-# Stops the cluster member on this host in good order and proves it. Run by the SSM agent as root, behind order.sh and
-# processes.sh. It kills no process: when the time passes it says so, and Quorate decides what follows.
+# Stops the cluster member on this host in good order and proves it. Run by the SSM agent as root, behind the scripts that
+# stop-member.yml lists. It kills no process: when the time passes it says so, and Quorate decides what follows.
 #
 # Its own exit codes:
 #
-#   0 stopped, or already gone   20 still there when the time had passed   21 systemd takes no stop of this unit
-#   22 cannot see which process listens
+#   0 stopped, or already gone   20 still there when the time had passed   21 its owner refuses the stop
+#   22 cannot see which process listens   24 neither the member nor its owner was found
 
 # Agents before 3.3.2746 know no environment variables and put the values into the text instead.
 if [ -z "${SSM_InstanceId+x}" ]; then export SSM_InstanceId="{{InstanceId}}"; fi
@@ -13,9 +13,9 @@ if [ -z "${SSM_NotAfter+x}" ]; then export SSM_NotAfter="{{NotAfter}}"; fi
 if [ -z "${SSM_StopMs+x}" ]; then export SSM_StopMs="{{StopMs}}"; fi
 if [ -z "${SSM_Service+x}" ]; then export SSM_Service="{{Service}}"; fi
 if [ -z "${SSM_Port+x}" ]; then export SSM_Port="{{Port}}"; fi
+if [ -z "${SSM_Reached+x}" ]; then export SSM_Reached="{{Reached}}"; fi
 
 check_parameters() {
-  require_sight
   require_numbers Fence NotAfter StopMs Port
   require_unit
 }
@@ -43,21 +43,22 @@ refuse_other_host
 take_lock lock
 refuse_older_fence "$SSM_InstanceId"
 
-find_processes
-for pid in $pids; do ticks_of[$pid]=$(start_ticks "$pid"); done
+recall_port
+require_member
+record_owner
 began_ms=$(now_ms)
 deadline_ms=$((began_ms + 10#$SSM_StopMs))
 asked=yes
-ask_to_stop || asked=no
+owner stop || asked=no
 if [ -z "$pids" ]; then
   keep_down
-  finish 0 "already gone: $SSM_Service does not run and nothing listens on port $SSM_Port, fence $fence"
+  finish 0 "already gone: $(owner name) does not run and nothing listens on port $SSM_Port, fence $fence$caveat"
 fi
-if [ "$asked" = no ]; then finish 21 "failed: systemd takes no stop of $SSM_Service, fence $fence"; fi
+if [ "$asked" = no ]; then finish 21 "failed: $(owner name) could not be asked to stop, fence $fence"; fi
 # A kill that comes meanwhile must not wait for this.
 exec 9>&-
 if ! wait_for_end; then
   finish 20 "failed: pid $(echo $left $listening | tr ' ' '\n' | sort -un | xargs) is still there after $(seconds_since "$began_ms") s, fence $fence"
 fi
 keep_down
-finish 0 "stopped pid $(echo $pids) in $(seconds_since "$began_ms") s, fence $fence"
+finish 0 "stopped pid $(echo $pids) in $(seconds_since "$began_ms") s, fence $fence$caveat"

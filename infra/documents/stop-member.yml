@@ -26,13 +26,19 @@ parameters:
     interpolationType: ENV_VAR
   Service:
     type: String
-    description: The systemd unit that runs the member.
+    description: The systemd unit that runs the member, or none.
     allowedPattern: '^[A-Za-z0-9][A-Za-z0-9:_.@-]{0,127}$'
     interpolationType: ENV_VAR
   Port:
     type: String
-    description: The port the member listens on.
+    description: The port on which the probers last reached the member, or else member.port.
     allowedPattern: '^[0-9]{1,5}$'
+    interpolationType: ENV_VAR
+  Reached:
+    type: String
+    description: Whether the probers have reached the present process on Port. If not, the port that the host has recorded counts.
+    default: 'no'
+    allowedPattern: '^(yes|no)$'
     interpolationType: ENV_VAR
 mainSteps:
   - action: aws:runShellScript
@@ -45,4 +51,9 @@ mainSteps:
       runCommand:
         - ${file(infra/documents/order.sh)}
         - ${file(infra/documents/processes.sh)}
+        - ${file(infra/documents/containers.sh)}
+        - ${file(infra/documents/owner.sh)}
+        - ${file(infra/documents/owner-unit.sh)}
+        - ${file(infra/documents/owner-container.sh)}
+        - ${file(infra/documents/owner-process.sh)}
         - ${file(infra/documents/stop-member.sh)}

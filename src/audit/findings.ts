@@ -134,7 +134,7 @@ export const RULES: readonly Rule[] = [
     name: 'members cannot be read',
     of: 'isReadable',
     remedy:
-      "let Quorate in as a client (member.cluster in the fleets file is the members' cluster name), or have rest-api enabled in Hazelcast's configuration on every member, as 3.x needs it (before 3.12: hazelcast.rest.enabled=true)",
+      "let Quorate in as a client (member.cluster in the fleets file is the members' cluster name), or enable rest-api in Hazelcast's configuration on every member. On 3.12, -Dhazelcast.http.healthcheck.enabled=true is enough. Older versions need hazelcast.rest.enabled=true, which also opens map writes without a password",
     source: 'docs/deploy.md, "Hazelcast"',
   },
   {
@@ -235,7 +235,7 @@ export const RULES: readonly Rule[] = [
     name: 'process not found',
     of: 'showsProcess',
     remedy:
-      "name the member's systemd unit in member.service; install ss (iproute2); containers: docs/deploy.md",
+      "set member.port to the member's port, and member.service to its systemd unit if it has one; install ss (iproute2)",
     source: 'docs/deploy.md, "Hosts"',
   },
   {
@@ -243,11 +243,11 @@ export const RULES: readonly Rule[] = [
     of: 'hasUnit',
     effect: {
       effect:
-        'Quorate cannot stop it gracefully, keep it down after a kill, or read its memory from the host',
+        'Quorate ignores that unit, and cannot keep the member down if another unit restarts it',
       when: 'a member fails or is replaced',
     },
     remedy:
-      'run the member as a systemd unit, and name that unit in member.service (systemctl status PID shows it)',
+      'name the unit of the member in member.service (systemctl status PID shows it), or remove the field if a container engine or a script runs the member',
     source: 'docs/deploy.md, "Hosts"',
   },
   {

@@ -41,12 +41,14 @@ const namesOf = (hosts: readonly HostFacts[]): string =>
 
 const isRead = ({ failure, isCutShort }: HostFacts): boolean => failure === null && !isCutShort;
 
-/** A unit that is not active is a problem only if the member runs all the same. */
+/** A unit that does not own the member is a problem only if the member runs all the same. Without a unit, `LoadState` is absent. */
 const unitProblemOf = (host: HostFacts): string | null => {
-  const { LoadState, ActiveState } = host.settings;
+  const { LoadState, ActiveState, owner = 'unit' } = host.settings;
   if (LoadState === 'not-found') return 'is unknown to systemd';
-  const isIdle = ActiveState === 'inactive' || ActiveState === 'failed';
-  return isIdle && isRead(host) ? `is ${ActiveState} while the member runs` : null;
+  if (ActiveState === undefined || !isRead(host)) return null;
+  if (ActiveState === 'inactive' || ActiveState === 'failed')
+    return `is ${ActiveState} while the member runs`;
+  return owner === 'unit' ? null : 'is not the unit of the member alone';
 };
 
 /** Its configuration was read as a whole, so that what is not in it has its default. */
@@ -248,6 +250,9 @@ const readability = (hosts: readonly HostFacts[], { member }: Fleet, isMute: boo
 const isRestOff = (host: HostFacts, { version }: Fleet['member']): boolean => {
   const { rest, 'hazelcast.rest.enabled': property } = host.settings;
   if (HAS_CLIENTS.includes(version)) return rest === 'false';
+  const hasHealthCheck =
+    host.settings['hazelcast.http.healthcheck.enabled']?.toLowerCase() === 'true';
+  if (version === '3.x' && rest === undefined && hasHealthCheck) return false;
   const set = (rest ?? property)?.toLowerCase();
   return set === undefined ? version === '3.x' && !hasOptionsFile(host) : set === 'false';
 };

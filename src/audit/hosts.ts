@@ -4,6 +4,7 @@ import { AnswerUnusable } from '../adapters/aws/inventory/group.ts';
 import { createOutputReader } from '../adapters/aws/recording/command-output.ts';
 import { slicesOf } from '../adapters/aws/sdk/call.ts';
 import { orderByHand, outputOf } from '../adapters/aws/ssm/hand-order.ts';
+import { memberParameters } from '../adapters/aws/ssm/member-parameters.ts';
 import type { Fleet } from '../config/fleet.ts';
 import type { InstanceId } from '../core/observed/identity.ts';
 import type { HostFacts } from './facts.ts';
@@ -30,7 +31,7 @@ export const readHosts = async (
         document: `quorate-${stage}-read-member`,
         hosts,
         comment: 'quorate audit',
-        parameters: { Service: member.service, Port: member.port, Cluster: member.cluster },
+        parameters: { ...memberParameters(member), Cluster: member.cluster },
       }),
   );
   const hosts: HostFacts[] = [];

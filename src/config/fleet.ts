@@ -46,8 +46,8 @@ export interface Fleet {
   readonly member: {
     /** Hazelcast's port, REST included. */
     readonly port: number;
-    /** The systemd unit that runs the member on its host. */
-    readonly service: string;
+    /** The systemd unit that runs the member on its host; `null`: a container or a script does. */
+    readonly service: string | null;
     /** Which endpoints it has, and how its canary is asked. */
     readonly version: HazelcastLine;
     /** Hazelcast's cluster name (group name before 4.0). */

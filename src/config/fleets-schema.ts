@@ -122,11 +122,15 @@ export const fleetSchema = block({
     block({
       port: v.pipe(v.optional(port, 5701), v.description("Hazelcast's port, REST included.")),
       service: v.pipe(
-        text(
-          /^[A-Za-z0-9][A-Za-z0-9:_.@-]{0,119}\.service$/,
-          'a systemd unit such as api-server.service',
+        v.exactOptional(
+          text(
+            /^[A-Za-z0-9][A-Za-z0-9:_.@-]{0,119}\.service$/,
+            'a systemd unit such as api-server.service',
+          ),
         ),
-        v.description('systemd unit that runs the member on its host.'),
+        v.description(
+          'systemd unit that runs the member. Omit it if a container engine or a script does.',
+        ),
       ),
       version: v.pipe(
         v.optional(words(['2.x', '3.x', '4.x', '5.x']), '5.x'),

@@ -177,7 +177,11 @@ const toFleet = (name: string, entry: FleetEntry): Fleet => ({
   name,
   kind: entry.kind,
   group: entry.group,
-  member: { ...entry.member, canary: canaryMap(entry.member.canary) },
+  member: {
+    ...entry.member,
+    service: entry.member.service ?? null,
+    canary: canaryMap(entry.member.canary),
+  },
   application: entry.application ?? null,
   memory: toMemory(entry),
   standby: entry.standby ?? null,

@@ -14,6 +14,8 @@ export type Act = MemberAction | GroupAction | HostQuery;
 export interface HostQuery {
   readonly kind: 'ask';
   readonly target: Target;
+  /** Where the probers reached the member's present process; 0: on `member.port`. The loop adds it just before the call. */
+  readonly port?: number;
 }
 
 /** An action on one member. `fence` is the fencing token: hosts refuse a lower number for the same victim. */
@@ -31,6 +33,8 @@ export type MemberAction =
       readonly notAfterMs: number;
       /** The host refuses to kill a process that started after this time, because it is not the one that failed. */
       readonly startedBeforeMs: number;
+      /** As in `HostQuery`. */
+      readonly port?: number;
     }
   /** Asks the peers' hosts to block the victim's address until `untilMs`, or until the fence is lifted. */
   | {
@@ -60,6 +64,8 @@ export type MemberAction =
       readonly fence: number;
       readonly notAfterMs: number;
       readonly stopMs: number;
+      /** As in `HostQuery`. */
+      readonly port?: number;
     }
   /** Auto Scaling drains the instance and launches a spare. The member stays in the cluster. */
   | { readonly kind: 'enterStandby'; readonly target: Target }

@@ -60,7 +60,9 @@ const checkAllHosts = async (examination: Examination): Promise<readonly Check[]
   if (results.size === 0) return merged;
   const delayMs = Math.max(0, ...[...results.values()].map((each) => each.delayMs ?? 0));
   const detail = `${count(results.size, 'host')} can kill and fence; SSM delivered in ${seconds(delayMs)} (deadline ${seconds(fleet.policy.killDeadlineMs)})`;
-  return orPassed(merged, 'hosts', detail);
+  const owners = new Set([...results.values()].flatMap(({ owner }) => owner ?? []));
+  const owned = [...owners].map((owner) => `; the member runs as ${owner}`).join('');
+  return orPassed(merged, 'hosts', `${detail}${owned}`);
 };
 
 /** One slow delivery is no mistake in the setup, and may be due to a shared command, so slow hosts get a second one. */

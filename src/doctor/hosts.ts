@@ -1,4 +1,4 @@
-/** Evaluates what infra/documents/check-host.sh reports: whether kill and fence would pass their preconditions in time. */
+/** Evaluates what infra/documents/check-host.sh reports: whether kill, stop and fence would pass their preconditions in time. */
 import type { HostReply } from '../adapters/aws/doctor/host-check.ts';
 import { readHostText } from '../audit/host-text.ts';
 import type { Fleet } from '../config/fleet.ts';
@@ -18,8 +18,9 @@ const PRECONDITIONS = {
   tools: 'install coreutils, util-linux and iproute2 in the image',
   identity: 'update the SSM agent, and do not copy its state or that of cloud-init into the image',
   disk: 'free space in /run or /var/lib, and let root own the folder quorate there',
-  unit: `set member.service to the unit that runs the member, ${REDEPLOY}`,
+  unit: `set member.service to the unit that runs the member and nothing else, or remove it if there is none, ${REDEPLOY}`,
   process: `set member.port and member.service to those of the running member, ${REDEPLOY}`,
+  control: 'run the member in a way that Quorate can control (docs/deploy.md, "Hosts")',
   fence: 'install iproute2, and nftables or iptables, in the image',
 } as const;
 
@@ -28,6 +29,8 @@ export interface HostResult {
   readonly problems: readonly Check[];
   /** From sending the command until the script ran, by the host's clock; `null`: the host did not report it. */
   readonly delayMs: number | null;
+  /** What owns the member, and what follows from that; `null`: the host did not report it. */
+  readonly owner: string | null;
 }
 
 export const evaluateHost = (fleet: Fleet, reply: HostReply): HostResult => {
@@ -39,7 +42,7 @@ export const evaluateHost = (fleet: Fleet, reply: HostReply): HostResult => {
       output === ''
         ? failed('agent', `did not run the SSM command in time (${status})`, AGENT_FIX)
         : failed('script', failure ?? 'cannot run the script', PRECONDITIONS.tools);
-    return { problems: [problem], delayMs: null };
+    return { problems: [problem], delayMs: null, owner: null };
   }
   const problems = Object.entries(PRECONDITIONS).flatMap(([id, fix]) => {
     const said = settings[id] ?? 'unknown';
@@ -52,7 +55,25 @@ export const evaluateHost = (fleet: Fleet, reply: HostReply): HostResult => {
   return {
     problems: [...timingProblems(fleet, reply, hostNowMs), ...problems],
     delayMs: hostNowMs - sentAtMs,
+    owner: describeOwner(fleet, settings),
   };
+};
+
+const describeOwner = (
+  { member }: Fleet,
+  { owner = '', restart }: Readonly<Record<string, string>>,
+): string | null => {
+  const names = new Map([
+    ['unit', `unit ${member.service}`],
+    ['docker', 'a Docker container'],
+    ['podman', 'a Podman container'],
+    ['process', 'a process without a unit or container'],
+  ]);
+  const name = names.get(owner);
+  if (name === undefined) return null;
+  return restart === 'yes'
+    ? `${name}, which can be killed, stopped and started`
+    : `${name}, which can be killed and stopped, but not started again`;
 };
 
 /** The script ran between the sending and the reply, so a time outside that span shows a wrong clock. */

@@ -39,6 +39,7 @@ import type { InventoryCache } from './inventory-cache.ts';
 import { observe } from './observe.ts';
 import type { Actuator, Deps, Lease, Report } from './ports.ts';
 import { isRestoringAction, type Refusal, readAgain, refusalFor } from './preconditions.ts';
+import { withReachedPort } from './reached-port.ts';
 
 /** What the loop keeps between ticks: the row's version and lease as last read or written, and the current state. */
 export interface LeasedRow {
@@ -260,7 +261,7 @@ const queryHosts = async (
 ): Promise<Readonly<Record<InstanceId, string | null>>> => {
   const asked = questions.map(async (question) => {
     const signal = AbortSignal.timeout(HOST_QUERY_DEADLINE_MS);
-    const performed = await actuator.ask?.(question, state.active, signal);
+    const performed = await actuator.ask?.(withReachedPort(question, state), state.active, signal);
     return [question.target.instanceId, performed?.commandId ?? null] as const;
   });
   return Object.fromEntries(await Promise.all(asked));
@@ -312,7 +313,7 @@ const perform = async (
       refusal === null || isRestoringAction(each) ? late : `${refusal.rail}: ${refusal.reason}`;
     const performed =
       why === null
-        ? await performOne(actuator, each, state, AbortSignal.timeout(ms))
+        ? await performOne(actuator, withReachedPort(each, state), state, AbortSignal.timeout(ms))
         : deferredOutcome(each, clock.nowMs(), why);
     const fence = 'fence' in each ? each.fence : null;
     const instanceId = 'target' in each ? each.target.instanceId : null;

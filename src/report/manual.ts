@@ -12,6 +12,7 @@ import { refusalsOf } from '../core/safety/permit.ts';
 import { type StepResult, step } from '../core/step.ts';
 import type { FleetEvaluation } from '../loop/evaluate-once.ts';
 import type { CliWriter } from '../loop/ports.ts';
+import { withReachedPort } from '../loop/reached-port.ts';
 import { list } from './list.ts';
 
 const ManualStep = v.object({ what: v.string(), commands: list(v.string()) });
@@ -54,7 +55,12 @@ export const manualPlanOf = async (
   const signal = AbortSignal.timeout(DEADLINE_MS);
   const stepOf = async (given: Act): Promise<ManualStep> => {
     const act = given.kind === 'kill' ? { ...given, notAfterMs: validUntilMs } : given;
-    const commands = await cli.commandsOf(act, active, signal, following?.group);
+    const commands = await cli.commandsOf(
+      withReachedPort(act, look.stepped.state),
+      active,
+      signal,
+      following?.group,
+    );
     return commands.ok
       ? { what: describe(act), commands: commands.value }
       : { what: `${describe(act)}: left out (${commands.error})`, commands: [] };

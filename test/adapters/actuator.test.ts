@@ -42,6 +42,27 @@ describe('kill', () => {
     ]);
   });
 
+  it.each([
+    ['a moved port', 5703, { Port: ['5703'], Reached: ['yes'] }],
+    ['member.port', 0, { Port: ['5701'], Reached: ['yes'] }],
+  ])('names the port where the probers reached the member: %s', async (_, port, parameters) => {
+    await perform({ ...KILL, port });
+    expect(inputsOf('SendCommand')).toMatchObject([{ Parameters: parameters }]);
+  });
+
+  it('still names that port to the document of an older version', async () => {
+    answer({ SendCommand: jsonError('InvalidParameters', '') });
+    await perform({ ...KILL, port: 5703 });
+    expect(inputsOf('SendCommand')).toMatchObject([{}, { Parameters: { Port: ['5703'] } }]);
+    expect(inputsOf('SendCommand')).not.toHaveProperty('1.Parameters.Reached');
+  });
+
+  it("ignores a port outside Hazelcast's range", async () => {
+    await perform({ ...KILL, port: 22 });
+    expect(inputsOf('SendCommand')).toMatchObject([{ Parameters: { Port: ['5701'] } }]);
+    expect(inputsOf('SendCommand')).not.toHaveProperty('0.Parameters.Reached');
+  });
+
   it('has failed, for the next rung, when the host has no agent', async () => {
     answer({ SendCommand: jsonError('InvalidInstanceId', 'Instances not in a valid state') });
     const outcome = await perform(KILL);
@@ -93,7 +114,7 @@ describe('ask', () => {
         TimeoutSeconds: 30,
         MaxErrors: '100%',
         Comment: 'quorate shop ask',
-        Parameters: { InstanceId: [A], Service: ['shop.service'] },
+        Parameters: { InstanceId: [A], Service: ['shop.service'], Port: ['5701'] },
       },
     ]);
   });

@@ -62,9 +62,7 @@ describe('the question to a host', () => {
   it('changes nothing', async () => {
     await systemctl('echo ActiveState=failed');
     await host.run();
-    expect(await host.systemctlCalls()).toEqual([
-      'show -p LoadState -p ActiveState -p Result -p ExecMainStatus member.service',
-    ]);
+    expect(await host.systemctlCalls()).toEqual([expect.stringMatching(/^show member.service /)]);
     expect(await readdir(host.root)).toEqual(['bin', 'script.sh', 'systemctl.log']);
   });
 

@@ -22,6 +22,10 @@ describe.each(DOCUMENTS)('the document %s', (name) => {
     expect(script.split('\n').filter((line) => line.includes('{{'))).toEqual(fallbacks);
   });
 
+  it("fits SSM's limit of 64 KB", () => {
+    expect(Buffer.byteLength(JSON.stringify(document))).toBeLessThan(64_000);
+  });
+
   it('has no expression that the deployment tool would read as its own variable', () => {
     expect(script).not.toMatch(/\$\{[A-Za-z0-9_]*:/);
   });

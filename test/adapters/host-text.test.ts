@@ -86,6 +86,7 @@ describe.skipIf(!canRun)('the scripts on a host (need Linux, ss and flock)', () 
       const bystander = await victim();
       const member = await victim(`pid=${bystander.pid}`);
       const host = await hostOf(member.port, 'stop-member');
+      await host.setMainPid(member.pid);
       await writeFile(join(host.root, 'on-stop'), `kill -INT ${member.pid}`);
       expect((await host.run({ StopMs: '3000' })).lastLine).toMatch(
         new RegExp(`^stopped pid ${member.pid} in `),

@@ -72,6 +72,7 @@ describe.skipIf(jdk === null)('the evidence of a kill (needs Linux and a JDK)', 
     const port = (): number => Number(readFileSync(join(cwd, 'port'), 'utf8'));
     await expect.poll(port, { timeout: 60_000 }).toBeGreaterThan(0);
     host = await createHost(port());
+    await host.setMainPid(member.pid ?? 0);
     return log;
   };
 

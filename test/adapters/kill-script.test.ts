@@ -7,6 +7,7 @@ import { hasTool } from './has-tool.ts';
 import {
   createHost,
   createVictim,
+  createWrapper,
   type Host,
   INSTANCE,
   listeningClass,
@@ -26,6 +27,7 @@ describe.skipIf(!canRun)('the kill script (needs Linux, ss and flock)', () => {
   beforeEach(async () => {
     victim = await createVictim();
     host = await createHost(victim.port);
+    await host.setMainPid(victim.pid);
   });
 
   afterEach(async () => {
@@ -67,18 +69,45 @@ describe.skipIf(!canRun)('the kill script (needs Linux, ss and flock)', () => {
   });
 
   it("kills the unit's main process and the listener it started", async () => {
-    const wrapper = await createVictim();
+    const wrapper = await createWrapper();
     await host.setMainPid(wrapper.pid);
-    const ran = await host.run();
+    const ran = await host.run({ Port: `${wrapper.port}` });
     expect(ran.lastLine).toContain(`${wrapper.pid} (started`);
+    expect(ran.lastLine).toContain(`${wrapper.listener} (started`);
     expect(await wrapper.ended).toBe('SIGKILL');
-    expect(await victim.ended).toBe('SIGKILL');
+  });
+
+  it.each([
+    ['a unit that runs something else', 'member.service', false],
+    ['a container engine', 'docker.service', true],
+    ["user data's unit", 'cloud-final.service', true],
+  ])('kills the listener alone if the fleets file names %s', async (_, Service, isParent) => {
+    const other = await createWrapper();
+    await host.setMainPid(other.pid);
+    const ran = await host.run({ Service, ...(isParent && { Port: `${other.port}` }) });
+    other.process.kill('SIGTERM');
+    if (!isParent) process.kill(other.listener, 'SIGKILL');
+    const killed = isParent ? other.listener : victim.pid;
+    expect(ran.lastLine).toMatch(new RegExp(`^killed pid ${killed} \\([^,]*, fence 7$`));
+    expect(await other.ended).toBe('SIGTERM');
+    expect((await host.systemctlCalls()).filter((call) => !call.startsWith('show'))).toEqual([]);
+  });
+
+  it('says what it searched, and fails, if it finds neither the member nor an owner', async () => {
+    const line =
+      /^failed: member not found: nothing listens on port 1, .* member.service is not set$/;
+    await expectRefusal({ Service: 'none', Port: '1' }, 24, line);
+    await expectRefusal({ Service: 'docker.service', Port: '1' }, 24, /runs more than the member$/);
+  });
+
+  it('kills nothing but a JVM without a unit', async () => {
+    await expectRefusal({ Service: 'none' }, 22, /, which is not a JVM$/);
   });
 
   it('asks systemd to stop the unit before the kill, so that it is not started again', async () => {
     await host.run();
     expect(await host.systemctlCalls()).toEqual([
-      'show -p MainPID -p ControlGroup member.service',
+      expect.stringMatching(/^show member.service /),
       'stop --no-block member.service',
       'kill -s SIGKILL member.service',
       'mask --runtime member.service',
@@ -95,6 +124,10 @@ describe.skipIf(!canRun)('the kill script (needs Linux, ss and flock)', () => {
       // Its last words on stderr are the shell's note that its child was killed.
       spawn('bash', ['-c', again, host.root], { stdio: ['ignore', 'pipe', 'ignore'] }),
     );
+    const [listener] = (
+      await readFile(`/proc/${supervisor.pid}/task/${supervisor.pid}/children`, 'utf8')
+    ).split(' ');
+    await host.setMainPid(Number(listener));
     expect(await host.run()).toMatchObject({ exitCode: 0 });
     expect(await supervisor.ended).toBe(null);
   });
@@ -126,7 +159,6 @@ describe.skipIf(!canRun)('the kill script (needs Linux, ss and flock)', () => {
   });
 
   it('does not claim to have killed a process that ended by itself', async () => {
-    await host.setMainPid(victim.pid);
     victim.process.kill('SIGKILL');
     await victim.ended;
     expect(await host.run()).toMatchObject({
@@ -252,6 +284,15 @@ describe.skipIf(!canRun)('the kill script (needs Linux, ss and flock)', () => {
       expect(await member.ended).toBe('SIGKILL');
       expect(await evidence('threads')).toContain('"main"');
       expect(await evidence('metaspace')).toContain('Non-class space');
+    });
+
+    it('kills it without a unit, and finds the moved port again in its record', async () => {
+      const ran = await host.run({ Service: 'none', Port: `${member.port}` });
+      expect(ran).toMatchObject({ exitCode: 0, stderr: '' });
+      expect(await member.ended).toBe('SIGKILL');
+      const again = await host.run({ Service: 'none', Port: `${member.port - 2}`, Reached: 'no' });
+      expect(again.lastLine).toMatch(new RegExp(`^already gone: .* port ${member.port}, fence 7$`));
+      expect(await host.systemctlCalls()).toEqual([]);
     });
 
     it('kills it when it hangs and no tool can attach to it', async () => {

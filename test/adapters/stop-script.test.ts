@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { readdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { createHost, createVictim, type Host, type Victim } from './victim.ts';
+import { createHost, createVictim, createWrapper, type Host, type Victim } from './victim.ts';
 
 const canRun =
   process.platform === 'linux' &&
@@ -23,6 +23,7 @@ describe.skipIf(!canRun)('the stop script (needs Linux, ss and flock)', () => {
   beforeEach(async () => {
     member = await createVictim();
     host = await createHost(member.port, 'stop-member');
+    await host.setMainPid(member.pid);
   });
 
   afterEach(async () => {
@@ -53,7 +54,7 @@ describe.skipIf(!canRun)('the stop script (needs Linux, ss and flock)', () => {
     await onStop(`kill -INT ${member.pid}`);
     await host.run();
     expect(await host.systemctlCalls()).toEqual([
-      'show -p MainPID -p ControlGroup member.service',
+      expect.stringMatching(/^show member.service /),
       'stop --no-block member.service',
       'mask --runtime member.service',
     ]);
@@ -71,10 +72,10 @@ describe.skipIf(!canRun)('the stop script (needs Linux, ss and flock)', () => {
   });
 
   it('waits for the main process also when no process listens any more', async () => {
-    const wrapper = await createVictim();
+    const wrapper = await createWrapper();
     await host.setMainPid(wrapper.pid);
-    await onStop(`kill -INT ${member.pid}`);
-    const ran = await host.run({ StopMs: '2000' });
+    await onStop(`kill -KILL ${wrapper.listener}`);
+    const ran = await host.run({ Port: `${wrapper.port}`, StopMs: '2000' });
     wrapper.process.kill('SIGKILL');
     expect(ran.lastLine).toContain(`failed: pid ${wrapper.pid} is still there`);
   });
@@ -109,7 +110,7 @@ describe.skipIf(!canRun)('the stop script (needs Linux, ss and flock)', () => {
     await onStop('exit 5');
     expect(await host.run()).toMatchObject({
       exitCode: 21,
-      lastLine: 'failed: systemd takes no stop of member.service, fence 7',
+      lastLine: 'failed: member.service could not be asked to stop, fence 7',
     });
     expect(isAlive()).toBe(true);
   });

@@ -57,6 +57,10 @@ export const createHost = async (
   await writeFile(join(root, 'script.sh'), scriptOf(document));
   await writeFile(join(root, 'bin/systemctl'), SYSTEMCTL);
   await chmod(join(root, 'bin/systemctl'), 0o755);
+  // A test must not reach a container engine of the machine either.
+  for (const engine of ['docker', 'podman']) {
+    await writeFile(join(root, 'bin', engine), '#!/bin/bash\nexit 1\n', { mode: 0o755 });
+  }
   return {
     root,
     run: async (overrides = {}, more = {}) => {
@@ -67,6 +71,7 @@ export const createHost = async (
         StartedBefore: `${Date.now()}`,
         Service: 'member.service',
         Port: `${port}`,
+        Reached: 'yes',
         CaptureMs: '0',
         StopMs: '10000',
         ...overrides,
@@ -133,6 +138,18 @@ export const createVictim = async (name = '', words: readonly string[] = []): Pr
     env: { ...process.env, NAME: name },
   });
   return await victimOf(child);
+};
+
+/** A wrapper script that starts a listener and outlives it. `port` is the listener's. */
+export const createWrapper = async (): Promise<Victim & { readonly listener: number }> => {
+  const script = '"$0" -e "$1" 0 & wait; exec sleep 60';
+  const wrapper = await victimOf(
+    spawn('bash', ['-c', script, process.execPath, LISTENER], {
+      stdio: ['ignore', 'pipe', 'ignore'],
+    }),
+  );
+  const children = await readFile(`/proc/${wrapper.pid}/task/${wrapper.pid}/children`, 'utf8');
+  return { ...wrapper, listener: Number(children) };
 };
 
 /** @param child prints the port it listens on as its first line. */

@@ -156,12 +156,21 @@ describe('an audit', () => {
   it.each([
     ['3.x', '', true],
     ['3.x', 'hazelcast.rest.enabled=true', false],
+    ['3.x', 'hazelcast.http.healthcheck.enabled=true', false],
     ['3.x', 'options=elsewhere', false],
     ['2.x', '', false],
     ['2.x', 'hazelcast.rest.enabled=false', true],
   ] as const)('knows whether the REST API of %s is off with "%s"', (version, line, isOff) => {
     const names = namesIn({ ...of(version), ...wellBut.hosts('rest=true', line) });
     expect(names).toEqual(isOff ? ['members cannot be read'] : []);
+  });
+
+  it.each([
+    ['owner=container', []],
+    ['owner=unit\nActiveState=active', []],
+    ['owner=container\nActiveState=active', ['wrong unit']],
+  ])('accepts a member without a unit, but not a unit of something else: %j', (lines, names) => {
+    expect(namesIn({ ...WELL, ...wellBut.hosts('memory=', `${lines}\nmemory=`) })).toEqual(names);
   });
 
   it.each([

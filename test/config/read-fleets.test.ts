@@ -213,7 +213,6 @@ extra: 1
       'fleets.yml:5 fleets.api.netwroks',
       'fleets.yml:6 fleets.api.member.prt',
       'fleets.yml:6 fleets.api.member.sevice',
-      'fleets.yml:6 fleets.api.member.service',
       'fleets.yml:7 fleets.Web',
       'fleets.yml:7 fleets.Web.group',
       'fleets.yml:7 fleets.Web.networks',

@@ -104,6 +104,28 @@ describe.skipIf(skipWithoutMoto)('quorate init', () => {
     expect(existsSync(join(folder, 'fleets.yml'))).toBe(false);
   });
 
+  it('does not choose between two members on a host', async () => {
+    const run = vi.spyOn(bench.hypervisor, 'run').mockImplementation(async (...call) => ({
+      exitCode: 0,
+      stdout: JSON.stringify(call).includes("wanted='5801'")
+        ? 'port=5801\nowner=docker\nservice=\n'
+        : 'member=5701 process\nmember=5801 docker\n',
+      stderr: '',
+    }));
+    const [unasked, asked] = [newFolder(), newFolder()];
+    const ask = async (question: string) => (question.includes('Which port') ? '5801' : '');
+
+    const refused = await init(unasked, '--read-host');
+    await quorateAt({ ask }, ['init', asked, '--read-host', '--no-tag']);
+    run.mockRestore();
+
+    expect([refused.exit, existsSync(join(unasked, 'fleets.yml'))]).toEqual([2, false]);
+    expect(refused.error).toContain('5701 (process), 5801 (docker): choose one with --member-port');
+    expect(readFleetsFile(join(asked, 'fleets.yml'))).toMatchObject([
+      { member: { port: 5801, service: null } },
+    ]);
+  });
+
   it('writes what it discovered about a staging fleet, and tags it', async () => {
     const { exit, out } = await init(staging, '--staging', '--yes', '--email', 'a@example.com');
 

@@ -65,10 +65,14 @@ describe('the script', () => {
   });
 
   it('names the unit that really owns the port', async () => {
-    await tool('systemctl', 'echo LoadState=not-found; echo MainPID=0');
-    const process = join(host.root, `proc/${member.pid}`);
-    await mkdir(process, { recursive: true });
-    await writeFile(join(process, 'cgroup'), '0::/system.slice/shop.service\n');
+    await tool(
+      'systemctl',
+      `case $1:$2 in
+        status:*) echo '* shop.service - Shop' ;;
+        show:shop.service) echo MainPID=${member.pid} ;;
+        *) echo LoadState=not-found; echo MainPID=0 ;;
+      esac`,
+    );
 
     expect(await check()).toEqual([
       `unit failed: unit member.service does not exist, and port ${member.port} belongs to shop.service`,
@@ -87,7 +91,7 @@ describe('the script', () => {
 
 describe('the timing', () => {
   const at = (afterMs: number): string =>
-    `now=${SENT_MS + afterMs}\ntools=ok\nidentity=ok\ndisk=ok\nunit=ok\nprocess=ok\nfence=ok`;
+    `now=${SENT_MS + afterMs}\ntools=ok\nidentity=ok\ndisk=ok\nunit=ok\nprocess=ok\ncontrol=ok\nfence=ok`;
 
   it.each([
     [1_500, 3_000, []],

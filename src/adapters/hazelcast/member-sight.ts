@@ -5,6 +5,7 @@
  * part `cluster-safe` is asked only for, and is no verdict.
  */
 import type { Fleet, HazelcastLine } from '../../config/fleet.ts';
+import { portsFrom } from '../../config/member-port.ts';
 import type { Address } from '../../core/observed/identity.ts';
 import type { Probe } from '../../core/observed/probes.ts';
 import type { Canary, Sight } from '../../findings/sight.ts';
@@ -185,20 +186,8 @@ const askList = async (
   return { ...listed, client: (await client.ask(endpoint, left().deadlineMs)).client };
 };
 
-/**
- * Hazelcast takes the next free port by default (`port auto-increment`): a member that is started again while its port is still
- * held moves there. As many are tried as its discovery on AWS tries: 5701 to 5708.
- */
-const PORTS = 8;
 /** An open port lets us in within some ms; a security group that allows the usual port alone drops packets to the others. */
 const CONNECT_MS = 100;
-
-const portsFrom = (usual: number): readonly number[] =>
-  Array.from({ length: PORTS }, (_, n) => usual + n);
-
-/** No caller sends us to a port where no member of the fleet can be. */
-export const isMembersPort = (usual: number, port: number): boolean =>
-  portsFrom(usual).includes(port);
 
 /** The first member that answers on another port; `null`: none does. */
 const findMoved = async (

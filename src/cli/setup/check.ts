@@ -52,7 +52,7 @@ const fleetLines = (fleet: Fleet, terminal: Terminal): readonly string[] => {
     `${paint(terminal, 'bold', name)}  ${actsWords(policy)}`,
     `  group        ${group === BY_TAG ? 'the one that receives traffic' : group}, tag quorate:fleet=${name}`,
     `  networks     ${networks.join(', ')}`,
-    `  member       port ${member.port}, ${member.service}, Hazelcast ${member.version}`,
+    `  member       port ${member.port}, ${member.service ?? 'no unit'}, Hazelcast ${member.version}`,
     `  canary       ${canaryWords(member)}`,
     `  application  ${application === null ? 'none' : `port ${application.port}, ${application.path}${application.https === true ? ', HTTPS' : ''}`}`,
     `  tolerances   silence ${formatDuration(policy.silenceToleranceMs)}, wrong answers ${formatDuration(policy.faultToleranceMs)}`,

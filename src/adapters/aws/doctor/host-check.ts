@@ -4,6 +4,7 @@ import type { Clock } from '../../../loop/ports.ts';
 import { slicesOf } from '../sdk/call.ts';
 import type { FleetParts } from '../sdk/clients.ts';
 import { orderByHand, outputOf } from '../ssm/hand-order.ts';
+import { memberParameters } from '../ssm/member-parameters.ts';
 
 export interface HostReply {
   readonly instanceId: InstanceId;
@@ -41,11 +42,7 @@ export const checkHosts = async (
       document: `${settings.documents}-check-host`,
       hosts,
       comment: `quorate ${fleet.name} doctor`,
-      parameters: {
-        Hosts: hosts.join(','),
-        Service: fleet.member.service,
-        Port: fleet.member.port,
-      },
+      parameters: { Hosts: hosts.join(','), ...memberParameters(fleet.member) },
       signal,
     });
     const repliedAtMs = clock.nowMs();

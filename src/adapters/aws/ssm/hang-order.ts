@@ -4,6 +4,7 @@ import type { Fleet } from '../../../config/fleet.ts';
 import type { InstanceId } from '../../../core/observed/identity.ts';
 import { AnswerUnusable } from '../inventory/group.ts';
 import { DELIVERY_S, orderByHand, outputOf } from './hand-order.ts';
+import { memberParameters } from './member-parameters.ts';
 
 interface Held {
   readonly member: Fleet['member'];
@@ -26,8 +27,7 @@ export const holdMemberStill = async (
       InstanceId: instanceId,
       NotAfter: nowMs + DELIVERY_S * 1_000,
       Seconds: seconds,
-      Service: member.service,
-      Port: member.port,
+      ...memberParameters(member),
     },
   });
   if (told?.Status === 'Success') return;

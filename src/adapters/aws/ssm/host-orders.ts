@@ -8,6 +8,7 @@ import type { Act, HostQuery } from '../../../core/acts.ts';
 import type { InstanceId } from '../../../core/observed/identity.ts';
 import { done, explained, mutate, type Result } from '../sdk/act-result.ts';
 import type { FleetParts } from '../sdk/clients.ts';
+import { reachedMemberParameters } from './member-parameters.ts';
 
 /** SSM's smallest allowed delivery deadline. The document's own `NotAfter` is the one that counts. */
 const DELIVERY_TIMEOUT_S = 30;
@@ -26,7 +27,7 @@ const numberedOrderOf = (fleet: Fleet, act: HostAct): NamedOrder => {
     ...parameters,
     Fence: act.fence,
     NotAfter: Math.floor(act.notAfterMs),
-    Port: fleet.member.port,
+    ...reachedMemberParameters(fleet.member, 'port' in act ? act.port : undefined),
   };
   const words = [act.kind, `${act.fence}`];
   return { document, hosts, parameters: numbered, words };
@@ -39,43 +40,61 @@ export const orderHosts = async (
 ): Promise<Result> => {
   const order = numberedOrderOf(parts.fleet, act);
   const others = act.kind === 'fence' ? (act.otherAddresses ?? []) : [];
-  if (others.length === 0) return await send(parts, order, abortSignal);
-  const all = { ...order, parameters: { ...order.parameters, OtherAddresses: others.join(',') } };
-  const result = await send(parts, all, abortSignal);
-  // A document of an older version knows no such parameter, and SSM refuses the order as a whole.
-  return result.refusal?.code === 'InvalidParameters'
-    ? await send(parts, order, abortSignal)
-    : result;
+  const parameters = {
+    ...order.parameters,
+    ...(others.length > 0 && { OtherAddresses: others.join(',') }),
+  };
+  return await sendCompatibly(
+    parts,
+    { ...order, parameters },
+    ['OtherAddresses', 'Reached'],
+    abortSignal,
+  );
 };
 
 /** The answer is one word, and the last line of the command's output. */
 export const askHost = async (
   parts: FleetParts,
-  { kind, target: { instanceId } }: HostQuery,
+  { kind, target: { instanceId }, port }: HostQuery,
   abortSignal: AbortSignal,
 ): Promise<Result> => {
-  const parameters = { InstanceId: instanceId };
+  const parameters = {
+    InstanceId: instanceId,
+    ...reachedMemberParameters(parts.fleet.member, port),
+  };
   const order = { document: 'ask-host', hosts: [instanceId], parameters, words: [kind] } as const;
-  return await send(parts, order, abortSignal);
+  return await sendCompatibly(parts, order, ['Port', 'Reached'], abortSignal);
+};
+
+/** @param newer parameters that the document of an older version lacks, so that SSM refuses the command as a whole */
+const sendCompatibly = async (
+  parts: FleetParts,
+  order: NamedOrder,
+  newer: readonly string[],
+  abortSignal: AbortSignal,
+): Promise<Result> => {
+  const result = await send(parts, order, abortSignal);
+  const all = Object.entries(order.parameters);
+  const older = all.filter(([name]) => !newer.includes(name));
+  return result.refusal?.code === 'InvalidParameters' && older.length < all.length
+    ? await send(parts, { ...order, parameters: Object.fromEntries(older) }, abortSignal)
+    : result;
 };
 
 const inputOf = (
   { fleet, settings }: FleetParts,
   { document, hosts, parameters, words }: NamedOrder,
-): SendCommandCommandInput => {
-  const values: HostOrder['parameters'] = { ...parameters, Service: fleet.member.service };
-  return {
-    DocumentName: `${settings.documents}-${document}`,
-    InstanceIds: [...hosts],
-    TimeoutSeconds: DELIVERY_TIMEOUT_S,
-    // By default SSM sends to no further host after one has failed, which would leave half a fence.
-    MaxErrors: '100%',
-    Comment: ['quorate', fleet.name, ...words].join(' ').slice(0, 100),
-    Parameters: Object.fromEntries(
-      Object.entries(values).map(([name, value]) => [name, [`${value}`]]),
-    ),
-  };
-};
+): SendCommandCommandInput => ({
+  DocumentName: `${settings.documents}-${document}`,
+  InstanceIds: [...hosts],
+  TimeoutSeconds: DELIVERY_TIMEOUT_S,
+  // By default SSM sends to no further host after one has failed, which would leave half a fence.
+  MaxErrors: '100%',
+  Comment: ['quorate', fleet.name, ...words].join(' ').slice(0, 100),
+  Parameters: Object.fromEntries(
+    Object.entries(parameters).map(([name, value]) => [name, [`${value}`]]),
+  ),
+});
 
 const send = async (
   parts: FleetParts,

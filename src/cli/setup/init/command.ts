@@ -33,7 +33,7 @@ export const addInit = (program: Command, { terminal, setExit }: Run): void => {
     .option('--tag', 'set the tags')
     .option('--no-tag', 'only print how to set the tags')
     .option('--networks <blocks>', 'IPv4 blocks of the instances, separated by commas')
-    .option('--service <unit>', 'systemd unit of the member')
+    .option('--service <unit>', 'systemd unit of the member, or none')
     .option('--member-port <port>', "Hazelcast's port")
     .option('--hazelcast <line>', '2.x, 3.x, 4.x or 5.x')
     .option('--cluster <name>', "Hazelcast's cluster name")

@@ -6,6 +6,7 @@ import { AnswerUnusable } from '../../../adapters/aws/inventory/group.ts';
 import { within } from '../../../adapters/aws/sdk/call.ts';
 import { orderByHand, outputOf } from '../../../adapters/aws/ssm/hand-order.ts';
 import { HOME } from '../../../deploy/home.ts';
+import { WrongUsage } from '../../shared/options.ts';
 import { withProgress } from '../../shared/progress.ts';
 import { orElse, type Surroundings } from './aws-groups.ts';
 import { type Dialogue, NONE } from './dialogue.ts';
@@ -13,6 +14,7 @@ import { type HealthCheck, healthCheckOf, mainTargetGroup } from './endpoints.ts
 
 /** Each value is written as an answer would be; `undefined` means that it was not found. */
 export interface HostReport {
+  /** `NONE` if a container engine or a script runs the member. */
   readonly service?: string | undefined;
   readonly port?: string | undefined;
   readonly line?: string | undefined;
@@ -25,20 +27,52 @@ export interface HostReport {
 export const UNREAD_HOST: HostReport = { maps: [] };
 
 const SCRIPT = 'infra/discover-member.sh';
-const CLIENT_PROTOCOL = 'infra/documents/client-protocol.sh';
+const LIBRARIES = ['order', 'processes', 'containers', 'owner-unit', 'client-protocol'].map(
+  (name) => `infra/documents/${name}.sh`,
+);
 const AGENTS_DEADLINE_MS = 10_000;
 
-/** Asks for permission first. A host that cannot be read leaves a note. */
-export const readHost = async (around: Surroundings, dialogue: Dialogue): Promise<HostReport> => {
+/**
+ * Asks for permission first. A host that cannot be read leaves a note.
+ * @param port of the member that is meant, if that is known
+ * @throws WrongUsage if the host runs several members, and nobody says which one is meant
+ */
+export const readHost = async (
+  around: Surroundings,
+  dialogue: Dialogue,
+  port: string = dialogue.options.memberPort ?? '',
+): Promise<HostReport> => {
   const { options, terminal, notes } = dialogue;
   const question = `Run a read-only SSM command on one instance to find the member's settings (${SCRIPT})?`;
   if (around.hosts.length === 0 || !(await dialogue.permits(options.readHost, question))) {
     return UNREAD_HOST;
   }
-  return await withProgress('the host', orElse(askHost(around), UNREAD_HOST, notes), terminal);
+  const read = async (wanted: string): Promise<string> =>
+    await withProgress('the host', orElse(askHost(around, wanted), '', notes), terminal);
+  const output = await read(port);
+  const members = membersIn(output);
+  return parseHostReport(members.size === 0 ? output : await read(await choose(members, dialogue)));
 };
 
-const askHost = async (around: Surroundings): Promise<HostReport> => {
+/** The owner of each member by its port. The script lists them only if there are several. */
+const membersIn = (output: string): ReadonlyMap<string, string> =>
+  new Map(
+    [...output.matchAll(/^member=(\d{1,5}) ([\w:.@-]+)$/gm)].map(([, port = '', owner = '']) => [
+      port,
+      owner,
+    ]),
+  );
+
+/** Nothing is proposed, because a wrong guess would make Quorate kill a member of another cluster. */
+const choose = async (members: ReadonlyMap<string, string>, { ask }: Dialogue): Promise<string> => {
+  const listed = [...members].map(([port, owner]) => `${port} (${owner})`).join(', ');
+  const found = `the instance runs ${members.size} Hazelcast members, on ports ${listed}`;
+  const port = await ask(undefined, `Which port is this fleet's? Found: ${found}`, '');
+  if (!members.has(port)) throw new WrongUsage(`${found}: choose one with --member-port`);
+  return port;
+};
+
+const askHost = async (around: Surroundings, port: string): Promise<string> => {
   const { clients, hosts } = around;
   const ids = hosts.map(({ id }) => id);
   const online = await readAgents(clients.retried.ssm, ids, within(AGENTS_DEADLINE_MS));
@@ -49,11 +83,10 @@ const askHost = async (around: Surroundings): Promise<HostReport> => {
     document: 'AWS-RunShellScript',
     hosts: [host.id],
     comment: 'quorate init: read-only',
-    parameters: { commands: discoveryScript(peers, healthCheckOf(mainTargetGroup(around))) },
+    parameters: { commands: discoveryScript(peers, healthCheckOf(mainTargetGroup(around)), port) },
   });
   const output = invocation === undefined ? '' : outputOf(invocation);
-  const report = parseHostReport(output);
-  if (report.port !== undefined) return report;
+  if (/^(port|member)=\d/m.test(output)) return output;
   const reason = /^failed: (.*)/m.exec(output)?.[1] ?? invocation?.StatusDetails ?? 'no response';
   throw new AnswerUnusable(`${host.id}: ${reason}`);
 };
@@ -64,11 +97,12 @@ const PLAIN = /^[\w.:/=&%~-]+$/;
 export const discoveryScript = (
   peers: readonly string[],
   { endpoints, path }: Pick<HealthCheck, 'endpoints' | 'path'>,
+  port = '',
 ): string => {
-  const variables = Object.entries({ peers, endpoints, path: [path] }).map(
+  const variables = Object.entries({ peers, endpoints, path: [path], wanted: [port] }).map(
     ([name, values]) => `${name}='${values.filter((value) => PLAIN.test(value)).join(' ')}'`,
   );
-  const parts = [CLIENT_PROTOCOL, SCRIPT].map((file) => readFileSync(join(HOME, file), 'utf8'));
+  const parts = [...LIBRARIES, SCRIPT].map((file) => readFileSync(join(HOME, file), 'utf8'));
   return ['#!/bin/bash', ...variables, ...parts].join('\n');
 };
 
@@ -81,9 +115,10 @@ export const parseHostReport = (output: string): HostReport => {
   const all = (pattern: RegExp): readonly string[] =>
     lines.flatMap((line) => pattern.exec(line)?.[1] ?? []);
   const [major] = all(/^version=([2-5])\./);
+  const hasNoUnit = all(/^owner=(docker|podman|process)$/).length > 0;
   const isAsked = lines.includes('http=asked');
   return {
-    service: all(/^service=([\w:.@-]+\.service)$/)[0],
+    service: all(/^service=([\w:.@-]+\.service)$/)[0] ?? (hasNoUnit ? NONE : undefined),
     port: all(/^port=(\d{1,5})$/)[0],
     line: major && `${major}.x`,
     cluster: all(/^cluster=([!-~]+)$/)[0],

@@ -32,7 +32,8 @@ export interface Answers extends Place {
 interface Member {
   /** Text that is no number is kept, so that the check of the file names it. */
   readonly port: number | string;
-  readonly service: string;
+  /** Absent if a container engine or a script runs the member. */
+  readonly service?: string;
   readonly cluster: string;
   readonly version: string;
 }
@@ -178,7 +179,7 @@ const askMember = async (dialogue: Dialogue, host: HostReport): Promise<Member> 
     if ((given ?? found) === undefined && answer === usual) guessed.push(usual);
     return answer;
   };
-  const unit = 'The systemd unit that runs the member';
+  const unit = `The systemd unit that runs the member, or ${NONE} for a container or a script`;
   const service = await ask(options.service, unit, host.service, 'api-server.service');
   const port = await ask(options.memberPort, "Hazelcast's port", host.port, '5701');
   const line = 'The line of Hazelcast: 2.x, 3.x, 4.x or 5.x';
@@ -187,7 +188,12 @@ const askMember = async (dialogue: Dialogue, host: HostReport): Promise<Member> 
   if (guessed.length > 0) {
     notes.push(`not read from a host, so check them under member: ${guessed.join(', ')}`);
   }
-  return { port: Number(port) || port, service, cluster, version };
+  if (options.memberPort === undefined && /^570[2-8]$/.test(port)) {
+    notes.push(
+      `Quorate looks for members on port ${port} and the next seven: if they can take a lower one, set member.port to 5701`,
+    );
+  }
+  return { port: Number(port) || port, ...(service !== NONE && { service }), cluster, version };
 };
 
 const askPrefer = async ({ ask }: Dialogue): Promise<Answers['prefer']> => {

@@ -71,7 +71,10 @@ const generate = async (job: Job, clients: AwsClients, dialogue: Dialogue): Prom
   if (account.groups.some(({ AutoScalingGroupName }) => AutoScalingGroupName === group)) {
     throw new WrongUsage(`${group} exists already: choose another name with --standby-group`);
   }
-  const host = flags.maps === undefined ? await readHost(around, dialogue) : UNREAD_HOST;
+  const host =
+    flags.maps === undefined
+      ? await readHost(around, dialogue, `${fleet.member.port}`)
+      : UNREAD_HOST;
   const { cluster, version: line } = fleet.member;
   const side = await askSide(dialogue, { around, host, group, cluster, line });
   const balancer = await askBalancerGroup(dialogue, around, side.route);

@@ -1,0 +1,139 @@
+# The owner `unit`: the systemd unit that member.service names, if it exists to run the member. See owner.sh.
+
+# On a host that is short of memory systemd may not answer, and systemctl would wait 25 s: longer than a command is valid.
+ask_systemd() { timeout 2 systemctl "$@" "$SSM_Service" >/dev/null 2>&1 9>&-; }
+
+unit_property() { # name
+  local rest=$'\n'$unit_facts
+  case $rest in *$'\n'"$1="*) rest=${rest#*$'\n'"$1="} && echo "${rest%%$'\n'*}" ;; esac
+}
+
+# Container engines, and the services from which a boot script, a deployment or a person happens to start a member.
+is_shared_unit() {
+  case ${SSM_Service%.service} in
+    docker | containerd | podman | podman-restart | crio | ecs | kubelet | snap.docker.*) ;;
+    cloud-final | cloud-config | cloud-init | cloud-init-local | cloud-init-main | cloud-init-network | rc-local | cfn-hup) ;;
+    *amazon-ssm-agent | codedeploy-agent | cron | crond | atd | ssh | sshd | user@*) ;;
+    *) case $(program_of "$unit_main") in dockerd | containerd | crio) ;; *) return 1 ;; esac ;;
+  esac
+}
+
+# Sets `unit_facts`, `unit_main`, and `unit_problem`, which is empty if the unit may own the member.
+read_unit() {
+  unit_facts= unit_main= unit_problem='is not set'
+  [ "$SSM_Service" != none ] || return 0
+  unit_problem=
+  unit_facts=$(timeout 3 systemctl show "$SSM_Service" 2>/dev/null 9>&- \
+    -p LoadState,ActiveState,Result,ExecMainStatus,MainPID,ControlGroup,ExecStart,TimeoutStopUSec,RefuseManualStart,RefuseManualStop) ||
+    unit_problem='cannot be read from systemd'
+  unit_main=$(unit_property MainPID)
+  # Older versions of systemd let a service name any process as its main one (sd_notify).
+  is_number "$unit_main" && [ "$unit_main" -gt 1 ] && [ -d "/proc/$unit_main" ] &&
+    { [ -z "$(unit_property ControlGroup)" ] || is_in_unit "$unit_main"; } || unit_main=
+  if [ "$(unit_property LoadState)" = not-found ]; then unit_problem='does not exist'; fi
+  if is_shared_unit; then unit_problem='runs more than the member'; fi
+}
+
+# Only the last part of the control group is compared, because systemctl may escape the slices before it.
+is_in_unit() { # pid
+  local line group
+  group=$(unit_property ControlGroup)
+  group=${group##*/}
+  [ -n "$group" ] || group=$SSM_Service
+  while read -r line; do
+    case $line/ in */"$group"/*) return 0 ;; esac
+  done 2>/dev/null <"/proc/$1/cgroup"
+  return 1
+}
+
+unit_runs_member() {
+  case $unit_problem in '' | 'cannot be read'*) ;; *) return 1 ;; esac
+  local each
+  for each in $listeners; do
+    if [ "$each" = "$(unit_property MainPID)" ] || is_in_unit "$each" || descends_from "$each" "$unit_main"; then return 0; fi
+  done
+  if [ -n "$container$forwarder" ] || ! shares_namespace "$each" pid; then
+    unit_runs_container
+  else
+    # The listener is a proxy in front of the unit's JVM.
+    [ -n "$unit_main" ] && ! has_jvm $listeners && has_jvm "$unit_main" $(children_of "$unit_main")
+  fi
+}
+
+# A container is no child of the client that runs it, so the unit's commands must show that they run this container.
+unit_runs_container() {
+  local commands each
+  commands=$(
+    unit_property ExecStart
+    for each in $unit_main $(children_of "$unit_main"); do program_of "$each" && tr '\0' '\n' <"/proc/$each/cmdline"; done 2>/dev/null
+  )
+  echo "$commands" | grep -qwE 'docker|podman|conmon|nerdctl' || return 1
+  # Without an answer from the engine, the fleets file is believed.
+  [ -n "$container" ] || return 0
+  for each in "$container" $(inspect '[.Name] [.Config.Image]' "$container"); do
+    if echo "$commands" | grep -qwF -- "${each#/}"; then return 0; fi
+  done
+  echo "$commands" | grep -qw compose && inspect '[.Config.Labels]' "$container" | grep -qF com.docker.compose.project
+}
+
+# Prints the unit that runs the member, whether or not the fleets file names it. For init and doctor.
+actual_unit() (
+  clients=$(grep -lsxE 'docker|docker-compose|podman|conmon' /proc/[0-9]*/comm | cut -d/ -f3)
+  [ -n "$container" ] || clients=
+  for pid in $listeners $clients; do
+    SSM_Service=$(timeout 3 systemctl status --no-pager "$pid" 2>/dev/null | sed -nE '1s/^[^A-Za-z0-9]*([A-Za-z0-9:_.@-]+\.service)( .*)?$/\1/p')
+    if [ -n "$SSM_Service" ] && read_unit && unit_runs_member; then echo "$SSM_Service" && return; fi
+  done
+)
+
+unit_name() { echo "$SSM_Service"; }
+
+unit_state() {
+  case $(unit_property ActiveState) in
+    active | reloading)
+      # A unit that only starts a detached container stays active, whatever becomes of the container.
+      if [ -n "$container" ] && [ -z "$unit_main" ]; then container_state; else echo running; fi
+      ;;
+    deactivating) echo running stopping ;;
+    activating) echo starting ;;
+    inactive) echo inactive ;;
+    failed)
+      # A JVM that is stopped ends with 143, a failure unless its unit says SuccessExitStatus=143. One that hands its data over for
+      # longer than TimeoutStopSec is killed (9).
+      case $(unit_property Result):$(unit_property ExecMainStatus) in
+        exit-code:143 | timeout:9) echo inactive ;;
+        *) echo failed ;;
+      esac
+      ;;
+    *) echo unknown ;;
+  esac
+}
+
+# A stop job keeps systemd from starting the service again, wherever the unit file lies; a mask in /run would be
+# shadowed by a unit file in /etc (systemd.unit(5)). The job may take 90 s with a hung JVM, so nothing waits for it.
+unit_stop() { ask_systemd stop --no-block; }
+
+# The engine's client ends with its container. Killed, Podman's would leave the container behind, whose name then blocks a start.
+unit_kill() {
+  unit_stop
+  if [ -n "$container" ]; then container_kill; else kill_pids && ask_systemd kill -s SIGKILL; fi
+}
+
+# The mask is against whatever else might start the unit: a timer, a dependency, a person.
+unit_keep_down() {
+  ask_systemd mask --runtime
+  [ -z "$container" ] || container_keep_down
+}
+
+unit_start() {
+  ask_systemd unmask --runtime
+  # A unit that has reached its start limit refuses to start until it is reset.
+  ask_systemd reset-failed
+  # `start` would do nothing to a unit that stayed active when its detached container failed.
+  ask_systemd restart --no-block
+}
+
+unit_output() {
+  if [ -n "$container" ] && container_output "$1"; then return 0; fi
+  timeout -s KILL 1 journalctl -u "$SSM_Service" --since "@$1" -o cat --no-pager
+}

@@ -1,0 +1,136 @@
+# Finds the member and its owner: the unit that member.service names, a container, or nothing but the process itself.
+# Each owner-*.sh implements the same functions, which `owner FUNCTION` calls:
+#
+#   name        prints the owner for a message
+#   state       prints running, "running stopping", starting, failed, inactive or unknown (see ask-host.sh)
+#   kill        kills the member, so that no restart policy revives it
+#   stop        begins a graceful stop, and does not wait for it
+#   keep_down   runs after the member has ended; fails if something may still start it
+#   start       starts the member again, and does not wait for it; no document calls it, because Quorate replaces the instance
+#   output      prints what the member has written to its standard output since a time (seconds since the epoch)
+
+owner() { "${owner}_$1" "${2-}"; }
+
+# Hazelcast takes the next free port, and the probers try as many (src/config/member-port.ts).
+member_ports=8
+
+# For callers that know only member.port: sets SSM_Port to the port in Hazelcast's range on which a JVM listens.
+locate_port() {
+  local first=$((10#$SSM_Port)) each found=
+  if has_recorded_higher_port && [ "$(start_ticks "$was_pid")" = "$was_ticks" ]; then SSM_Port=$was_port && return 0; fi
+  for each in $(ss -ltn | awk '{ sub(/.*:/, "", $4); print $4 + 0 }' | sort -un); do
+    [ "$each" -ge "$first" ] && [ "$each" -lt "$((first + member_ports))" ] || continue
+    find_listeners "$each" && has_jvm $listeners || continue
+    [ "$each" != "$first" ] || return 0
+    found="$found $each"
+  done
+  set -- $found
+  [ $# -le 1 ] || finish 22 "failed: no JVM listens on port $first, and several do on the next ones ($*)"
+  SSM_Port=${1-$first}
+}
+
+# Sets `owner` (empty if nothing was found), `listeners`, and `pids`: the listeners and the owner's main process. If the member
+# may run but cannot be identified, `unseen` says why.
+find_member() {
+  local each
+  owner= pids= unseen= is_contained=
+  read_unit
+  find_listeners "$SSM_Port" || unseen="something listens on port $SSM_Port and its process cannot be seen"
+  for each in $listeners; do shares_namespace "$each" pid || is_contained=yes; done
+  if [ -z "$listeners$container" ]; then
+    recall_owner
+  elif unit_runs_member; then
+    owner=unit
+  else
+    # The engine may not answer now, although it did when the record was written.
+    [ -n "$container" ] || recall_container
+    if [ -n "$container" ]; then owner=container; else owner=process; fi
+  fi
+  # Without a unit in the fleets file, only a JVM counts as the member: the listener may be a proxy in front of it.
+  if [ "$owner$SSM_Service" = processnone ] && [ -n "$listeners" ] && ! has_jvm $listeners; then
+    unseen="port $SSM_Port belongs to pid $(echo $listeners), which is not a JVM"
+  fi
+  pids="$pids $listeners"
+  [ -z "$container" ] || pids="$pids $(container_main)"
+  if [ "$owner" = unit ] && [ -n "$unit_main" ]; then
+    if each=$(engine_part "$unit_main"); then [ -n "$forwarder" ] || forwarder=$each; else pids="$pids $unit_main"; fi
+  fi
+  pids=$(printf '%s\n' $pids | sort -un)
+  for each in $pids; do ticks_of[$each]=$(start_ticks "$each"); done
+  if [ -n "$forwarder" ] && [ -z "$listeners$container" ]; then
+    unseen="the member runs in a container behind $forwarder, and its process cannot be told"
+  fi
+}
+
+# Ends the command unless the member, or what owned it, was found. "Not found" is never a success.
+require_member() {
+  require_sight
+  find_member
+  [ -z "$unseen" ] || finish 22 "failed: $unseen"
+  [ -z "$owner" ] || return 0
+  local unit='member.service is not set'
+  [ "$SSM_Service" = none ] || unit="unit $SSM_Service $unit_problem"
+  finish 24 "failed: member not found: nothing listens on port $SSM_Port, no owner is recorded for that port, and $unit"
+}
+
+# ------------------------------------------------------------------------------------------------- the record
+
+# A member that has ended leaves no process to inspect, so its owner is recorded while it runs. The record is in /run, because
+# process ids mean nothing after a reboot.
+record_folder=$root/run/quorate
+
+record_owner() {
+  set -- $listeners
+  [ $# -gt 0 ] && [ -z "$unseen" ] && own_folder "$record_folder" || return 0
+  local record=$record_folder/owner
+  echo "$SSM_Port $owner $1 ${ticks_of[$1]} $engine $container" >"$record.$$" && mv "$record.$$" "$record"
+} 2>/dev/null
+
+read_record() {
+  local record=$record_folder/owner
+  [ ! -L "$record_folder" ] && [ -O "$record_folder" ] && [ -O "$record" ] &&
+    read -r was_port was_owner was_pid was_ticks was_engine was_container <"$record" && is_number "$was_ticks"
+}
+
+has_recorded_higher_port() {
+  read_record && [ "$was_port" -gt "$SSM_Port" ] && [ "$was_port" -lt "$((10#$SSM_Port + member_ports))" ]
+}
+
+# The controller forgets a moved port once the member refuses connections there, and sends member.port again. A process that held
+# member.port while the member ran on the recorded port is not the member.
+recall_port() {
+  local each
+  [ "$SSM_Reached" != yes ] && has_recorded_higher_port || return 0
+  find_listeners "$SSM_Port"
+  for each in $listeners; do
+    if [ "$(start_ticks "$each")" -gt "$was_ticks" ] && is_jvm "$each"; then return 0; fi
+  done
+  SSM_Port=$was_port
+} 2>/dev/null
+
+recall_container() {
+  if read_record && [ "$was_pid" = "${listeners%%$'\n'*}" ] && [ "$was_ticks" = "$(start_ticks "$was_pid")" ]; then
+    engine=$was_engine container=$was_container
+  fi
+}
+
+# Nothing listens. A named unit is the owner, unless the port's last process ran outside it and the unit has started none since.
+recall_owner() {
+  [ -n "$unit_problem" ] || owner=unit
+  read_record && [ "$was_port" = "$SSM_Port" ] || return 0
+  if [ "$was_owner" != unit ]; then
+    if [ -n "$owner" ] && [ -n "$unit_main" ] && [ "$(start_ticks "$unit_main")" -gt "$was_ticks" ]; then return 0; fi
+    owner=$was_owner
+  fi
+  [ -n "$owner" ] || return 0
+  engine=$was_engine container=$was_container
+  # A JVM that has run out of memory closes its port and lives on.
+  ticks_of[$was_pid]=$was_ticks
+  if is_running "$was_pid"; then pids=$was_pid; fi
+} 2>/dev/null
+
+# Sets `caveat` if something may still start the member.
+keep_down() {
+  caveat=
+  owner keep_down || caveat="; no container engine confirmed the stop, so a restart policy may revive it"
+}
