@@ -91,7 +91,7 @@ type ProcessFaults = Pick<Faults, 'hang' | 'resume' | 'starve' | 'killProcess'>;
 
 const processFaults = (hypervisor: LabHypervisor): ProcessFaults => {
   // Not `systemctl kill`, which finds nothing to do when no member runs: then the fault did not happen.
-  const pid = 'pid=$(systemctl show -p MainPID --value api-server) && ((pid > 0)) || exit 1';
+  const pid = 'pid=$(member-pid) && ((pid > 0)) || exit 1';
   const send = async (instanceId: string, script: string, lastsMs = 0): Promise<void> => {
     await onHost(hypervisor, instanceId, `${pid}; ${script}`, lastsMs);
   };

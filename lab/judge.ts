@@ -8,6 +8,7 @@ import { railsBroken } from './measure/rails.ts';
 import type { ScenarioResult } from './measure/result.ts';
 import { tolerancesOf } from './measure/tolerances.ts';
 import type { Outcome, Run } from './run.ts';
+import { containerProblems } from './stage/containers.ts';
 import { actsOf } from './stage/controller-acts.ts';
 import { removalsOf } from './stage/removals.ts';
 import type { Stage } from './stage/stage.ts';
@@ -135,7 +136,8 @@ const surprises = async (
       userCalls: calls,
       census,
     })) ?? [];
-  return [...denials(stage, run), ...unexpected];
+  const harm = options.host === 'container' ? await containerProblems(stage, options.logs) : [];
+  return [...denials(stage, run), ...unexpected, ...harm];
 };
 
 const settingOf = (
@@ -147,6 +149,7 @@ const settingOf = (
   profile: options.profile,
   heartbeatS: options.heartbeatS,
   ...(options.isTuned && { tuned: true }),
+  ...(options.host && { host: options.host }),
   ...(options.conditions && { conditions: options.conditions }),
   ssmDelayMs: options.ssmDelayMs,
   toleranceMs: tolerancesOf(options.profile, scenario.evidence).goalMs,

@@ -74,10 +74,10 @@ const main = async (): Promise<number> => {
     return 2;
   }
   const playable = names.filter(
-    (name) => refusalOf(name, options.controller, options.app) === null,
+    (name) => refusalOf(name, options.controller, options.app, options.host) === null,
   );
   for (const name of names) {
-    const refusal = refusalOf(name, options.controller, options.app);
+    const refusal = refusalOf(name, options.controller, options.app, options.host);
     if (refusal !== null) console.error(refusal);
   }
   if (playable.length === 0 || !canRehearse()) return 2;

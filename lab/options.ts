@@ -3,6 +3,7 @@ import { Command, InvalidArgumentError, Option } from 'commander';
 import { APP_NAMES, type AppName, SESSION_FORMATS, type SessionFormat } from './apps.ts';
 import { type Conditions, extraBootMsOf, PRODUCTION, QUICK } from './conditions.ts';
 import { CONTROLLERS, type Controller } from './controllers.ts';
+import { HOST_KINDS, type HostKind } from './host/kinds.ts';
 import { PLAN } from './parts.ts';
 import type { RunOptions } from './rehearse.ts';
 import { findScenario, heartbeatOf, lineOf } from './scenarios/all.ts';
@@ -23,6 +24,7 @@ export interface LabOptions extends ConditionOptions {
   readonly controller: Controller;
   readonly profile: 'careful' | 'balanced' | 'eager';
   readonly app?: AppName;
+  readonly host?: HostKind;
   readonly sessionFormat?: SessionFormat;
   readonly runs: number;
   /** The scenario's own, or the incident's, when absent. */
@@ -92,6 +94,12 @@ const conditionOptions = (): readonly Option[] => [
   ),
 ];
 
+const hostOption = (): Option =>
+  new Option(
+    '--host <kind>',
+    'what runs the member: a systemd unit (default), a container with a restart policy on a moved port, or a script',
+  ).choices(HOST_KINDS);
+
 const msOr = (seconds: number | undefined, usualMs: number): number =>
   seconds === undefined ? usualMs : Math.round(seconds * 1_000);
 
@@ -136,6 +144,7 @@ export const readLabOptions = (argv: readonly string[]): LabOptions => {
         "the session map's in-memory-format (default: BINARY)",
       ).choices(SESSION_FORMATS),
     )
+    .addOption(hostOption())
     .option('--runs <n>', 'number of runs', count, 1)
     .option(
       '--heartbeat <s>',
@@ -186,6 +195,7 @@ export const runOptionsOf = (
   ssmDelayMs: options.ssmDelay,
   hasElbChecks: options.elb === true,
   ...(options.app && { app: options.app }),
+  ...(options.host && { host: options.host }),
   ...(options.sessionFormat && { sessionFormat: options.sessionFormat }),
   ...(options.restOff && { isRestOff: true }),
   ...(options.tuned && { isTuned: true }),
@@ -200,8 +210,16 @@ export const runOptionsOf = (
 const usualCapS = (name: string, controller: Controller): number =>
   Math.max(OFF_CAP_S[controller], findScenario(name)?.offCapS ?? 0);
 
-/** Why a scenario cannot be played with this controller and application, in words; `null` when it can. */
-export const refusalOf = (name: string, controller: Controller, app?: AppName): string | null => {
+/** Why a scenario cannot be played with this controller, application and host, in words; `null` when it can. */
+export const refusalOf = (
+  name: string,
+  controller: Controller,
+  app?: AppName,
+  host?: HostKind,
+): string | null => {
+  if (host === 'container' && (lineOf(name) === '2.6' || controller === 'aws-only-deep')) {
+    return `${name}: --host container moves the member's port, which 2.6 and aws-only-deep do not follow`;
+  }
   if (lineOf(name) !== '2.6') return null;
   if (app === 'spring') return `${name}: Spring Session does not run on Hazelcast 2.6`;
   return controller === 'aws-only-deep'

@@ -8,6 +8,7 @@ import { type AppName, SPRING } from './apps.ts';
 import { STANDBY } from './cloud/world/world.ts';
 import { run } from './command.ts';
 import type { Controller } from './controllers.ts';
+import type { HostKind } from './host/kinds.ts';
 import { LINES, type Line } from './lines.ts';
 import type { ScenarioResult } from './measure/result.ts';
 import { PLAN } from './parts.ts';
@@ -22,6 +23,8 @@ export interface Wanted {
   readonly line: Line;
   /** The plain API server when absent. */
   readonly app?: AppName;
+  /** A systemd unit when absent. */
+  readonly host?: HostKind;
   /** Whether the fleet may move to a second group. */
   readonly hasStandby: boolean;
   /** What the fleets file says counts for more; absent: nothing, so that users get the default. */
@@ -71,7 +74,8 @@ const nameOf = (wanted: Omit<Wanted, 'controller'>): string => {
   const { fleetFields } = wanted;
   const own = fleetFields ? hash('sha256', JSON.stringify(fleetFields)).slice(0, 8) : [];
   const app = wanted.app === 'spring' ? 'spring' : [];
-  return [profile, line, app, ...moved, prefer ?? [], restraint ?? [], pager, stall, own]
+  const unit = (wanted.host ?? 'unit') === 'unit' ? [] : 'unitless';
+  return [profile, line, app, unit, ...moved, prefer ?? [], restraint ?? [], pager, stall, own]
     .flat()
     .join('-');
 };
@@ -99,6 +103,7 @@ export const fleetsFor = async ({
   profile,
   line,
   app,
+  host = 'unit',
   hasStandby,
   prefer,
   hasVault = false,
@@ -111,6 +116,7 @@ export const fleetsFor = async ({
   const document = parseDocument(await readFile(file, 'utf8'));
   document.setIn(['fleets', 'api', 'member', 'version'], LINES[line].inFleets);
   document.setIn(['fleets', 'api', 'failover'], restraint === 'tell' ? 'tell' : 'act');
+  if (host !== 'unit') document.deleteIn(['fleets', 'api', 'member', 'service']);
   if (restraint === 'shadow') document.setIn(['fleets', 'api', 'mode'], 'shadow');
   if (prefer !== undefined) document.setIn(['fleets', 'api', 'prefer'], prefer);
   for (const [name, value] of Object.entries({ ...(hasStandby && MOVING), ...fleetFields })) {

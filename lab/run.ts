@@ -4,6 +4,7 @@ import type { Call } from './clients/call.ts';
 import type { Pace } from './cloud/pace.ts';
 import type { Conditions } from './conditions.ts';
 import type { Controller } from './controllers.ts';
+import type { HostKind } from './host/kinds.ts';
 import type { ScenarioResult } from './measure/result.ts';
 import type { Cast, Scenario } from './scenarios/scenario.ts';
 import type { TickLine } from './stage/controller-log.ts';
@@ -25,6 +26,8 @@ export interface PlayOptions {
   readonly isBrief?: boolean;
   /** The plain API server when absent. */
   readonly app?: AppName;
+  /** A systemd unit when absent. */
+  readonly host?: HostKind;
   /** BINARY when absent. */
   readonly sessionFormat?: SessionFormat;
   readonly seed: number;

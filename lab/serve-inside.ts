@@ -11,7 +11,7 @@ const SIZE = 3;
 
 // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- written by serve.ts, the same program
 const served = JSON.parse(process.argv[2] ?? '{}') as Served;
-const { logs, socket, endpoint, isUntuned, isUnprepared, conditions } = served;
+const { logs, socket, endpoint, isUntuned, isUnprepared, host, conditions } = served;
 
 /** A JVM as it comes, and Auto Scaling that believes a load balancer which asks the whole cluster. */
 const UNTUNED = { controller: 'aws-only-deep', javaOptions: '' } as const;
@@ -34,6 +34,7 @@ try {
     heartbeatS: 300,
     ssmDelayMs: 1_500,
     seed: 1,
+    host,
     logs,
     onCalls: () => {},
     ...(conditions && { conditions }),
@@ -46,7 +47,7 @@ try {
   const { subnets, securityGroups } = stage.world;
   const network = `subnetA=${subnets.a} subnetB=${subnets.b} securityGroup=${securityGroups.observers}`;
   console.log(`
-The region answers. Its Auto Scaling group is ${GROUP}, the members' cluster lab, their service api-server.service.
+The region answers. Its Auto Scaling group is ${GROUP}, the members' cluster lab, ${host === 'unit' ? 'their service api-server.service' : `each run by a ${host}`}.
 Logs: ${logs}. To use it, in another terminal:
 
   export AWS_ENDPOINT_URL=${endpoint} AWS_REGION=${PLAN.region} AWS_ACCESS_KEY_ID=${PERSON_KEY} AWS_SECRET_ACCESS_KEY=lab

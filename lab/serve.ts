@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Conditions } from './conditions.ts';
 import { enter } from './enter.ts';
+import type { HostKind } from './host/kinds.ts';
 import { conditionsOf, type LabOptions } from './options.ts';
 import { PATHS } from './paths.ts';
 import { prepare } from './prepare.ts';
@@ -21,6 +22,7 @@ export interface Served {
   readonly isUntuned: boolean;
   /** A fleet without tags, whose security groups do not admit the probers. */
   readonly isUnprepared: boolean;
+  readonly host: HostKind;
   readonly conditions?: Conditions;
 }
 
@@ -47,6 +49,7 @@ export const serve = async (options: LabOptions): Promise<number> => {
       endpoint,
       isUntuned,
       isUnprepared,
+      host: options.host ?? 'unit',
       ...conditionsOf(options),
     };
     return await enter(join(PATHS.lab, 'serve-inside.ts'), [JSON.stringify(told)]);

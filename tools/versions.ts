@@ -44,9 +44,15 @@ if (unknown === undefined) {
     }),
   ];
   if (isWhole) {
-    const rare = ['installed', 'getting-started', 'hosts', 'move', 'audit', 'by-hand'].map(
-      (name) => `test/lab/${name}.test.ts`,
-    );
+    const rare = [
+      'installed',
+      'getting-started',
+      'hosts',
+      'move',
+      'audit',
+      'by-hand',
+      'owners',
+    ].map((name) => `test/lab/${name}.test.ts`);
     codes.push(await play(['--project', 'lab', ...rare], { VERSIONS, INSTALL_FROM: 'git' }));
   }
   process.exitCode = Math.max(...codes);

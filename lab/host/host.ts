@@ -6,6 +6,7 @@ import { run } from '../command.ts';
 import type { HostSpec, ScriptResult } from '../parts.ts';
 import { PATHS } from '../paths.ts';
 import { listFor } from './discovery.ts';
+import { type HostKind, memberPortOf } from './kinds.ts';
 import type { StartDelays } from './start-delays.ts';
 
 /** Folders of all hosts, on the lab's own /run. */
@@ -25,6 +26,7 @@ export interface UnitSettings {
 }
 
 export interface BootOptions {
+  readonly kind: HostKind;
   readonly unit: UnitSettings;
   readonly delays: StartDelays;
   /** The folder with `member.jar` and `lib/`. */
@@ -106,6 +108,7 @@ const makeFolder = async (folder: string, spec: HostSpec, options: BootOptions):
   const { DISCOVER_GROUP, ...told } = options.environment;
   const variables = {
     ADDRESS: spec.address,
+    MEMBER_PORT: `${memberPortOf(options.kind)}`,
     RUNNING_INSTANCES: join('/run/lab/discovery', listFor(DISCOVER_GROUP ?? null)),
     ...told,
   };
@@ -132,6 +135,7 @@ const spawnInit = async (
       env: {
         PATH: path,
         HOST_DIR: folder,
+        HOST_KIND: options.kind,
         MEMBER_DIR: options.application,
         BIN_DIR: BIN,
         DISCOVERY_DIR: options.discovery,

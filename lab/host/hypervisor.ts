@@ -6,7 +6,8 @@ import type { Network } from '../network.ts';
 import { type HostSpec, type Hypervisor, PLAN, type ScriptResult } from '../parts.ts';
 import { PATHS } from '../paths.ts';
 import { createDiscovery, DISCOVERY } from './discovery.ts';
-import { bootHost, type Host, type UnitSettings } from './host.ts';
+import { type BootOptions, bootHost, type Host, type UnitSettings } from './host.ts';
+import type { HostKind } from './kinds.ts';
 import { NO_DELAYS, type StartDelays } from './start-delays.ts';
 import { readUserData } from './user-data.ts';
 
@@ -16,6 +17,8 @@ export interface HypervisorOptions {
   readonly line?: Line;
   /** The plain API server when absent. */
   readonly app?: AppName;
+  /** A systemd unit when absent. */
+  readonly host?: HostKind;
   /** Home of the JDK that hosts have. */
   readonly javaHome: string;
   /** Folder for the logs of this run, one file an instance. */
@@ -53,6 +56,19 @@ interface Powered {
   gone: Promise<void>;
 }
 
+/** What all hosts of a run have in common. */
+const imageOf = ({
+  host = 'unit',
+  app,
+  line = NEWEST,
+  javaHome,
+}: HypervisorOptions): Pick<BootOptions, 'kind' | 'application' | 'javaHome' | 'discovery'> => ({
+  kind: host,
+  application: app === 'spring' ? PATHS.spring : PATHS.member(line),
+  javaHome,
+  discovery: DISCOVERY,
+});
+
 export const createHypervisor = (options: HypervisorOptions): LabHypervisor => {
   const instances = new Map<string, Powered>();
   const agentless = new Set<string>();
@@ -70,9 +86,7 @@ export const createHypervisor = (options: HypervisorOptions): LabHypervisor => {
     instance.host = await bootHost(spec, {
       unit: { ...UNIT, ...options.unit?.(spec) },
       delays: options.delays?.(spec.instanceId) ?? NO_DELAYS,
-      application: options.app === 'spring' ? PATHS.spring : PATHS.member(options.line ?? NEWEST),
-      javaHome: options.javaHome,
-      discovery: DISCOVERY,
+      ...imageOf(options),
       environment: { ...options.environment?.(spec), ...readUserData(spec.userData ?? '') },
       logFile: join(options.logs, `${spec.instanceId}.log`),
     });

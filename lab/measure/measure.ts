@@ -13,6 +13,7 @@ export type Setting = Pick<
   | 'profile'
   | 'heartbeatS'
   | 'tuned'
+  | 'host'
   | 'conditions'
   | 'ssmDelayMs'
   | 'toleranceMs'

@@ -2,6 +2,7 @@
 import { writeFile } from 'node:fs/promises';
 import * as v from 'valibot';
 import { CONTROLLERS } from '../controllers.ts';
+import { HOST_KINDS } from '../host/kinds.ts';
 import type { Rule } from '../user-judge/view.ts';
 
 const count = v.pipe(v.number(), v.integer(), v.minValue(0));
@@ -17,6 +18,8 @@ const resultSchema = v.strictObject({
   heartbeatS: v.pipe(v.number(), v.minValue(0)),
   /** The run had `--tuned`. */
   tuned: v.exactOptional(v.literal(true)),
+  /** The run had `--host`. */
+  host: v.exactOptional(v.picklist(HOST_KINDS)),
   /** The delays of `--production` and its options (conditions.ts). Absent: the run had none. */
   conditions: v.exactOptional(
     v.strictObject({

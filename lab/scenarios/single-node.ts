@@ -1,7 +1,7 @@
 /** A member goes bad, and its host does what it is told. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Stage } from '../stage/stage.ts';
-import { kills, named, once } from './evidence.ts';
+import { kills, named, once, ordered } from './evidence.ts';
 import { at, type Cast, KILL_GOAL_MS, type Played, type Scenario } from './scenario.ts';
 
 const killedMember: Scenario = {
@@ -26,6 +26,12 @@ export const hang: Omit<Scenario, 'name' | 'title' | 'story'> = {
   strike: async ({ faults }, { victim }) => await at(faults.hang(victim.instanceId)),
 };
 
+/** The fence would hide a kill that does not find the member. */
+const killedWithoutFence = (played: Played): readonly string[] => [
+  ...once('killed', kills(played).length),
+  ...(ordered(played, 'fence').length === 0 ? [] : ['the peers were asked to fence the victim']),
+];
+
 const hungMember: Scenario = {
   ...hang,
   name: 'hung-member',
@@ -34,7 +40,10 @@ const hungMember: Scenario = {
     "One API server's process hangs with its connections open, and its peers wait for it. Until the heartbeat timeout removes it, " +
     'requests on every server fail if they need a session that it owns or backs up.',
   goalMs: KILL_GOAL_MS,
-  expect: (played) => named(played, 'Zombie: does not answer, but is still a cluster member'),
+  expect: (played) => [
+    ...named(played, 'Zombie: does not answer, but is still a cluster member'),
+    ...(played.stage.host === 'unit' ? [] : killedWithoutFence(played)),
+  ],
   // Its peers drop it first. It must still be killed, or it could wake up and merge stale sessions into the cluster.
   whenTuned: { removesItself: true, expect: (played) => once('killed', kills(played).length) },
 };

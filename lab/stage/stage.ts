@@ -20,6 +20,7 @@ import { type Controller, ELB_CHECKS, WATCHES } from '../controllers.ts';
 import { createFaults, type Faults } from '../faults.ts';
 import { fractionOf } from '../fraction.ts';
 import { createHypervisor, type LabHypervisor } from '../host/hypervisor.ts';
+import { type HostKind, memberPortOf } from '../host/kinds.ts';
 import { createStartDelays } from '../host/start-delays.ts';
 import type { Line } from '../lines.ts';
 import { createNetwork } from '../network.ts';
@@ -53,6 +54,8 @@ export interface StageOptions {
   readonly isTuned?: boolean;
   /** The plain API server when absent. */
   readonly app?: AppName;
+  /** A systemd unit when absent. */
+  readonly host?: HostKind;
   /** BINARY when absent. */
   readonly sessionFormat?: SessionFormat;
   readonly seed: number;
@@ -76,6 +79,7 @@ export interface StageOptions {
 }
 
 export interface Stage {
+  readonly host: HostKind;
   readonly hypervisor: LabHypervisor;
   readonly region: Region;
   /** What was there first. */
@@ -115,17 +119,11 @@ export const openStage = async (options: StageOptions): Promise<Stage> => {
     network,
     ...(options.line && { line: options.line }),
     ...(options.app && { app: options.app }),
+    ...(options.host && { host: options.host }),
     javaHome: jdk.home,
     logs: options.logs,
     delays: createStartDelays(conditions, options.size),
-    environment: () => ({
-      MAX_NO_HEARTBEAT_SECONDS: String(options.heartbeatS),
-      ...(options.javaOptions !== undefined && { JAVA_OPTS: options.javaOptions }),
-      ...(options.app === 'spring' && SPRING.environment),
-      ...(options.sessionFormat && { SESSION_FORMAT: options.sessionFormat }),
-      ...(options.isRestOff && { REST_API: 'off' }),
-      ...(options.isTuned && { TUNING_OPTS: TUNING.javaOptions }),
-    }),
+    environment: () => environmentOf(options),
     ...(options.isTuned && { unit: () => TUNING.unit }),
   });
   const balancer = await startBalancer({ ...LAB_BALANCER, lags: conditions });
@@ -144,6 +142,7 @@ export const openStage = async (options: StageOptions): Promise<Stage> => {
   const { size, standby, drainS, hasVault = false } = options;
   const world = await createWorld(region.clients, {
     size,
+    memberPort: memberPortOf(options.host),
     ...(options.app === 'spring' && { healthCheck: SPRING.health }),
     ...healthChecksOf(options, extraBootMs),
     ...(standby && { standby }),
@@ -154,7 +153,7 @@ export const openStage = async (options: StageOptions): Promise<Stage> => {
   const routing = watchRouting(region);
   const truth = watchTruth(
     () => region.instances.all().filter(({ id }) => hypervisor.isOn(id)),
-    options.isRestOff ? PLAN.adminPort : PLAN.memberPort,
+    options.isRestOff ? PLAN.adminPort : memberPortOf(options.host),
   );
   const clients = await startClients({
     ...LAB_CLIENTS,
@@ -165,6 +164,7 @@ export const openStage = async (options: StageOptions): Promise<Stage> => {
     seed: options.seed,
   });
   return {
+    host: options.host ?? 'unit',
     hypervisor,
     region,
     world,
@@ -183,6 +183,15 @@ export const openStage = async (options: StageOptions): Promise<Stage> => {
     },
   };
 };
+
+const environmentOf = (options: StageOptions): Readonly<Record<string, string>> => ({
+  MAX_NO_HEARTBEAT_SECONDS: String(options.heartbeatS),
+  ...(options.javaOptions !== undefined && { JAVA_OPTS: options.javaOptions }),
+  ...(options.app === 'spring' && SPRING.environment),
+  ...(options.sessionFormat && { SESSION_FORMAT: options.sessionFormat }),
+  ...(options.isRestOff && { REST_API: 'off' }),
+  ...(options.isTuned && { TUNING_OPTS: TUNING.javaOptions }),
+});
 
 /** A team fits the health check grace period to its boot time, so the period grows with it. */
 const healthChecksOf = (options: StageOptions, extraBootMs: number): WorldOptions => {

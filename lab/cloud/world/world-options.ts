@@ -16,6 +16,8 @@ export interface WorldOptions {
   readonly stickinessS?: number;
   /** Nothing is prepared for Quorate: no tags, and no security group that admits its probers. */
   readonly isUnprepared?: boolean;
+  /** The port that the members listen on, if it is not the usual one. */
+  readonly memberPort?: number;
   /** A bucket for the sessions; default none. */
   readonly hasVault?: boolean;
   /** An empty second group, which no listener leads to; absent: there is none. */

@@ -16,7 +16,11 @@ const EVERYTHING: IpPermission = { IpProtocol: '-1', IpRanges: [{ CidrIp: '0.0.0
 export const createSecurityGroups = async (
   { ec2 }: Clients,
   VpcId: string,
-  { healthCheck, isUnprepared = false }: Pick<WorldOptions, 'healthCheck' | 'isUnprepared'>,
+  {
+    healthCheck,
+    isUnprepared = false,
+    memberPort = PLAN.memberPort,
+  }: Pick<WorldOptions, 'healthCheck' | 'isUnprepared' | 'memberPort'>,
 ): Promise<SecurityGroups> => {
   const checked = healthCheck === undefined ? [] : [healthCheck.port];
   const create = async (GroupName: string, Description: string): Promise<string> => {
@@ -30,9 +34,9 @@ export const createSecurityGroups = async (
     await ec2.send(new AuthorizeSecurityGroupIngressCommand({ GroupId, IpPermissions }));
   };
   // The probers may ask whatever the load balancer checks.
-  const probed = new Set([PLAN.memberPort, PLAN.applicationPort, ...checked]);
+  const probed = new Set([PLAN.memberPort, memberPort, PLAN.applicationPort, ...checked]);
   await letIn(nodes, [
-    ...tcp(nodes, PLAN.memberPort),
+    ...tcp(nodes, memberPort),
     ...tcp(balancer, PLAN.applicationPort, PLAN.adminPort, ...checked),
   ]);
   if (isUnprepared) return { nodes, balancer, observers };

@@ -13,7 +13,7 @@ import com.hazelcast.core.LifecycleListener;
 
 /** The configuration of the embedded member: defaults, except where a line says why. */
 final class Cluster {
-  static final int PORT = 5701;
+  static final int PORT = Integer.parseInt(System.getenv().getOrDefault("MEMBER_PORT", "5701"));
   /** Names the session map of an application that has its own. */
   static final String SESSIONS_PROPERTY = "lab.sessions";
 
