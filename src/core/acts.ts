@@ -35,6 +35,15 @@ export type MemberAction =
       readonly startedBeforeMs: number;
       /** As in `HostQuery`. */
       readonly port?: number;
+      /** The host waits until this time, and kills only a process that is then silent, with no collection or dump running. */
+      readonly ifSilentAtMs?: number;
+    }
+  /** Asks the host to start a service that has failed, or that the kill or stop with this fence number took down. */
+  | {
+      readonly kind: 'start';
+      readonly target: Target;
+      readonly fence: number;
+      readonly notAfterMs: number;
     }
   /** Asks the peers' hosts to block the victim's address until `untilMs`, or until the fence is lifted. */
   | {

@@ -4,7 +4,14 @@
  * the fleet's rate limit.
  */
 
-import { blockedBy, idlePlan, type Planned, type SafetyBlock, type Tick } from './acts.ts';
+import {
+  blockedBy,
+  blockedUnlessEvicted,
+  idlePlan,
+  type Planned,
+  type SafetyBlock,
+  type Tick,
+} from './acts.ts';
 import type { Diagnosis } from './diagnosis.ts';
 import { beginEviction } from './evict/eviction.ts';
 import { beginGracefulReplacement, blocksGracefulReplacement } from './evict/replacement.ts';
@@ -14,9 +21,11 @@ import { abort } from './failover/failover.ts';
 import { beginRetiringGroup, blocksRetiringGroup } from './failover/retained.ts';
 import { hasTrafficLeft } from './following.ts';
 import { instanceIn } from './observation.ts';
-import { type OperatorCommand, RETAINED_GROUP } from './observed/commands.ts';
+import { type OperatorCommand, RESTART_MEMBER, RETAINED_GROUP } from './observed/commands.ts';
 import { type InstanceId, isSame } from './observed/identity.ts';
 import { isDetached } from './observed/inventory.ts';
+import { isHostFit, newRestart } from './restart/begin.ts';
+import { unfinishedRestarts, withRestart } from './restart/records.ts';
 import { blocksDestruction } from './safety/gate.ts';
 import { describeBlock, ruleName } from './safety/names.ts';
 import { refusalsOf } from './safety/permit.ts';
@@ -47,8 +56,12 @@ export const decideOperatorCommand = (tick: Tick): Planned | null => {
   if (order.kind !== 'abort' && hasTrafficLeft(observation.inventory))
     return refused(tick, order, REPLACED);
   if (order.instanceId === null) return decideFleetCommand(tick, order);
-  const node = nodes.find(({ instanceId }) => instanceId === order.instanceId);
-  const holds = blocksMemberCommand(tick, { ...order, instanceId: order.instanceId }, node);
+  const isRestart = order.instanceId === RESTART_MEMBER;
+  const instanceId = isRestart ? (order.member ?? '') : order.instanceId;
+  const node = nodes.find(isSame({ instanceId }));
+  const holds = isRestart
+    ? blocksRestartCommand(tick, instanceId, node)
+    : blocksMemberCommand(tick, { ...order, instanceId }, node);
   const lateAtMs = order.atMs + TRANSIENT_BLOCK_WAIT_MS;
   const isTransient =
     holds.some(({ rail }) => rail === 'I2') ||
@@ -58,12 +71,55 @@ export const decideOperatorCommand = (tick: Tick): Planned | null => {
     return beginRetiringGroup(accepted(tick, order, 'retire'), order.id);
   if (node === undefined || holds.length > 0) return refused(tick, order, describeBlocks(holds));
   const orderId = order.id;
+  if (isRestart) return beginRestart(accepted(tick, order, 'restart'), node, orderId);
   const next = accepted(tick, order, order.kind);
   if (evictionsOf(state).some(isSame(node)))
     return idlePlan(next, asOrdered(next.state, node, orderId));
   return order.kind === 'replace' && isServing(node)
     ? beginGracefulReplacement(next, node, { because: reasonOf(order), orderId })
     : beginEviction(next, node, { begunBy: 'order', orderId });
+};
+
+const blocksRestartCommand = (
+  tick: Tick,
+  instanceId: InstanceId,
+  node: Diagnosis | undefined,
+): readonly SafetyBlock[] => {
+  const { state } = tick;
+  const busy =
+    inFlightOf(state) ??
+    state.retirement ??
+    unfinishedRestarts(state)[0] ??
+    state.evictions.find(isSame({ instanceId }));
+  if (state.failover !== null) return [BUSY_FAILOVER];
+  if (busy !== undefined)
+    return [
+      blockedBy(
+        'I1',
+        `${busy.instanceId} is being removed or restarted: try again when that is done`,
+        instanceId,
+      ),
+    ];
+  if (node !== undefined && (node.condition === 'Island' || !isHostFit(tick, instanceId)))
+    return [
+      blockedUnlessEvicted(
+        'I5',
+        'an island, or an instance that is impaired or leaving, can only be replaced',
+        instanceId,
+      ),
+    ];
+  return node !== undefined && isServing(node)
+    ? refusalsOf(tick, { kind: 'stop', purpose: 'restart', instanceId })
+    : refusalsOf(tick, { kind: 'kill', purpose: 'eviction', instanceId, isCommanded: true });
+};
+
+/** A member that serves is drained and stopped gracefully. Any other one is killed. */
+const beginRestart = (tick: Tick, node: Diagnosis, orderId: string): Planned => {
+  if (!isServing(node))
+    return beginEviction(tick, node, { begunBy: 'order', orderId, isRestart: true });
+  const fence = tick.state.fence + 1;
+  const restart = newRestart(tick, node, { fence, cause: 'commanded', phase: 'drain', orderId });
+  return idlePlan(tick, withRestart({ ...tick.state, fence }, restart));
 };
 
 /** An eviction that the gate has blocked continues as the operator's, which overrides the gate. */

@@ -34,6 +34,7 @@ import { maintainFences } from './evict/fence.ts';
 import { advanceFinishingEvictions, isFinishing, releaseInFlightSlot } from './evict/finishing.ts';
 import { planReplacement } from './evict/replacement.ts';
 import { isInStartupGrace, trackRestarts } from './evict/restarts.ts';
+import { planWitnessedKill } from './evict/witnessed.ts';
 import { inFlightOf } from './evictions.ts';
 import { planQuorumLoss, withServing } from './failover/begin.ts';
 import { planMove } from './failover/move.ts';
@@ -42,6 +43,9 @@ import { maintainRetainedGroup } from './failover/retained.ts';
 import { planSessionSnapshot, withSnapshotReport } from './failover/sessions.ts';
 import { hasTrafficLeft } from './following.ts';
 import { decideOperatorCommand } from './orders.ts';
+import { withCrashRestarts } from './restart/begin.ts';
+import { restartOf, unfinishedRestarts } from './restart/records.ts';
+import { planRestarts } from './restart/restart.ts';
 import { planRegistrations } from './reversible/registrations.ts';
 import { planSuspensions } from './reversible/suspensions.ts';
 import {
@@ -53,7 +57,7 @@ import {
 import { refusalsOf, withPermit } from './safety/permit.ts';
 import { withJoins } from './safety/rate-limit.ts';
 import { blocksAnyAction } from './safety/rules.ts';
-import { activeGroupState, evictionsOf, isUnderWay } from './state.ts';
+import { activeGroupState, evictionsOf, isUnderWay, type State } from './state.ts';
 import { type Failover, PHASES_ALLOWING_EVICTION } from './stored/failover.ts';
 import { hasRecentFailures } from './stored/side.ts';
 
@@ -101,10 +105,18 @@ const withReversibleChanges = (tick: Tick, given: Planned): Planned =>
   // In the tick of a traffic switch, the observation still describes the old group as the active one.
   (given.plan.kind === 'act' && given.plan.lastLook) || given.state.active !== tick.state.active
     ? given
-    : [planRegistrations, planSuspensions, planOwnDuties].reduce((planned, planOf) => {
-        const due = planOf(tick, planned);
-        return { state: due.state, plan: withUpkeep(planned.plan, due) };
-      }, given);
+    : [planOwnRestarts, planRegistrations, planSuspensions, planOwnDuties].reduce(
+        (planned, planOf) => {
+          const due = planOf(tick, planned);
+          return { state: due.state, plan: withUpkeep(planned.plan, due) };
+        },
+        given,
+      );
+
+const planOwnRestarts = (
+  tick: Tick,
+  { state }: Planned,
+): MaintenanceActions & Pick<Planned, 'state'> => planRestarts(tick, state);
 
 const planOwnDuties = (
   tick: Tick,
@@ -130,7 +142,7 @@ const planFleet = (given: Tick): Planned => {
   const other = { ...given, state: withoutHandover(given.state) };
   if (given.state.failover !== null) return planFailover(other, given.state.failover);
   if (hasTrafficLeft(given.observation.inventory)) return planRunningActions(other);
-  const tick = withServing(given);
+  const tick = withServing({ ...given, state: withCrashRestarts(given) });
   const lost = planQuorumLoss(tick);
   const begun = lost === null ? null : withFirstFailoverStep(tick, lost);
   if (begun?.plan.kind !== 'hold') return begun ?? planMembers(tick);
@@ -201,13 +213,15 @@ const planMember = (given: Tick): Planned => {
   const handover = planHandover(given);
   if (handover?.plan.kind === 'act') return handover;
   const tick = { ...given, state: handover?.state ?? withoutHandover(given.state) };
+  const witnessed = planWitnessedKill(tick);
+  if (witnessed !== null) return witnessed;
   const { state, nodes, observation } = tick;
   const inFlight = inFlightOf(state);
   if (inFlight !== null) return planEviction(tick, inFlight);
   const evictable = nodes
     .filter((node) => isEvictable(node, observation.nowMs))
     .filter((node) => !isFinishing(tick, node) && !isInStartupGrace(tick, node))
-    .filter((node) => !isBeingStopped(state, node))
+    .filter((node) => !isBeingStopped(state, node) && !isStoppedForRestart(state, node))
     .sort((a, b) => sinceMs(a) - sinceMs(b) || (a.instanceId < b.instanceId ? -1 : 1));
   const judged = evictable.map((node) => ({
     node,
@@ -224,7 +238,9 @@ const planMember = (given: Tick): Planned => {
   if (judged.length > 0)
     return { state: waiting, plan: withBlocks(idlePlan(tick, waiting).plan, blocks) };
   // A spare would come too late, and a replacement's own stop must not coincide with one of the handover.
-  const isHandingOver = handover !== null && state.retirement?.phase !== 'stop';
+  const isHandingOver =
+    (handover !== null || unfinishedRestarts(state).length > 0) &&
+    state.retirement?.phase !== 'stop';
   const planned = isHandingOver ? idlePlan(tick, state) : planReplacement(tick);
   const left = nodes.filter(({ isLeftToPeople }) => isLeftToPeople === true);
   return planned.plan.kind === 'watch' && left.length > 0
@@ -241,6 +257,10 @@ const planMember = (given: Tick): Planned => {
       )
     : planned;
 };
+
+/** A member that shuts down gracefully fails its probes while it hands its partitions over. */
+const isStoppedForRestart = (state: State, { instanceId, suspicion }: Diagnosis): boolean =>
+  restartOf(state, instanceId)?.phase === 'stop' && suspicion?.evidence === 'fault';
 
 const sinceMs = ({ suspicion }: Diagnosis): number => suspicion?.sinceMs ?? 0;
 
@@ -270,6 +290,8 @@ const nextCheck = (situation: Situation): number => {
     isDoubtful ||
     isUnderWay(state) ||
     state.handover !== undefined ||
+    state.witnessedKill !== undefined ||
+    unfinishedRestarts(state).length > 0 ||
     state.fences.length > 0;
   if (suspicions.length === 0 && !isBusy) return startedAtMs + policy.tickEveryMs;
   const fastTickAtMs = Math.max(nowMs, startedAtMs + policy.suspectTickEveryMs);

@@ -108,6 +108,15 @@ export interface Policy {
   readonly fleetBudgetWindowMs: number;
   /** For this long after a kill, no member is evicted that only Quorate's probers find unhealthy (I9). */
   readonly cooldownMs: number;
+  /*
+   * The lighter remedies. Each is off when absent, as in the recordings of earlier versions.
+   */
+  /** A sole suspect is deregistered once it has failed for both probers for this long (evict/early-drain.ts). */
+  readonly deregisterAfterMs?: number;
+  /** A killed or crashed member is started again on its host before its instance is replaced (restart/). */
+  readonly restart?: true;
+  /** The tolerance for silence that the member's host or its peers witness (evict/witnessed.ts). */
+  readonly witnessedToleranceMs?: number;
 }
 
 type Profile = 'careful' | 'balanced' | 'eager';
@@ -131,6 +140,17 @@ export const PROFILES: Readonly<
   },
   eager: { silenceToleranceMs: 4_000, faultToleranceMs: 3_000, partialStallToleranceMs: 15_000 },
 };
+
+/** A full collection of a small heap ends sooner, and registering a target again costs it a health check. */
+export const DEREGISTER_AFTER_MS = 3_000;
+
+/** What the profile `fast` changes in `balanced`. */
+export const FAST = {
+  tickEveryMs: 1_000,
+  deregisterAfterMs: 0,
+  restart: true,
+  witnessedToleranceMs: 3_000,
+} as const satisfies Partial<Policy>;
 
 export const DEFAULT_POLICY: Policy = {
   mode: 'shadow',

@@ -5,12 +5,14 @@ import { withHandoverOutcome } from './departures/handover.ts';
 import { withOutcome } from './evict/fence.ts';
 import { withReplacementOutcome } from './evict/replacement.ts';
 import { withActionOutcome } from './evict/steps.ts';
+import { withWitnessedOutcome } from './evict/witnessed.ts';
 import { inFlightOf, withEviction, withoutEviction } from './evictions.ts';
 import { withRoutingOutcome } from './failover/balancer-check.ts';
 import { withReplicationOutcome } from './failover/sessions.ts';
 import { runTimers, STOPPED_TIMERS } from './judge/timers.ts';
 import { isSame } from './observed/identity.ts';
 import type { Policy } from './policy.ts';
+import { withRestartOutcome } from './restart/records.ts';
 import { withRegistrationOutcomes } from './reversible/registrations.ts';
 import { withScheduleOutcome } from './reversible/suspension-records.ts';
 import { withKill } from './safety/rate-limit.ts';
@@ -77,13 +79,25 @@ const afterActions = (
     const own = outcomes.filter(isSame(eviction));
     // The final check applied only to the victim of the eviction in flight.
     const isConfirmed = confirmed && eviction.isFinishing !== true;
-    return own.reduce(
-      withActionOutcome,
-      isConfirmed ? { ...eviction, confirmedAtMs: nowMs } : eviction,
+    const isOurs = state.aside.some(
+      (each) =>
+        isSame(eviction)(each) && each.wasOut !== true && each.deregistrations !== undefined,
     );
+    const isFirst =
+      eviction.confirmedAtMs === null || eviction.startedAtMs === eviction.confirmedAtMs;
+    const wasOut = isFirst && !isOurs && own.some(({ wasUnregistered }) => wasUnregistered);
+    return own.reduce(withActionOutcome, {
+      ...eviction,
+      ...(isConfirmed && { confirmedAtMs: nowMs }),
+      ...(wasOut && { wasOut }),
+    });
   });
   const updated = outcomes.reduce(
-    (next, outcome) => withHandoverOutcome(withScheduleOutcome(next, outcome), outcome),
+    (next, outcome) =>
+      [withScheduleOutcome, withHandoverOutcome, withRestartOutcome, withWitnessedOutcome].reduce(
+        (each, apply) => apply(each, outcome),
+        next,
+      ),
     withRegistrationOutcomes({ ...state, fences, retirement, failover, evictions }, outcomes),
   );
   return evictions.reduce<State>(

@@ -9,6 +9,7 @@ import { Failover, Retained, SnapshotState } from './stored/failover.ts';
 import { type DataOf, Integer, Ms } from './stored/fields.ts';
 import { Incident, NotificationState, Summary } from './stored/history.ts';
 import { HostRecord } from './stored/host-record.ts';
+import { Restart, Silences, WitnessedKill } from './stored/restart.ts';
 import { DeregisteredMember, HealthCheckSuspension } from './stored/reversible-changes.ts';
 import { EMPTY_GROUP_STATE, type GroupState } from './stored/side.ts';
 
@@ -47,6 +48,9 @@ export const StoredFleetState = v.looseObject({
   retirement: v.optional(v.nullable(GracefulReplacement), null),
   /** No graceful replacement starts before this time, because the last one could not get a spare. */
   retireAfterMs: v.optional(Ms, 0),
+  restarts: v.exactOptional(v.array(Restart)),
+  witnessedKill: v.exactOptional(WitnessedKill),
+  silences: v.exactOptional(Silences),
   handover: v.exactOptional(Handover),
   refreshHold: v.exactOptional(RefreshHold),
   fences: v.optional(v.array(Fence), []),

@@ -19,6 +19,7 @@ import {
 } from './acts.ts';
 import { type ClusterDiagnosis, type Diagnosis, toleratedSuspicion } from './diagnosis.ts';
 import { planHostQueries } from './evict/host-queries.ts';
+import { withWitnessedTolerance } from './evict/witnessed.ts';
 import { withFacts } from './facts/compute.ts';
 import { withSilenceExcused } from './failover/sessions.ts';
 import { withFollowedGroup } from './following.ts';
@@ -28,6 +29,7 @@ import { impactSummaryOf } from './incidents/impact.ts';
 import { incidentAfter } from './incidents/incident.ts';
 import { diagnose } from './judge/diagnose.ts';
 import { withHostReports } from './judge/host-reports.ts';
+import { withSilences } from './judge/silences.ts';
 import type { Observation } from './observation.ts';
 import type { InstanceId } from './observed/identity.ts';
 import { withOwnStandby } from './observed/inventory.ts';
@@ -35,6 +37,7 @@ import { failingApplications } from './observed/probes.ts';
 import { acceptedCommands } from './orders.ts';
 import { planNext, tickOf } from './plan.ts';
 import type { Policy } from './policy.ts';
+import { endsInRestart } from './restart/begin.ts';
 import { blocksKept } from './safety/operator-intent.ts';
 import { withRemedy } from './safety/remedy.ts';
 import { withRechecksDue } from './safety/silent-member.ts';
@@ -66,10 +69,13 @@ export const step = (policy: Policy, stored: State, observed: Observation): Step
         inventory: { ok: true, value: withOwnStandby(inventory.value, before.retirement) } as const,
       }
     : observed;
-  const diagnosed = diagnose(
-    policy,
-    withDeadlineExtendedByGap(policy, before, observation),
-    observation,
+  const diagnosed = withSilences(
+    before,
+    diagnose(
+      withWitnessedTolerance(policy, before),
+      withDeadlineExtendedByGap(policy, before, observation),
+      observation,
+    ),
   );
   const situation = withFacts(withRemedy(withHostReports(diagnosed)));
   const planned = planNext(situation);
@@ -157,8 +163,12 @@ const summaryOf = (situation: Situation, plan: Plan): Summary => {
         : [{ instanceId, of: shortage.of, atMs: Math.round(nowMs + shortage.inMs) }],
     )
     .toSorted((a, b) => a.atMs - b.atMs);
+  const restarting = state.evictions
+    .filter((each) => endsInRestart(situation, each))
+    .map(({ instanceId }) => instanceId);
   return {
     atMs: activeGroupState(state).lastTickMs,
+    ...(restarting.length > 0 && { restarting }),
     mode: policy.mode,
     failover: policy.failover,
     because: cluster.because,

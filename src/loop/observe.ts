@@ -19,6 +19,7 @@ import { type GroupColor, oppositeGroup } from '../core/observed/identity.ts';
 import type { Inventory } from '../core/observed/inventory.ts';
 import type { Round } from '../core/observed/probes.ts';
 import type { Reading } from '../core/observed/reading.ts';
+import { unfinishedRestarts } from '../core/restart/records.ts';
 import { activeGroupState, evictionsOf, type State } from '../core/state.ts';
 import type { FailoverPhase } from '../core/stored/failover.ts';
 import { GONE_AFTER_MS, type GroupState } from '../core/stored/side.ts';
@@ -99,6 +100,8 @@ const needsFreshInventory = (state: State): boolean =>
   evictionsOf(state).length > 0 ||
   state.retirement !== null ||
   state.handover !== undefined ||
+  unfinishedRestarts(state).length > 0 ||
+  state.aside.some(({ isEarly }) => isEarly) ||
   isHolding(state.refreshHold) ||
   state.failover !== null ||
   activeGroupState(state).loss !== null ||

@@ -112,6 +112,7 @@ const refusalForNode = (
 const DISRUPTIVE_ACTIONS: readonly Act['kind'][] = [
   'kill',
   'stop',
+  'start',
   'enterStandby',
   'replace',
   'terminate',

@@ -7,6 +7,7 @@ import { mainBlock } from '../core/alerts/alerts.ts';
 import type { Message } from '../core/alerts/message.ts';
 import { TOLD_ONCE } from '../core/alerts/notifications.ts';
 import { isRehearsal } from '../core/incidents/incident.ts';
+import { restartOf } from '../core/restart/records.ts';
 import { seconds } from '../core/seconds.ts';
 import { activeGroupState, type State } from '../core/state.ts';
 import type { Advice } from '../loop/ports.ts';
@@ -178,7 +179,7 @@ const overLines = (told: Told, message: Message, flags: string): readonly string
     ...(failure === undefined ? [] : [`Failover: failed and was rolled back: ${failure}.`]),
     ...(isScaledToZero || isOldGroupRunning ? [] : victims).map((id) =>
       nodes.some(({ instanceId, condition }) => instanceId === id && condition === 'Healthy')
-        ? `${id} has recovered.`
+        ? `${id} ${(restartOf(state, id)?.startedAtMs ?? 0) >= sinceMs ? 'was restarted' : 'has recovered'}.`
         : `${id} was replaced by a new instance.`,
     ),
     // The status is `Degraded` until these have ended as well, which may take minutes.

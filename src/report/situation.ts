@@ -7,6 +7,7 @@ import { EVICTABLE } from '../core/diagnosis.ts';
 import { inFlightOf } from '../core/evictions.ts';
 import { confirmedImpacts, impactOf, isOutage } from '../core/incidents/impact.ts';
 import { isPartlyServed, requestsFailingSince } from '../core/judge/request-failures.ts';
+import { unfinishedRestarts } from '../core/restart/records.ts';
 import { isLeftToAutoScaling } from '../core/reversible/protection.ts';
 import { ruleName } from '../core/safety/names.ts';
 import { seconds } from '../core/seconds.ts';
@@ -53,6 +54,7 @@ export const situationOf = (told: Status): Situation => {
   const found =
     pausedOf(told) ??
     failoverOf(state) ??
+    restartingOf(state) ??
     unroutedOf(state) ??
     lostOf(known) ??
     movingOf(state) ??
@@ -182,6 +184,16 @@ const movingOf = (state: State): Situation | null => {
     : { now: `replacing ${retirement.instanceId} gracefully`, you: null };
 };
 
+const restartingOf = (state: State): Situation | null => {
+  const ids = unfinishedRestarts(state).map(({ instanceId }) => instanceId);
+  const isOnlyWaiting = (state.summary?.holds ?? []).every(
+    ({ rail, untilMs }) => rail === 'I15' || (rail === 'I2' && untilMs !== null),
+  );
+  return ids.length > 0 && isOnlyWaiting && inFlightOf(state) === null
+    ? { now: `restarting ${ids.join(', ')}`, you: null }
+    : null;
+};
+
 const departingOf = (state: State): Situation | null => {
   const now = describeDeparture(state);
   const isStuck =
@@ -309,6 +321,8 @@ const restOf = ({ state, nowMs }: Known): Situation => {
     return { now: `giving ${suspect.instanceId} ${left} to recover`, you: null };
   }
   const [returning] = state.aside;
+  if (returning?.isEarly === true && nodes[returning.instanceId]?.failingSinceMs === null)
+    return { now: `registering ${returning.instanceId} again once it is stable`, you: null };
   if (returning !== undefined) {
     const left = seconds(Math.max(0, returning.untilMs - nowMs));
     return { now: `giving ${returning.instanceId} ${left} to restart`, you: null };

@@ -6,6 +6,7 @@ import { expectedLossOf } from '../core/failover/copy-problems.ts';
 import { lostPercent } from '../core/incidents/data-loss.ts';
 import { type ImpactKind, impactOf } from '../core/incidents/impact.ts';
 import { failureOf, isFullyRecovered } from '../core/incidents/incident.ts';
+import { unfinishedRestarts } from '../core/restart/records.ts';
 import { ruleName } from '../core/safety/names.ts';
 import { seconds } from '../core/seconds.ts';
 import { activeGroupState, evictionsOf, type State } from '../core/state.ts';
@@ -284,7 +285,7 @@ export const WORDS: Readonly<
       quorate: blockedWords(holds, state, told.atMs),
     };
   },
-  eviction: (told, { planned }) => {
+  eviction: (told, { planned, state }) => {
     const evictions = evictionsOf(planned).filter(({ evictedAtMs }) => evictedAtMs === null);
     const ids = evictions.map(({ instanceId }) => instanceId);
     const ordered = planned.orders.filter(({ id }) =>
@@ -300,9 +301,20 @@ export const WORDS: Readonly<
       section: 'progress-messages',
       why: [...ids.map((id) => howIs(told, id)), ...ordered.map(({ by }) => `${by} requested it`)],
       users: harmBy(told, ids, planned),
-      quorate: 'is removing it from the cluster and replacing its instance',
+      quorate: `is removing it from the cluster and ${state.summary?.restarting ? 'restarting it on its host' : 'replacing its instance'}`,
     };
   },
+  restart: (told, { planned, victims }) => ({
+    title: `${verb(told, 'restarting', 'would restart')} ${victims.join(', ')}`,
+    section: 'progress-messages',
+    why: unfinishedRestarts(planned).map(({ instanceId, cause }) =>
+      cause === 'commanded'
+        ? `an operator requested the restart of ${instanceId}`
+        : howIs(told, instanceId),
+    ),
+    users: harmBy(told, [], planned),
+    quorate: 'starts the service again on the same host, and replaces the instance if that fails',
+  }),
   failover: (told, { planned: { failover } }) => ({
     title:
       failover?.path === 'rebuild'
@@ -443,6 +455,9 @@ const responseWords = ({ atMs, nodes }: Told, { state, holds }: Message): string
       failover.path === 'move' ? `failing over to ${failover.to}` : 'rebuilding in place';
     return `is ${what} (${FAILOVER_WORDS[failover.phase]}). Expected loss: ${expectedLossOf(failover)}`;
   }
+  const restarts = unfinishedRestarts(state).map(({ instanceId }) => instanceId);
+  if (restarts.length > 0 && holds.every(({ rail }) => rail === 'I15' || rail === 'I2'))
+    return `is restarting ${restarts.join(', ')}`;
   const eviction = evictionsOf(state).findLast(({ evictedAtMs }) => evictedAtMs === null);
   // An eviction goes on while its actions back off.
   const isRetrying = eviction !== undefined && holds.every(({ rail }) => rail === 'I16');

@@ -22,6 +22,7 @@ import type { Observation } from '../core/observation.ts';
 import type { ReplicationReport } from '../core/observed/failover.ts';
 import type { InstanceId } from '../core/observed/identity.ts';
 import { SILENT } from '../core/observed/probes.ts';
+import { isRestarting, unfinishedRestarts } from '../core/restart/records.ts';
 import { describeBlock, ruleName } from '../core/safety/names.ts';
 import { notOptedIn } from '../core/safety/ownership.ts';
 import { seconds } from '../core/seconds.ts';
@@ -34,6 +35,7 @@ import {
   type SnapshotState,
 } from '../core/stored/failover.ts';
 import type { StoredBlock } from '../core/stored/history.ts';
+import type { Restart } from '../core/stored/restart.ts';
 import type { DeregisteredMember } from '../core/stored/reversible-changes.ts';
 import type { GroupState } from '../core/stored/side.ts';
 import { describeDeparture } from './departure-words.ts';
@@ -203,7 +205,10 @@ const describePlan = (facts: TickFacts): string => {
       return inFlight === null || isLeft
         ? [
             ...finishingOf(facts.state).map(describeEviction),
-            ...facts.state.aside.map((aside) => describeAside(aside, nowMs)),
+            ...unfinishedRestarts(facts.state).map(describeRestart),
+            ...facts.state.aside
+              .filter(({ instanceId }) => !isRestarting(facts.state, instanceId))
+              .map((aside) => describeAside(aside, nowMs)),
             describeWatching(facts),
           ].join('; ')
         : describeEviction(inFlight);
@@ -219,10 +224,22 @@ const describePlan = (facts: TickFacts): string => {
 export const describeEviction = (eviction: Eviction): string =>
   `eviction ${eviction.fence} of ${eviction.instanceId} ${progress(eviction)}`;
 
+const RESTART_PHASES: Readonly<Record<string, string>> = {
+  drain: 'draining its requests',
+  stop: 'waiting for it to stop',
+  start: 'waiting for its host to start it',
+  join: 'waiting for it to rejoin the cluster',
+};
+
+export const describeRestart = ({ instanceId, phase }: Restart): string =>
+  `restarting ${instanceId}: ${RESTART_PHASES[phase] ?? phase}`;
+
 export const describeAside = (
-  { instanceId, service, untilMs, isOut }: DeregisteredMember,
+  { instanceId, service, untilMs, isOut, isEarly }: DeregisteredMember,
   nowMs: number,
 ): string => {
+  if (isEarly === true && (service ?? 'running') === 'running')
+    return `${instanceId} ${isOut ? 'is out of' : 'is about to leave'} the load balancer until it is stable`;
   const leftMs = untilMs - nowMs;
   const place = isOut ? `${instanceId} is out of the load balancer` : `${instanceId} is down`;
   const left = leftMs > 0 ? `, ${seconds(leftMs)} left to restart` : '';

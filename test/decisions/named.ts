@@ -1,4 +1,5 @@
 /** What the grid does not reach: the other actions, operators' commands, other policies, and ordinary outages from public reports. */
+import { FAST } from '../../src/core/policy.ts';
 import { T0 } from '../core/world.ts';
 import { type Fleet, PRODUCTION, type Trouble } from '../properties/troubles.ts';
 import { at, command, FAULTS, ofProcess, ofService, ofThreads, terminating } from './faults.ts';
@@ -212,10 +213,71 @@ const PERMIT: readonly Story[] = [
   ]),
 ];
 
+const RESTARTING = { ...PRODUCTION, failover: 'rebuild', policy: { restart: true } } as const;
+const QUICK = { ...RESTARTING, policy: FAST } as const;
+const restart = command('restart');
+
+/** test/decisions/restart.test.ts asserts what must hold in these. */
+const RESTART: readonly Story[] = [
+  ...(
+    [
+      'hang',
+      'crash',
+      'host-gone',
+      'gc',
+      'waves',
+      'stall',
+      'poison',
+      'flap',
+      'stop',
+      'reboot',
+      'zone-cut',
+    ] as const
+  ).flatMap((fault) => [
+    story(`restart: ${fault}`, 4, RESTARTING, [FAULTS[fault](2)]),
+    story(`fast: ${fault}`, 4, QUICK, [FAULTS[fault](2)]),
+  ]),
+  story('restart: hang, ELB checks', 4, { ...RESTARTING, hasElbChecks: true }, [hang(2)]),
+  story('restart: hangs again', 6, RESTARTING, [hang(2), hang(2, 90)]),
+  story('restart: the service fails again', 5, RESTARTING, [
+    { at: at(), what: 'badRelease' },
+    hang(2),
+  ]),
+  story('restart: the start is refused', 6, RESTARTING, [hang(2), never('start', 'failed')]),
+  story(
+    'restart: two crash',
+    4,
+    RESTARTING,
+    [1, 2].map((n) => FAULTS.crash(n)),
+  ),
+  story(
+    'restart: all crash',
+    4,
+    RESTARTING,
+    [1, 2, 3].map((n) => FAULTS.crash(n)),
+  ),
+  story('restart: all crash, and again', 4, RESTARTING, [
+    { at: at(), what: 'badRelease' },
+    ...[1, 2, 3].map((n) => FAULTS.crash(n)),
+  ]),
+  story('restart: two crash while the third hangs', 4, RESTARTING, [
+    hang(1),
+    FAULTS.crash(2),
+    FAULTS.crash(3),
+  ]),
+  story('restart: on command', 3, PRODUCTION, [restart(0, 2)]),
+  story('restart: a hung member on command', 3, PRODUCTION, [hang(2), restart(5, 2)]),
+  story('restart: evict still replaces', 4, RESTARTING, [hang(2), evict(5, 2)]),
+  story('fast: a pause of 2 s', 2, QUICK, [ofProcess({ kind: 'pause', lastsMs: 2_000 })(2)]),
+  story('fast: two hang', 4, { ...QUICK, nodes: 5 }, [hang(1), hang(2)]),
+  story('fast: hang, no backup reports', 4, { ...QUICK, reportsBackups: false }, [hang(2)]),
+];
+
 export const NAMED: readonly Story[] = [
   ...COMMANDS,
   ...ACTIONS,
   ...POLICIES,
   ...ORDINARY,
   ...PERMIT,
+  ...RESTART,
 ];

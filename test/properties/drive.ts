@@ -5,7 +5,7 @@
 import { judgeUserView } from '../../lab/user-judge/judge.ts';
 import type { Breach, SeenMessage } from '../../lab/user-judge/view.ts';
 import type { Act, Performed } from '../../src/core/acts.ts';
-import { RETAINED_GROUP } from '../../src/core/observed/commands.ts';
+import { RESTART_MEMBER, RETAINED_GROUP } from '../../src/core/observed/commands.ts';
 import type { State } from '../../src/core/state.ts';
 import type { Deps, Report } from '../../src/loop/ports.ts';
 import { watch } from '../../src/loop/watch.ts';
@@ -113,7 +113,9 @@ class Stage {
     const about =
       kind === 'retire'
         ? ({ kind: 'replace', instanceId: RETAINED_GROUP } as const)
-        : { kind, instanceId: node?.instanceId ?? null };
+        : kind === 'restart'
+          ? ({ kind: 'replace', instanceId: RESTART_MEMBER, member: node!.instanceId } as const)
+          : { kind, instanceId: node?.instanceId ?? null };
     const order = { id: `${kind}-${at}`, ...about, by: 'ops', reason: 'test', atMs: at };
     this.store.put('api', { orders: [...this.store.row('api').orders, order] });
   }

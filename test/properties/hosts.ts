@@ -13,15 +13,19 @@ const LATE = 11;
 const NEWER_PROCESS = 14;
 const STILL_RUNNING = 20;
 
-type HostAct = HostQuery | Extract<MemberAction, { kind: 'kill' | 'stop' | 'fence' | 'lift' }>;
+type HostAct =
+  | HostQuery
+  | Extract<MemberAction, { kind: 'kill' | 'stop' | 'start' | 'fence' | 'lift' }>;
 
 export const isForHosts = (act: Act): act is HostAct =>
-  ['ask', 'kill', 'stop', 'fence', 'lift'].includes(act.kind);
+  ['ask', 'kill', 'stop', 'start', 'fence', 'lift'].includes(act.kind);
 
 interface Command {
   readonly commandId: string;
   readonly node: Node;
   readonly act: HostAct;
+  /** When it reaches its host, or when the host has waited for it. */
+  readonly dueAtMs: number;
   readonly sentAtMs: number;
 }
 
@@ -47,12 +51,21 @@ export class Hosts {
   }
 
   send(commandId: string, node: Node, act: HostAct, nowMs: number): void {
-    this.#waiting = [...this.#waiting, { commandId, node, act, sentAtMs: nowMs }];
+    this.#waiting = [
+      ...this.#waiting,
+      {
+        commandId,
+        node,
+        act,
+        sentAtMs: nowMs,
+        dueAtMs: Math.max(nowMs + SSM_MS, (act.kind === 'kill' && act.ifSilentAtMs) || 0),
+      },
+    ];
   }
 
   /** When the next command after `nowMs` arrives at its host. */
   nextAfter(nowMs: number): number {
-    const arrivals = this.#waiting.map(({ sentAtMs }) => sentAtMs + SSM_MS);
+    const arrivals = this.#waiting.map(({ dueAtMs }) => dueAtMs);
     return Math.min(NEVER, ...arrivals.filter((atMs) => atMs > nowMs));
   }
 
@@ -68,8 +81,8 @@ export class Hosts {
   live(nowMs: number): void {
     if (this.#waiting.length === 0) return;
     this.#waiting = this.#waiting.filter((command) => {
-      const { commandId, node, sentAtMs } = command;
-      if (nowMs < sentAtMs + SSM_MS || !isHostUp(node, nowMs)) {
+      const { commandId, node, sentAtMs, dueAtMs } = command;
+      if (nowMs < dueAtMs || !isHostUp(node, nowMs)) {
         return nowMs < sentAtMs + DELIVERY_MS;
       }
       const result = { atMs: nowMs + REPORT_MS, status: this.#run(command, nowMs) };
@@ -89,6 +102,24 @@ export class Hosts {
       return { status: 'failed', detail, exitCode: NEWER_PROCESS };
     }
     const group = this.#groupOf(node);
+    if (act.kind === 'start') {
+      if (isRunning || nowMs >= node.returnsFromMs) return succeeded('already running');
+      if (node.unit !== 'failed' && !node.isMasked)
+        return { status: 'failed', detail: 'refused: it was stopped', exitCode: 26 };
+      group.start(node, nowMs);
+      return succeeded('started');
+    }
+    // A pause that ends by itself is a collection, which the host sees.
+    if (
+      act.kind === 'kill' &&
+      act.ifSilentAtMs !== undefined &&
+      (node.process !== 'hung' || node.pauseUntilMs !== NEVER)
+    )
+      return {
+        status: 'failed',
+        detail: 'refused: it answers, or is collecting garbage',
+        exitCode: 15,
+      };
     // With the default shutdown hook a stop hands nothing over.
     if (act.kind === 'stop' && isRunning && !group.data.members.every(isWorking)) {
       return { status: 'failed', detail: 'failed: pid 7 still runs', exitCode: STILL_RUNNING };

@@ -27,6 +27,7 @@ export const MERGE_MS = 12_000;
 
 /** From asking systemd to start the service until its JVM runs. */
 const SPAWN_MS = 1_000;
+const APPLICATION_START_MS = 15_000;
 /** The standby group's instances and addresses are numbered from here. */
 const FIRST_GREEN = 100;
 
@@ -299,6 +300,14 @@ export class Nodes {
     node.isMasked = true;
   }
 
+  /** Quorate starts the service. A bad release fails again at once. */
+  start(node: Node, nowMs: number): void {
+    node.isMasked = false;
+    node.unit = 'failed';
+    if (!this.hasBadRelease)
+      this.restart(node, { how: 'restart', downMs: 0, bootMs: APPLICATION_START_MS }, nowMs);
+  }
+
   /** A person or a deployment ends the process, healthy or not, and a new one comes. */
   restart(node: Node, { how, downMs, bootMs }: Restart, nowMs: number): void {
     const isReturning = node.returnsFromMs !== NEVER;
@@ -534,6 +543,7 @@ export class Nodes {
         node.deregisteredAtMs = NEVER;
         break;
       case 'kill':
+      case 'start':
       case 'stop':
         break;
       case 'replace':

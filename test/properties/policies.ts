@@ -1,5 +1,5 @@
 /** The policy that the controller has in a story. */
-import type { Policy } from '../../src/core/policy.ts';
+import { DEREGISTER_AFTER_MS, type Policy } from '../../src/core/policy.ts';
 import { EVICTIONS_ONLY, POLICY } from '../core/world.ts';
 import type { Fleet } from './troubles.ts';
 
@@ -21,6 +21,6 @@ const RARE_TICKS: Partial<Policy> = {
 
 export const policyOf = ({ failover, ticksRarely, policy }: Fleet): Policy => ({
   ...POLICIES[failover],
-  ...(ticksRarely && RARE_TICKS),
+  ...(ticksRarely ? RARE_TICKS : { deregisterAfterMs: DEREGISTER_AFTER_MS }),
   ...policy,
 });

@@ -86,7 +86,7 @@ export type Trouble =
   | {
       readonly at: number;
       readonly what: 'command';
-      readonly kind: OperatorCommand['kind'] | 'retire';
+      readonly kind: OperatorCommand['kind'] | 'retire' | 'restart';
       readonly node?: number;
     }
   /** Nothing reaches a zone from outside, nor the other way round. */

@@ -2,6 +2,7 @@
 import type { Act } from '../../src/core/acts.ts';
 import { MIN_MEMBERS_FOR_QUORUM, quorumOf } from '../../src/core/diagnosis.ts';
 import type { Policy } from '../../src/core/policy.ts';
+import { isUnfinished } from '../../src/core/restart/records.ts';
 import { activeGroupState, evictionsOf, type State } from '../../src/core/state.ts';
 import { instanceOf, POLICY } from '../core/world.ts';
 import { UNSEEN_MS } from './guarantee.ts';
@@ -43,6 +44,13 @@ export const wrongWith = (truth: Truth, act: Act, record: State | null): string 
     servesFor(truth, target) < UNSEEN_MS || truth.lasted('cut', truth.nowMs - MERGE_MS - UNSEEN_MS);
   if (isAside === true && act.kind === 'deregister' && isBack) return null;
   if (isAside === true && act.kind === 'register') return null;
+  // guarantee.ts judges what a restart and a kill that the host decides on destroy.
+  const own = [...(record?.restarts ?? []).filter(isUnfinished), record?.witnessedKill];
+  const isOwn = own.some((each) => each?.instanceId === target.instanceId);
+  if (isOwn && (act.kind !== 'kill' || act.ifSilentAtMs !== undefined) && act.kind !== 'replace')
+    return truth.lasting('pause').some(({ at }) => at < truth.nowMs - TICK_MS)
+      ? 'is paused (I5)'
+      : null;
   if (isAside === true && act.kind === 'deregister' && target.badSinceMs !== null) return null;
   if (act.kind === 'replace' && target.terminatedAtMs <= truth.nowMs) return null;
   // guarantee.ts judges the data of a member that is stopped before AWS takes it away.
@@ -134,6 +142,9 @@ const toleranceFor = (strain: Strain, policy: Policy): number => {
 
 /** How long Quorate must leave an unhealthy member alone. */
 const toleranceOf = ({ process, strains }: Node, policy: Policy): number => {
+  // With the profile `fast`, peers that cannot reach a host are its witness.
+  if (process === 'cut' && policy.witnessedToleranceMs !== undefined)
+    return policy.witnessedToleranceMs;
   const isSilent = process === 'hung' || process === 'cut';
   const own = isSilent ? policy.silenceToleranceMs : policy.faultToleranceMs;
   return Math.min(

@@ -21,6 +21,7 @@ export interface Message {
     | 'held'
     | 'failover'
     | 'eviction'
+    | 'restart'
     | 'replacement'
     | 'users'
     | 'short'

@@ -16,6 +16,7 @@ import {
 import { isPartlyServed, requestsFailingSince } from '../judge/request-failures.ts';
 import type { Observation } from '../observation.ts';
 import type { Policy } from '../policy.ts';
+import { unfinishedRestarts } from '../restart/records.ts';
 import { isLeftToAutoScaling } from '../reversible/protection.ts';
 import { activeGroupState, evictionsOf, type State } from '../state.ts';
 import type { StepResult } from '../step.ts';
@@ -298,6 +299,10 @@ const underWay = (state: State, isShadow: boolean): Concern | null => {
     .map(({ instanceId }) => instanceId);
   if (victims.length > 0)
     return { topic: 'eviction', key: 'eviction', needsPerson: false, victims };
+  // The message about an eviction has announced its restart.
+  const restarted = unfinishedRestarts(state).map(({ instanceId }) => instanceId);
+  if (restarted.length > 0)
+    return { topic: 'restart', key: 'eviction', needsPerson: false, victims: restarted };
   return retirement === null
     ? null
     : {

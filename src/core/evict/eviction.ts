@@ -10,6 +10,8 @@ import { instanceIn, type Observation } from '../observation.ts';
 import { type InstanceId, isSame, targetOf } from '../observed/identity.ts';
 import { isDetached, isInOwnStandby, isReused } from '../observed/inventory.ts';
 import { isHeldByHook, isLeaving } from '../observed/standing.ts';
+import { endsInRestart, newRestart } from '../restart/begin.ts';
+import { withRestart } from '../restart/records.ts';
 import { withSparedMember } from '../reversible/registrations.ts';
 import { withAttemptsOf, withBackOff, withoutAttempts } from '../safety/back-off.ts';
 import { destructionOf } from '../safety/destruction.ts';
@@ -25,6 +27,7 @@ import {
   evictionStepOf,
   type Fence,
 } from '../stored/eviction.ts';
+import type { WitnessedKill } from '../stored/restart.ts';
 import { isPartialMasterFence, peerIds, peersOf } from './fence.ts';
 import {
   type EvictionContext,
@@ -35,7 +38,7 @@ import {
   withTerminationDone,
 } from './steps.ts';
 
-type Origin = Pick<Eviction, 'begunBy' | 'orderId'>;
+type Origin = Pick<Eviction, 'begunBy' | 'orderId' | 'isRestart'>;
 
 /** Begins an eviction with a new fence number, a record and the first steps. */
 export const beginEviction = (tick: Tick, node: Diagnosis, how: Origin): Planned => {
@@ -61,6 +64,33 @@ export const beginEvictionAfterStop = (tick: Tick, node: Diagnosis, how: Origin)
     ],
   };
   return idlePlan(tick, { ...withEviction(state, eviction), fence: eviction.fence });
+};
+
+/** Begins the eviction of a member that its host has already killed (witnessed.ts). */
+export const beginEvictionAfterKill = (
+  tick: Tick,
+  node: Diagnosis,
+  {
+    fence,
+    failingSinceMs,
+    commandId,
+    detail,
+  }: Pick<WitnessedKill, 'fence' | 'failingSinceMs' | 'commandId'> & { readonly detail: string },
+): Planned => {
+  const { nowMs } = tick.observation;
+  const rung = { startedAtMs: nowMs, deadlineMs: nowMs + tick.policy.killDeadlineMs };
+  const eviction: Eviction = {
+    ...recordOf(tick, node, { begunBy: 'tolerance', orderId: null }),
+    fence,
+    failingSinceMs,
+    condition: 'Zombie',
+    confirmedAtMs: nowMs,
+    rungs: [
+      { ...rung, rung: 'deregister', outcome: 'unknown', detail: '', commandId: null },
+      { ...rung, rung: 'kill', outcome: 'done', detail, commandId },
+    ],
+  };
+  return idlePlan(tick, withEviction(tick.state, eviction));
 };
 
 const recordOf = (
@@ -141,6 +171,8 @@ export const planEviction = (tick: Tick, eviction: Eviction): Planned => {
     return tick.holds.length > 0 ? blockedPlan(tick, state, tick.holds) : resume(tick, eviction);
   }
   const node = nodes.find(isSame(eviction));
+  if (node !== undefined && isKilledAndOut(eviction, context) && endsInRestart(tick, eviction))
+    return idlePlan(tick, asRestart(tick, eviction, node));
   const step = nextEvictionStep(confirmed(eviction, tick), context);
   const [destruction] = step.acts.flatMap(
     (act) => destructionOf(tick, withEviction(state, step.eviction), act) ?? [],
@@ -192,15 +224,24 @@ const planIfDetached = (
       ]);
 };
 
-/** The member is killed and out of the cluster. Forcing the termination would cut the team's hook short. */
-const isLeftToHook = (
-  eviction: Eviction,
-  { instance, listed, command }: EvictionContext,
-): boolean =>
-  instance !== null &&
-  isHeldByHook(instance) &&
+const isKilledAndOut = (eviction: Eviction, { listed, command }: EvictionContext): boolean =>
   listed === false &&
   (evictionStepOf(eviction, 'kill')?.outcome === 'done' || command?.status === 'succeeded');
+
+/** Forcing the termination would cut the team's hook short. */
+const isLeftToHook = (eviction: Eviction, context: EvictionContext): boolean =>
+  context.instance !== null && isHeldByHook(context.instance) && isKilledAndOut(eviction, context);
+
+/** The eviction ends first, so that an earlier version that takes over does not replace the member after it has rejoined. */
+const asRestart = (tick: Tick, eviction: Eviction, node: Member): State => {
+  const { fence, orderId, isRestart, wasOut } = eviction;
+  const about = { fence, orderId, phase: 'start', cause: isRestart ? 'commanded' : 'killed' };
+  const spared = withSparedMember(tick, withoutEviction(tick.state, eviction), node, {
+    isOut: evictionStepOf(eviction, 'deregister')?.outcome === 'done',
+    ...(wasOut && { wasOut }),
+  });
+  return withRestart(spared, newRestart(tick, node, about));
+};
 
 /** Whether the host refused the kill because a newer process is running, and no later step has begun. */
 const isRestarted = ({ begunBy, rungs }: Eviction, { command }: EvictionContext): boolean =>

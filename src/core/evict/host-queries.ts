@@ -15,6 +15,7 @@ import { HOST_ANSWER_MS, reportCountsFromMs } from '../judge/host-reports.ts';
 import { instanceIn, type Observation } from '../observation.ts';
 import { type InstanceId, isSame, targetOf } from '../observed/identity.ts';
 import { isLeaving } from '../observed/standing.ts';
+import { isRestarting } from '../restart/records.ts';
 import { ownershipProblems } from '../safety/ownership.ts';
 import { blocksDuringRestart } from '../safety/restart-grace.ts';
 import { blocksAnyAction } from '../safety/rules.ts';
@@ -23,6 +24,8 @@ import type { HostRecord } from '../stored/host-record.ts';
 
 /** The shortest interval between two queries. A query is repeated because the JVM's memory may have filled since. */
 const QUERY_INTERVAL_MIN_MS = 4_000;
+/** A restart that has failed is found within this time. */
+const QUERY_INTERVAL_RESTART_MS = 8_000;
 /** The longest interval between two queries about a failing member. */
 const QUERY_INTERVAL_MAX_MS = 60_000;
 /** The longest interval if an operator has stopped the service, perhaps for the weekend. */
@@ -81,7 +84,11 @@ const isDue = (tick: Situation, node: Member): boolean => {
   if (isExhausted && outage.port === 'open') return false;
   if (commandId !== null && ageMs < HOST_ANSWER_MS) return false;
   const countsFromMs = outage.mayRestart ? reportCountsFromMs(tick, outage) : outage.changedAtMs;
+  // A service that has failed is restarted within the tolerance, so that is worth one early query.
+  if (tick.policy.restart === true && outage.port === 'closed' && askedAtMs < outage.sinceMs)
+    return true;
   if (outage.port === 'closed' && nowMs < countsFromMs) return false;
+  if (isRestarting(tick.state, node.instanceId)) return ageMs >= QUERY_INTERVAL_RESTART_MS;
   if (askedAtMs < countsFromMs && nowMs >= countsFromMs) return true;
   // Exponential backoff after the tolerance: the wait is as long as the member had been failing at the last query.
   const isTolerated = nowMs < (node.suspicion?.ripeAtMs ?? 0);

@@ -9,23 +9,28 @@ import { isNewProcess } from '../judge/host-reports.ts';
 import { instanceIn } from '../observation.ts';
 import { isSame, targetOf } from '../observed/identity.ts';
 import { isLeaving } from '../observed/standing.ts';
+import { isRestarting } from '../restart/records.ts';
 import { blocksDestruction } from '../safety/gate.ts';
 import { blocksQuorumLoss } from '../safety/quorum.ts';
 import { blocksDeregistration } from '../safety/rules.ts';
 import { activeGroupState, evictionsOf, hostOf } from '../state.ts';
 import type { DeregisteredMember } from '../stored/reversible-changes.ts';
+import { mayDrainEarly } from './early-drain.ts';
 
-/** Adds a record for each member that is newly outside the cluster, and updates the records from the host reports. */
+/** Adds a record for each member that is newly outside the cluster or may be drained early, and updates the records from the host reports. */
 export const trackRestarts = (tick: Tick): Tick => {
   const { state, nodes } = tick;
   const added = nodes
     .filter((node) => ![...evictionsOf(state), ...state.aside].some(isSame(node)))
     .filter(({ instanceId }) => state.retirement?.instanceId !== instanceId)
-    .filter(
-      (node) =>
-        isOutsideCluster(tick, node) && blocksDeregistration(tick, node.instanceId).length === 0,
-    )
-    .map((node) => restartRecordOf(tick, node));
+    .flatMap((node) => {
+      const isOutside =
+        isOutsideCluster(tick, node) ||
+        (isRestarting(state, node.instanceId) && tick.facts.cluster.canServe);
+      if (isOutside && blocksDeregistration(tick, node.instanceId).length === 0)
+        return [restartRecordOf(tick, node)];
+      return mayDrainEarly(tick, node) ? [{ ...restartRecordOf(tick, node), isEarly: true }] : [];
+    });
   const known = state.aside.map((aside) => {
     const node = nodes.find(isSame(aside));
     return node?.suspicion == null ? aside : { ...aside, ...fromHostRecord(tick, node) };

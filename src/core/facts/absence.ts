@@ -3,8 +3,9 @@ import type { Diagnosed } from '../acts.ts';
 import type { Diagnosis } from '../diagnosis.ts';
 import { isNewProcess, reportCountsFromMs, restartGraceOf } from '../judge/host-reports.ts';
 import { instanceIn } from '../observation.ts';
-import type { InstanceId } from '../observed/identity.ts';
+import { type InstanceId, isSame } from '../observed/identity.ts';
 import { isLeaving } from '../observed/standing.ts';
+import { isRestarting, unfinishedRestarts } from '../restart/records.ts';
 import { activeGroupState, hostOf } from '../state.ts';
 import type { Outage } from '../stored/host-record.ts';
 import type { MemberState } from '../stored/side.ts';
@@ -28,6 +29,8 @@ export const mayBeRunning = (
 
 export const absenceOf = (diagnosed: Diagnosed, node: Diagnosis): MemberFacts['absence'] => {
   const { outage, report, isExhausted } = hostOf(diagnosed.state, node.instanceId) ?? {};
+  if (isRestarting(diagnosed.state, node.instanceId) && outage?.mayRestart === true)
+    return 'restarting';
   if (outage?.mayRestart !== true || isExhausted === true || !canComeBack(diagnosed, node))
     return null;
   // The cluster waits for a member that it still lists, unless the host has already started another process.
@@ -61,7 +64,8 @@ export const graceEndOf = (
   node: Pick<Diagnosis, 'instanceId' | 'suspicion'>,
 ): number => {
   const { state, observation } = diagnosed;
-  const fromMs = hostOf(state, node.instanceId)?.outage?.graceFromMs;
+  const restart = unfinishedRestarts(state).find(isSame(node));
+  const fromMs = restart?.phaseSinceMs ?? hostOf(state, node.instanceId)?.outage?.graceFromMs;
   return (fromMs ?? node.suspicion?.sinceMs ?? observation.nowMs) + restartGraceOf(diagnosed, node);
 };
 

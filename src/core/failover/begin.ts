@@ -26,6 +26,7 @@ import { inventoryOf, type Observation } from '../observation.ts';
 import { isSame, oppositeGroup } from '../observed/identity.ts';
 import { type Instance, isInOwnStandby, type TargetState } from '../observed/inventory.ts';
 import { standingOf } from '../observed/standing.ts';
+import { isRestarting } from '../restart/records.ts';
 import { lastCopyRisk } from '../safety/last-copy.ts';
 import { untagged } from '../safety/ownership.ts';
 import { failedRemedy } from '../safety/remedy.ts';
@@ -51,8 +52,11 @@ export const planQuorumLoss = (tick: Tick): Planned | null => {
   if (stall.length > 0) return blockedPlan(tick, state, stall);
   const { servedAtMs = -Infinity } = activeGroupState(state).loss ?? {};
   // The last serving member gets the same failure tolerance as the members that failed before it.
+  const lostAtMs = areMissingMembersGone(tick)
+    ? (activeGroupState(state).loss?.sinceMs ?? sinceMs)
+    : sinceMs;
   const fromMs =
-    way.path === 'repair' ? sinceMs : Math.max(sinceMs, servedAtMs + policy.silenceToleranceMs);
+    way.path === 'repair' ? lostAtMs : Math.max(lostAtMs, servedAtMs + policy.silenceToleranceMs);
   const confirmedAtMs = fromMs + policy.confirmMs;
   if (observation.nowMs < confirmedAtMs) {
     return blockedPlan(tick, state, [awaitingConfirmationBlock(way, confirmedAtMs)]);
@@ -74,6 +78,17 @@ export const planQuorumLoss = (tick: Tick): Planned | null => {
   if (holds.length > 0 || waits) return blockedPlan(tick, state, [...holds, ...way.against]);
   return begin(tick, way, { begunBy: 'loss', isPlanned: false, orderId: null });
 };
+
+/**
+ * The host of every missing member reports its process gone or out of memory. None of them can come back with its data, so the loss is
+ * confirmed alongside the tolerance, and not after it.
+ */
+const areMissingMembersGone = ({ state, cluster }: Tick): boolean =>
+  activeGroupState(state).seats.every(({ instanceId }) => {
+    if (instanceId === null) return false;
+    const { report, isExhausted = false } = hostOf(state, instanceId) ?? {};
+    return cluster.core.includes(instanceId) || isExhausted || report?.service === 'failed';
+  });
 
 /** Records that the remaining members serve although they have no quorum. */
 export const withServing = (tick: Tick): Tick => {
@@ -241,7 +256,7 @@ const expectedBack = (tick: Tick, node: Member): Pick<SafetyBlock, 'untilMs'> | 
   if (block === undefined || outage === undefined || memory === undefined) return null;
   // A member that a hung master has not dropped cannot rejoin until that master is gone.
   if (outage.masterFailedAtMs === tick.observation.nowMs && node.facts.isListed) return null;
-  if (block.untilMs === null) return block;
+  if (block.untilMs === null || isRestarting(tick.state, node.instanceId)) return block;
   // A host that loses power closes no port first.
   const isRebooting = outage.wasUnreachable && isOtherProcess(memory);
   if (isRebooting || isNewProcess(outage, report)) return { untilMs: node.facts.graceEndMs };

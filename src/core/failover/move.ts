@@ -183,6 +183,7 @@ const withGroupsSwapped = (state: State): State => {
   // These records all refer to members of the old group.
   const ended = { evictions: [], aside: [], retirement: null };
   const {
+    restarts: _restarts,
     remedy: _remedy,
     earlierRemedy: _earlierRemedy,
     retained: _retained,

@@ -15,6 +15,7 @@ import { type Address, type InstanceId, oppositeGroup } from '../observed/identi
 import type { Instance, Inventory } from '../observed/inventory.ts';
 import { failingApplications } from '../observed/probes.ts';
 import { isLeaving } from '../observed/standing.ts';
+import { unfinishedRestarts } from '../restart/records.ts';
 import { suspensionsOf } from '../reversible/suspension-records.ts';
 import { activeGroupState, type State } from '../state.ts';
 import type { Impact, Outage, Summary } from '../stored/history.ts';
@@ -295,7 +296,9 @@ const hurtsCluster = (situation: Situation, node: Diagnosis): boolean => {
   const instance = instanceIn(observation, instanceId);
   const isStopping =
     (instance !== undefined && isLeaving(instance)) ||
-    [state.retirement, state.handover?.turn].some((each) => each?.instanceId === instanceId);
+    [state.retirement, state.handover?.turn, ...unfinishedRestarts(state)].some(
+      (each) => each?.instanceId === instanceId,
+    );
   return !(isStopping && suspicion.evidence === 'fault');
 };
 

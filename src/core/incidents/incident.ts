@@ -6,6 +6,7 @@ import { instanceIn } from '../observation.ts';
 import { type InstanceId, isSame } from '../observed/identity.ts';
 import { isLeaving } from '../observed/standing.ts';
 import { planNext } from '../plan.ts';
+import { isUnfinished, restartOf, unfinishedRestarts } from '../restart/records.ts';
 import { activeGroupState, evictionsOf, type State } from '../state.ts';
 import { type Failover, reasonToUndo } from '../stored/failover.ts';
 import type { Affected, Incident, Summary } from '../stored/history.ts';
@@ -126,6 +127,7 @@ export const isFullyRecovered = (
 /** A remediation is in progress. An evicted instance that is only draining does not count. */
 const isActing = (state: State): boolean =>
   evictionsOf(state).some(({ evictedAtMs }) => evictedAtMs === null) ||
+  unfinishedRestarts(state).length > 0 ||
   state.retirement !== null ||
   state.failover !== null;
 
@@ -171,7 +173,11 @@ const beginningOf = (
 const affectedIn = (tick: TickRecord, known: readonly Affected[]): readonly Affected[] => {
   const { nodes, state, observation } = tick;
   const { nowMs } = observation;
-  const acted = [...evictionsOf(state), ...(state.retirement === null ? [] : [state.retirement])];
+  const acted = [
+    ...evictionsOf(state),
+    ...unfinishedRestarts(state),
+    ...(state.retirement === null ? [] : [state.retirement]),
+  ];
   const added = nodes
     .filter((node) => isEvictable(node, nowMs) || acted.some(isSame(node)))
     .filter((node) => !known.some(isSame(node)))
@@ -198,6 +204,14 @@ export const isRehearsal = ({ members, cluster, failover, loss }: Incident): boo
 const withMemberOutcome = (tick: TickRecord, member: Affected): Affected => {
   const { nodes, learnt, state, before, observation } = tick;
   const { nowMs, inventory } = observation;
+  const restart = restartOf(state, member.instanceId);
+  if (
+    restart !== undefined &&
+    restart.startedAtMs >= member.sinceMs &&
+    member.restart !== restart.phase &&
+    !isUnfinished(restart)
+  )
+    return withMemberOutcome(tick, { ...member, restart: restart.phase });
   if (member.fate === 'evicted' || member.fate === 'taken' || !inventory.ok) return member;
   const turned = (fate: string): Affected =>
     fate === member.fate ? member : { ...member, fate, fateAtMs: nowMs };

@@ -17,6 +17,7 @@ import type { Observation } from '../observation.ts';
 import { type Address, type InstanceId, isSame, oppositeGroup } from '../observed/identity.ts';
 import { type Instance, type Inventory, isDetached } from '../observed/inventory.ts';
 import type { Policy } from '../policy.ts';
+import { isRestarting } from '../restart/records.ts';
 import { activeGroupState, type State, withGroupState } from '../state.ts';
 import type { GroupState, MemberState, NodeCondition } from '../stored/side.ts';
 import { backupsAfter } from './backups.ts';
@@ -50,7 +51,7 @@ import { canaryRejectedSince, findingsOf, unansweredIn, type Verdict, verdictOf 
 import { runTimers, STOPPED_TIMERS, type Timers } from './timers.ts';
 
 /** Operations in progress, which explain some of what is observed. */
-type Operations = Pick<State, 'retirement' | 'evictions' | 'failover' | 'asked'>;
+type Operations = Pick<State, 'retirement' | 'evictions' | 'failover' | 'asked' | 'restarts'>;
 
 /** Diagnoses the active group. */
 export const diagnose = (policy: Policy, state: State, observation: Observation): Diagnosed => {
@@ -86,7 +87,12 @@ const diagnoseGroup = (
   const seen = inventory.instances.map((instance) =>
     judgeInstance(policy, state, observation, instance),
   );
-  const members = findMajorityPartition(seen, state, inventory, rounds);
+  const members = findMajorityPartition(
+    withoutNewCluster(seen, operations),
+    state,
+    inventory,
+    rounds,
+  );
   const { core, listed } = members;
   const unserved = onlyMemberFailingRequests(core, rounds);
   const judged = seen.map((each) => ({
@@ -139,6 +145,25 @@ const diagnoseGroup = (
       clusterSinceMs: cluster.condition === state.cluster ? state.clusterSinceMs : nowMs,
     },
   };
+};
+
+/** Restarted members that have not found a survivor are an empty cluster of their own, however many they are. Their lists do not count. */
+const withoutNewCluster = (
+  seen: readonly ProbedNode[],
+  operations: Operations,
+): readonly ProbedNode[] => {
+  const isNew = ({ instance }: ProbedNode): boolean =>
+    isRestarting(operations, instance.instanceId);
+  const survivors = seen.filter(
+    (each) =>
+      !isNew(each) && each.verdict.verdict === 'works' && each.memory.coreUuid === each.memory.uuid,
+  );
+  const isApart = (each: ProbedNode): boolean =>
+    isNew(each) &&
+    survivors.some(({ instance }) => each.memory.view?.includes(instance.address) === false);
+  return seen.map((each) =>
+    isApart(each) ? { ...each, memory: { ...each.memory, view: null, lastView: null } } : each,
+  );
 };
 
 const isSlowOrStalled = ({ memory, verdict }: ProbedNode): boolean =>

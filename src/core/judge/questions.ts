@@ -168,20 +168,27 @@ interface OpenCommand {
 export const openCommands = ({
   retirement,
   handover,
+  witnessedKill,
+  restarts = [],
   fences,
   asked = [],
   ...state
 }: Pick<
   State,
-  'evictions' | 'asked' | 'retirement' | 'handover' | 'fences'
+  'evictions' | 'asked' | 'retirement' | 'handover' | 'witnessedKill' | 'restarts' | 'fences'
 >): readonly OpenCommand[] => {
-  const stops = [retirement, handover?.turn && { ...handover.turn, ...handover.turn.stop }];
+  const orders = [
+    retirement,
+    witnessedKill,
+    ...restarts,
+    handover?.turn && { ...handover.turn, ...handover.turn.stop },
+  ];
   return [
     ...evictionsOf(state).flatMap((eviction) => {
       const commandId = commandInFlight(eviction);
       return commandId === null ? [] : [{ commandId, instanceIds: [eviction.instanceId] }];
     }),
-    ...stops.flatMap((each) =>
+    ...orders.flatMap((each) =>
       typeof each?.commandId === 'string'
         ? [{ commandId: each.commandId, instanceIds: [each.instanceId] }]
         : [],

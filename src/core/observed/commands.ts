@@ -29,6 +29,9 @@ export const OperatorCommandKind = v.picklist(['evict', 'replace', 'failover', '
  */
 export const RETAINED_GROUP = 'retained-group';
 
+/** The command `restart` is stored likewise, with its instance in `member`, so that an earlier version does not replace the instance. */
+export const RESTART_MEMBER = 'restart-member';
+
 /** An operator's command. The loop checks it against the safety rules, and decides it once for each `id`. */
 export const OperatorCommand = v.looseObject({
   /** The request id, which is the idempotency key. */
@@ -36,6 +39,7 @@ export const OperatorCommand = v.looseObject({
   kind: OperatorCommandKind,
   /** `null`: the command applies to the whole fleet. */
   instanceId: v.nullable(InstanceId),
+  member: v.exactOptional(InstanceId),
   by: v.string(),
   reason: v.string(),
   atMs: v.number(),

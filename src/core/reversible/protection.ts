@@ -15,6 +15,7 @@ import { isSame } from '../observed/identity.ts';
 import type { Instance, Inventory } from '../observed/inventory.ts';
 import { failingApplications } from '../observed/probes.ts';
 import { isLeaving } from '../observed/standing.ts';
+import { isRestarting } from '../restart/records.ts';
 import { blocksDestruction } from '../safety/gate.ts';
 import { activeGroupState, evictionsOf, type State } from '../state.ts';
 import type { HealthCheckSuspension } from '../stored/reversible-changes.ts';
@@ -61,7 +62,9 @@ export const protectionOf = (tick: Tick): Protection => {
   if (suspensionsOf(state).some(isHeldByFailover(state)))
     return isProtecting ? { still: fresh, processes: HEALTH_CHECK_PROCESSES } : NONE;
   const isBad = isProtecting || failing.length > 1 || mayBeRestarting(tick, inventory.value);
-  if (still === null) return isBad ? { still: fresh, processes: [] } : NONE;
+  const isDraining = state.aside.some(({ isEarly, isOut }) => isEarly === true && !isOut);
+  if (still === null)
+    return isBad ? { still: fresh, processes: isDraining ? HEALTH_CHECK_PROCESSES : [] } : NONE;
   const curingAtMs = isProtecting || isEvicting(tick) ? nowMs : (still.curingAtMs ?? nowMs);
   const now = { ...still, curingAtMs, ...(isBad && { badAtMs: nowMs }) };
   if (nowMs - now.badAtMs >= QUIET_MS) return { still: now, processes: [], isOver: true };
@@ -99,7 +102,9 @@ const protectsMembers = (
   const isDeregistered = (node: Diagnosis): boolean =>
     state.aside.some(
       (each) =>
-        isSame(node)(each) && each.deregistrations !== undefined && each.service !== 'failed',
+        isSame(node)(each) &&
+        (each.deregistrations !== undefined || each.isEarly === true) &&
+        (each.service !== 'failed' || isRestarting(state, node.instanceId)),
     );
   const isThreatened = (node: Diagnosis): boolean =>
     node.suspicion !== null || failing.some(isSame(node));

@@ -9,12 +9,14 @@
  */
 import type { Act, ActionOutcome, MaintenanceActions, Member, Planned, Tick } from '../acts.ts';
 import { clusterHasQuorum, type Diagnosis } from '../diagnosis.ts';
+import { areOthersHealthy, isStableAgain, mayDrainEarly } from '../evict/early-drain.ts';
 import { isOutsideCluster, restartRecordOf } from '../evict/restarts.ts';
 import { peerVerdict } from '../judge/peers.ts';
 import { findingsOf } from '../judge/round.ts';
 import { instanceIn, inventoryOf } from '../observation.ts';
 import { isSame, type Target, targetOf } from '../observed/identity.ts';
 import { isLeaving } from '../observed/standing.ts';
+import { isRestarting } from '../restart/records.ts';
 import { ownershipProblems } from '../safety/ownership.ts';
 import { activeGroupState, evictionsOf, type State } from '../state.ts';
 import { type Failover, PREPARING_PHASES } from '../stored/failover.ts';
@@ -23,6 +25,8 @@ import type { DeregisteredMember } from '../stored/reversible-changes.ts';
 const REASONS = {
   // The load balancer would send it requests until its health checks have failed, and again whenever it fails open.
   killed: 'a failover has killed it',
+  suspect: 'it is failing, and the other members can take its requests',
+  restarting: 'it is being restarted',
   outside: 'it has left the cluster and may be restarting',
 } as const;
 
@@ -30,12 +34,20 @@ const REASONS = {
 const claimOn = (
   tick: Tick,
   node: Member,
-  { isKilled }: DeregisteredMember,
+  { isKilled, isEarly }: DeregisteredMember,
 ): keyof typeof REASONS | null => {
   if (isKilled === true && tick.state.failover !== null) return 'killed';
+  if (isRestarting(tick.state, node.instanceId) && tick.facts.cluster.canServe) return 'restarting';
+  if (isEarly === true && mayDrainEarly(tick, node) && !awaitsSuspension(tick)) return 'suspect';
   // Without quorum the load balancer's health check is needed as evidence, and deregistering would lose it.
   return isOutsideCluster(tick, node) && tick.facts.cluster.canServe ? 'outside' : null;
 };
+
+/** With ELB health checks, Auto Scaling would replace a deregistered instance. protection.ts suspends them first. */
+const awaitsSuspension = ({ observation: { inventory } }: Tick): boolean =>
+  inventory.ok &&
+  inventory.value.isCheckedByBalancer === true &&
+  !inventory.value.suspended.includes('HealthCheck');
 
 /**
  * A member that responds but has not joined has no sessions or stale ones, so it must not get requests. A broken path to one
@@ -102,10 +114,10 @@ const reconcile = (tick: Tick, record: DeregisteredMember, isBusy: boolean): Upd
   const isEvicted = evictionsOf(tick.state).some(isSame(record));
   if (node === undefined || tick.holds.length > 0 || (isEvicted && record.isKilled !== true))
     return { record };
-  if (isBack(tick, node)) {
+  if (isBack(tick, node) && !isRestarting(tick.state, node.instanceId)) {
     const isOurs = record.wasOut !== true && (record.isOut || record.deregistrations !== undefined);
     if (!isOurs) return { record: null };
-    return isBusy || isEvicted
+    return isBusy || isEvicted || isDamped(tick, node, record)
       ? { record }
       : { record, act: { kind: 'register', target }, reason: 'it has recovered' };
   }
@@ -117,6 +129,14 @@ const reconcile = (tick: Tick, record: DeregisteredMember, isBusy: boolean): Upd
     reason: REASONS[claim],
   };
 };
+
+/** A member that was drained early waits until it is stable, unless the others need it. */
+const isDamped = (
+  tick: Tick,
+  node: Member,
+  { isEarly, failingSinceMs }: DeregisteredMember,
+): boolean =>
+  isEarly === true && !isStableAgain(tick, node, failingSinceMs) && areOthersHealthy(tick, node);
 
 /**
  * Whether the record can be dropped without registering the member again: it is being evicted, or its instance is
@@ -146,12 +166,17 @@ export const withKilledMembers = (tick: Tick, victims: readonly Member[]): Tick 
   return { ...tick, state: { ...state, aside: [...others, ...records] } };
 };
 
-/** Records the victim of a cancelled eviction, which may have been deregistered. */
-export const withSparedMember = (tick: Tick, state: State, node: Member): State => ({
+/** Records the victim of an eviction that is cancelled or ends in a restart, which may have been deregistered. */
+export const withSparedMember = (
+  tick: Tick,
+  state: State,
+  node: Member,
+  known: Partial<Pick<DeregisteredMember, 'isOut' | 'wasOut'>> = {},
+): State => ({
   ...state,
   aside: [
     ...state.aside.filter((each) => !isSame(node)(each)),
-    { ...restartRecordOf(tick, node), deregistrations: 1 },
+    { ...restartRecordOf(tick, node), deregistrations: 1, ...known },
   ],
 });
 

@@ -3,6 +3,7 @@ import type { Act, Situation } from '../acts.ts';
 import { instanceIn, inventoryOf } from '../observation.ts';
 import { type GroupColor, type InstanceId, isSame } from '../observed/identity.ts';
 import { isUnnoticed } from '../observed/standing.ts';
+import { isRestarting } from '../restart/records.ts';
 import type { State } from '../state.ts';
 import { PHASES_ALLOWING_EVICTION } from '../stored/failover.ts';
 import { isOverridden } from './gate.ts';
@@ -12,7 +13,7 @@ export type MemberKind = 'kill' | 'fence' | 'stop' | 'replace' | 'terminate';
 /**
  * `eviction`: its first step. `nextStep`: a later one. `failover`: a failover or a rebuild removes a failed member. `replacement`: a
  * graceful replacement stops its member, kills it when the stop fails, or takes its spare back. `handover`: a member is stopped before AWS
- * takes it away. `takeover`: Auto Scaling is told of an instance that EC2 has ended.
+ * takes it away. `takeover`: Auto Scaling is told of an instance that EC2 has ended. `restart`: an operator's graceful restart.
  */
 export type Purpose =
   | 'eviction'
@@ -20,7 +21,8 @@ export type Purpose =
   | 'failover'
   | 'replacement'
   | 'handover'
-  | 'takeover';
+  | 'takeover'
+  | 'restart';
 
 interface MemberDestruction {
   readonly kind: MemberKind;
@@ -85,6 +87,7 @@ export const destructionOf = (
     case 'register':
     case 'resize':
     case 'restore':
+    case 'start':
     case 'suspend':
     case 'switch':
     case 'unsuspend':
@@ -111,6 +114,8 @@ const purposeOf = (before: State, planned: State, instanceId: InstanceId): Purpo
   const { failover, retirement } = planned;
   if (failover !== null && !PHASES_ALLOWING_EVICTION.includes(failover.phase)) return 'failover';
   const eviction = planned.evictions.find(isSame({ instanceId }));
+  if (eviction === undefined && planned.witnessedKill?.instanceId === instanceId) return 'eviction';
+  if (eviction === undefined && isRestarting(planned, instanceId)) return 'restart';
   if (eviction === undefined && planned.handover?.turn?.instanceId === instanceId)
     return 'handover';
   if (eviction === undefined) return retirement === null ? null : 'replacement';

@@ -5,6 +5,7 @@
 import { blockedBy, type SafetyBlock, type Situation } from '../acts.ts';
 import type { MemberFacts } from '../facts/facts.ts';
 import { departureOf } from '../observed/standing.ts';
+import { unfinishedRestarts } from '../restart/records.ts';
 
 export const blocksHandover = (
   { state, facts, observation: { inventory, nowMs } }: Situation,
@@ -17,6 +18,7 @@ export const blocksHandover = (
     : [];
   const isRemoving =
     state.evictions.some(({ evictedAtMs }) => evictedAtMs === null) ||
+    unfinishedRestarts(state).length > 0 ||
     state.retirement?.phase === 'stop';
   const stays = facts.cluster.majority.some(
     (id) => !announced.includes(id) && facts.members.get(id)?.isHealthy === true,

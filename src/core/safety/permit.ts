@@ -90,6 +90,14 @@ const EVICTION: readonly Rule[] = [
 ];
 const UNDER_WAY: readonly Rule[] = [quorumIfRecovered, notKept];
 const NEXT_STEP: readonly Rule[] = [...UNDER_WAY, gate];
+/** No spare joins first, so the command does not override the gate. */
+const RESTART: readonly Rule[] = [
+  blocksUnjudgedCluster,
+  (situation, member) => blocksQuorumLoss(situation, member, { hasSpare: true }),
+  owned,
+  notKept,
+  blocksByGate,
+];
 const IN_FAILOVER: readonly Rule[] = [owned, notKept, rechecked, gateInFailover];
 
 /**
@@ -103,6 +111,7 @@ const MEMBER_RULES: Readonly<Record<MemberKind, Partial<Record<Purpose, readonly
   stop: {
     replacement: [owned, notKept, gate],
     handover: [owned, notKept, blocksHandover, blocksByGate],
+    restart: RESTART,
   },
   replace: {
     nextStep: [...NEXT_STEP, groupUndisturbed],

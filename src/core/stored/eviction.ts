@@ -95,6 +95,10 @@ export const Eviction = v.looseObject({
   symptom: v.exactOptional(v.string()),
   /** The next eviction no longer waits for this one (evict/finishing.ts). At most one eviction lacks this (I1). */
   isFinishing: OptionalTrue,
+  /** An operator has commanded a restart, and not a replacement. */
+  isRestart: OptionalTrue,
+  /** Somebody else had already deregistered the victim. */
+  wasOut: OptionalTrue,
   rungs: v.array(EvictionStep),
 });
 export type Eviction = DataOf<typeof Eviction>;

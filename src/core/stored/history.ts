@@ -112,6 +112,8 @@ export const Summary = v.looseObject({
   counts: v.exactOptional(v.array(BalancerCounts)),
   /** When the counts were last read, and why that failed. */
   countsRead: v.exactOptional(v.looseObject({ atMs: Ms, error: v.exactOptional(v.string()) })),
+  /** The members whose eviction is expected to end in a restart. Absent: none. */
+  restarting: v.exactOptional(v.array(InstanceId)),
   /** `ClusterDiagnosis.isStalled`. */
   isStalled: v.exactOptional(v.literal(true)),
   /** The group's desired capacity is 0. */
@@ -138,6 +140,8 @@ const Affected = v.looseObject({
   fateAtMs: Ms,
   /** Who requested the eviction, and why. Absent: the eviction was automatic. */
   askedBy: v.exactOptional(v.string()),
+  /** How Quorate's restart of the member on its host ended: `rejoined` or `failed`. Absent: there was none. */
+  restart: v.exactOptional(v.string()),
   /** In shadow mode, when the member would have been evicted. */
   dueAtMs: v.exactOptional(Ms),
   /** `quorate rehearse` caused the failure. */

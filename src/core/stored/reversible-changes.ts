@@ -40,6 +40,8 @@ export const DeregisteredMember = v.looseObject({
   deregistrations: v.exactOptional(v.number()),
   /** Somebody else had already deregistered the member, so Quorate does not register it again. */
   wasOut: v.exactOptional(v.boolean()),
+  /** The member was deregistered within its tolerance (evict/early-drain.ts). */
+  isEarly: v.exactOptional(v.boolean()),
   /** A failover has killed the member. */
   isKilled: v.exactOptional(v.boolean()),
 });
