@@ -5,6 +5,7 @@
  */
 import { parseArgs } from 'node:util';
 import fc from 'fast-check';
+import { FAST } from '../../src/core/policy.ts';
 import { cured, futile, healed, playCured, playHealed, playTempted, tempted } from './stories.ts';
 
 const { values } = parseArgs({
@@ -39,7 +40,19 @@ const claim = <Story>(
     isShrinking ||= harms.length > 0;
     if (harms.length > 0) throw new Error(harms.join('\n'));
   });
+/** The same stories in a fleet that restarts its members, with or without the profile `fast`. */
+const restarting = (stories: typeof healed): typeof healed =>
+  fc
+    .tuple(stories, fc.constantFrom({ restart: true } as const, FAST))
+    .filter(([[base]]) => base.ticksRarely !== true)
+    .map(([[base, troubles], policy]) => [
+      { ...base, policy: { ...base.policy, ...policy } },
+      troubles,
+    ]);
+
 const claims = [
+  claim(restarting(healed), playHealed),
+  claim(restarting(tempted), playTempted),
   claim(healed, playHealed),
   claim(futile, playTempted),
   claim(tempted, playTempted),

@@ -141,9 +141,9 @@ const toleranceFor = (strain: Strain, policy: Policy): number => {
 };
 
 /** How long Quorate must leave an unhealthy member alone. */
-const toleranceOf = ({ process, strains }: Node, policy: Policy): number => {
+const toleranceOf = ({ process, strains, hostGone }: Node, policy: Policy): number => {
   // With the profile `fast`, peers that cannot reach a host are its witness.
-  if (process === 'cut' && policy.witnessedToleranceMs !== undefined)
+  if ((process === 'cut' || hostGone) && policy.witnessedToleranceMs !== undefined)
     return policy.witnessedToleranceMs;
   const isSilent = process === 'hung' || process === 'cut';
   const own = isSilent ? policy.silenceToleranceMs : policy.faultToleranceMs;

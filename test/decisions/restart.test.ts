@@ -1,0 +1,117 @@
+/** What must hold in the pinned stories about the drain and the restart, whatever their times. */
+import { describe, expect, it } from 'vitest';
+import { T0 } from '../core/world.ts';
+import { drive, failuresOf, type Played, type Script } from '../properties/drive.ts';
+import { NAMED } from './named.ts';
+
+const scriptOf = (name: string): Script => NAMED.find((each) => each.name === name)!.script;
+const play = async (name: string): Promise<Played> => await drive(scriptOf(name));
+/** The kinds of action, each at its first time. */
+const kinds = ({ acts }: Played): readonly string[] => [
+  ...new Set(acts.map(({ act }) => act.kind).filter((kind) => kind !== 'ask')),
+];
+const firstS = ({ acts }: Played, kind: string): number =>
+  ((acts.find(({ act }) => act.kind === kind)?.atMs ?? Infinity) - T0) / 1_000;
+
+describe('the early drain', () => {
+  it('ends by itself without a message', async () => {
+    const played = await play('restart: gc');
+    expect([kinds(played), played.messages]).toEqual([['deregister', 'register'], []]);
+  });
+
+  it('waits until ELB health checks are suspended', async () => {
+    const played = await play('restart: hang, ELB checks');
+    expect(firstS(played, 'suspend')).toBeLessThan(firstS(played, 'deregister') - 0.5);
+    expect(firstS(played, 'deregister')).toBeLessThan(firstS(played, 'kill') - 3);
+  });
+
+  it('keeps a member that pauses again and again deregistered', async () => {
+    expect(kinds(await play('restart: waves'))).toEqual(['deregister']);
+  });
+
+  it('spares two members that fail together', async () => {
+    const played = await play('fast: two hang');
+    expect(firstS(played, 'deregister')).toBeGreaterThan(10);
+  });
+});
+
+describe('a member is restarted on its host', () => {
+  it.each([
+    ['restart: hang', ['deregister', 'kill', 'start', 'register']],
+    ['restart: crash', ['deregister', 'start', 'register']],
+    ['restart: all crash', ['start']],
+    ['restart: on command', ['deregister', 'stop', 'start', 'register']],
+    ['restart: a hung member on command', ['deregister', 'kill', 'start', 'register']],
+  ])('%s', async (name, acts) => {
+    const played = await play(name);
+    expect(kinds(played)).toEqual(acts);
+    expect(played.reports.at(-1)?.cluster.condition).toBe('Quorate');
+    expect(played.state?.aside).toEqual([]);
+  });
+
+  it.each([
+    'restart: hangs again',
+    'restart: the service fails again',
+    'restart: the start is refused',
+    'restart: all crash, and again',
+  ])('and then replaced: %s', async (name) => {
+    const played = await play(name);
+    expect(firstS(played, 'start')).toBeLessThan(firstS(played, 'replace'));
+    expect(firstS(played, 'replace')).toBeLessThan(120);
+  });
+
+  it.each([
+    'restart: host-gone',
+    'restart: stop',
+    'restart: evict still replaces',
+    'restart: two crash while the third hangs',
+  ])('but not in %s', async (name) => {
+    expect(kinds(await play(name))).not.toContain('start');
+  });
+
+  it.each(['restart: hang', 'fast: hang', 'restart: on command'])(
+    'although the controller dies at any step: %s',
+    async (name) => {
+      const script = scriptOf(name);
+      const { acts } = await drive(script);
+      for (const { atMs } of acts.filter(({ act }) => act.kind !== 'ask')) {
+        for (const when of ['act', 'settle'] as const) {
+          const troubles = [...script.troubles, { at: atMs - 200, what: 'die', when } as const];
+          const played = await drive({ ...script, troubles, untilMs: T0 + 420_000 });
+          expect(failuresOf(played).filter(({ rule }) => rule === 'harm')).toEqual([]);
+          expect([
+            played.reports.at(-1)?.cluster.core.length,
+            played.state?.aside,
+            played.users.lostShare,
+          ]).toEqual([3, [], 0]);
+        }
+      }
+    },
+  );
+});
+
+describe('the profile fast', () => {
+  it.each(['fast: hang', 'fast: host-gone'])('%s: halves the outage', async (name) => {
+    const failed = ({ users }: Played): number =>
+      users.requests.reduce((sum, each) => sum + each.failed, 0);
+    expect(failed(await play(name))).toBeLessThan(
+      0.65 * failed(await play(name.replace('fast', 'restart'))),
+    );
+  });
+
+  it.each(['fast: gc', 'fast: a pause of 2 s'])(
+    '%s: the host refuses, and nothing counts as a kill',
+    async (name) => {
+      const played = await play(name);
+      expect([
+        played.state?.kills,
+        played.messages,
+        played.state?.silences?.longest.length,
+      ]).toEqual([[], [], 1]);
+    },
+  );
+
+  it('keeps the usual tolerance while backups are not known to be in sync', async () => {
+    expect(firstS(await play('fast: hang, no backup reports'), 'kill')).toBeGreaterThan(10);
+  });
+});
