@@ -80,7 +80,13 @@ const withoutRegistrations = (state: State): State => {
 
 /** Rate limits and boot times describe the fleet, and are kept. An action is still in progress here only if its group was deleted. */
 const forNewGroup = (state: State): State => {
-  const { asked: _asked, failedLaunches: _failedLaunches, ...kept } = state;
+  const {
+    asked: _asked,
+    failedLaunches: _failedLaunches,
+    restarts: _restarts,
+    summary: _summary,
+    ...kept
+  } = state;
   const blue = { ...EMPTY_GROUP_STATE, boots: state.sides.blue.boots };
   return {
     ...kept,

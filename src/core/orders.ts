@@ -188,7 +188,8 @@ const blocksSwitchCommand = (
 ): readonly SafetyBlock[] => {
   // Without quorum, a graceful replacement cannot finish, and must not stand in the way.
   const retirement = activeGroupState(state).loss === null ? state.retirement : null;
-  const busy = retirement ?? (kind === 'move' ? inFlightOf(state) : null);
+  const restart = unfinishedRestarts(state)[0] ?? null;
+  const busy = retirement ?? (kind === 'move' ? (inFlightOf(state) ?? restart) : null);
   if (busy !== null) return [blockedBy('I1', `${busy.instanceId} is being removed`)];
   if (kind !== 'move') return [];
   const { condition } = cluster;
@@ -232,7 +233,8 @@ const blocksMemberCommand = (
   const { instanceId } = order;
   const kill = { kind: 'kill', instanceId, isCommanded: true } as const;
   const leaving = state.evictions.find((each) => each.instanceId === instanceId);
-  const busy = inFlightOf(state) ?? state.retirement ?? leaving ?? null;
+  const restart = order.kind === 'replace' ? unfinishedRestarts(state)[0] : undefined;
+  const busy = inFlightOf(state) ?? state.retirement ?? leaving ?? restart ?? null;
   if (state.failover !== null) return [BUSY_FAILOVER];
   if (instanceId === RETAINED_GROUP) return blocksRetiringGroup(tick);
   if (order.kind === 'evict' && node !== undefined && awaitsOperator(tick, node)) {

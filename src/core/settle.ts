@@ -73,24 +73,18 @@ const afterActions = (
   nowMs: number,
 ): State => {
   const fences = state.fences.map((fence) => outcomes.reduce(withOutcome, fence));
-  const retirement = state.retirement && outcomes.reduce(withReplacementOutcome, state.retirement);
+  const retirement =
+    state.retirement &&
+    outcomes.filter(isSame(state.retirement)).reduce(withReplacementOutcome, state.retirement);
   const failover = state.failover && outcomes.reduce(withFailoverOutcome, state.failover);
   const evictions = state.evictions.map((eviction) => {
     const own = outcomes.filter(isSame(eviction));
     // The final check applied only to the victim of the eviction in flight.
     const isConfirmed = confirmed && eviction.isFinishing !== true;
-    const isOurs = state.aside.some(
-      (each) =>
-        isSame(eviction)(each) && each.wasOut !== true && each.deregistrations !== undefined,
+    return own.reduce(
+      withActionOutcome,
+      isConfirmed ? { ...eviction, confirmedAtMs: nowMs } : eviction,
     );
-    const isFirst =
-      eviction.confirmedAtMs === null || eviction.startedAtMs === eviction.confirmedAtMs;
-    const wasOut = isFirst && !isOurs && own.some(({ wasUnregistered }) => wasUnregistered);
-    return own.reduce(withActionOutcome, {
-      ...eviction,
-      ...(isConfirmed && { confirmedAtMs: nowMs }),
-      ...(wasOut && { wasOut }),
-    });
   });
   const updated = outcomes.reduce(
     (next, outcome) =>

@@ -7,6 +7,7 @@ import { shellWord } from './shell-word.ts';
 
 const PROBLEMS: Readonly<Record<HandoverProblem, string>> = {
   nobodyStays: 'no member stays that could take the data',
+  hook: 'a lifecycle hook may be stopping another member',
   blocked: 'shadow mode, a pause, keep or a missing tag forbids stopping them',
   unreadable: 'the members do not report whether their backups are in sync',
   late: 'too little time is left to stop them one at a time',

@@ -32,6 +32,7 @@ it.each(['Wait', 'Retained'])(
 describe('members that leave together', () => {
   it.each([
     ['spot-two', ['deregister', 'stop', 'replace']],
+    ['spot-two beside a retained instance', ['deregister', 'stop', 'replace']],
     ['a scale-in by two with a long drain', ['stop']],
   ])('%s: all but the last are stopped first, and nothing is lost', async (name, acts) => {
     const played = await play(name);
@@ -80,6 +81,11 @@ describe('an instance refresh', () => {
       'You: aws autoscaling cancel-instance-refresh --auto-scaling-group-name api-blue --region eu-west-1',
     );
     expect(page?.text.split('\n').length).toBeLessThanOrEqual(10);
+  });
+
+  it('stays held while the old members stall', async () => {
+    const played = await play('a held refresh, and all stall');
+    expect(kinds(played)).not.toContain('unsuspend');
   });
 
   it('waits without a message for a member that boots for longer than its warm-up', async () => {

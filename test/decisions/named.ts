@@ -151,6 +151,21 @@ const ORDINARY: readonly Story[] = [
       { at: at(), what: 'scaleIn', node: 4 },
     ]),
   ),
+  story('spot-two beside a retained instance', 6, { ...PRODUCTION, nodes: 5 }, [
+    terminating('Terminating:Retained')(5),
+    { at: at(), what: 'spot', nodes: [1, 2] },
+  ]),
+  story('a held refresh, and all stall', 7, { ...PRODUCTION, drainMs: 20_000, failover: 'tell' }, [
+    { at: at(), what: 'badRelease' },
+    { at: at(), what: 'refresh', everyMs: 120_000 },
+    FAULTS['shared-stall'](1, 260),
+  ]),
+  story(
+    'a rolling deploy, rare ticks',
+    8,
+    VARIANTS['rare ticks']!,
+    [0, 45, 90].map((s, n) => ofService('restart', 0)(n + 1, s)),
+  ),
   story('spot-three', 6, PRODUCTION, [{ at: at(), what: 'spot', nodes: allOf(3) }]),
   story('a link stays cut', 11, PRODUCTION, [
     { at: at(), what: 'link', nodes: [1, 2], lastsMs: Infinity },
@@ -265,6 +280,21 @@ const RESTART: readonly Story[] = [
     FAULTS.crash(2),
     FAULTS.crash(3),
   ]),
+  story('restart: two crash, and the survivor pauses', 4, RESTARTING, [
+    FAULTS.crash(2),
+    FAULTS.crash(3),
+    ofProcess({ kind: 'pause', lastsMs: 25_000 })(1, 14),
+  ]),
+  story('restart: on command, and the start is refused', 6, PRODUCTION, [
+    restart(0, 2),
+    never('start', 'failed'),
+  ]),
+  story(
+    'a hang that the rate limit leaves to ELB checks',
+    4,
+    { hasElbChecks: true, policy: { fleetKillsMax: 0 } },
+    [hang(2)],
+  ),
   story('restart: on command', 3, PRODUCTION, [restart(0, 2)]),
   story('restart: a hung member on command', 3, PRODUCTION, [hang(2), restart(5, 2)]),
   story('restart: evict still replaces', 4, RESTARTING, [hang(2), evict(5, 2)]),

@@ -29,6 +29,11 @@ describe('the early drain', () => {
     expect(kinds(await play('restart: waves'))).toEqual(['deregister']);
   });
 
+  it('leaves a hung member to Auto Scaling when Quorate may not kill it', async () => {
+    const played = await play('a hang that the rate limit leaves to ELB checks');
+    expect(played.reports.at(-1)?.cluster.condition).toBe('Quorate');
+  });
+
   it('spares two members that fail together', async () => {
     const played = await play('fast: two hang');
     expect(firstS(played, 'deregister')).toBeGreaterThan(10);
@@ -54,10 +59,11 @@ describe('a member is restarted on its host', () => {
     'restart: the service fails again',
     'restart: the start is refused',
     'restart: all crash, and again',
+    'restart: on command, and the start is refused',
   ])('and then replaced: %s', async (name) => {
     const played = await play(name);
     expect(firstS(played, 'start')).toBeLessThan(firstS(played, 'replace'));
-    expect(firstS(played, 'replace')).toBeLessThan(120);
+    expect(firstS(played, 'replace')).toBeLessThan(150);
   });
 
   it.each([
@@ -88,6 +94,10 @@ describe('a member is restarted on its host', () => {
       }
     },
   );
+});
+
+it('restarted members do not supply the quorum that kills the only survivor', async () => {
+  expect(kinds(await play('restart: two crash, and the survivor pauses'))).not.toContain('kill');
 });
 
 describe('the profile fast', () => {

@@ -121,7 +121,7 @@ describe('a cluster that loses quorum', () => {
 
     expect(told.map(({ moment }) => moment)).toEqual(['person', 'over']);
     expect(told[1]?.text).toContain(
-      'Data: some sessions were probably lost: about 33 %, because 2 of 3 members left',
+      'Data: some sessions were probably lost: about 33 % with one backup, because 2 of 3 members left',
     );
   });
 

@@ -147,7 +147,7 @@ describe('members that leave', () => {
     const [page] = toldIn(await scaleIn(sight, apartS));
 
     expect(page?.subject).toBe('api needs you: some sessions were probably lost');
-    expect(page?.text).toContain('about 10 %, because 2 of 5 members left');
+    expect(page?.text).toContain('about 10 % with one backup, because 2 of 5 members left');
   });
 
   it('one after the other with backups in sync lose nothing', async () => {

@@ -128,7 +128,15 @@ const concernsOf = ({ kind, pageAtMs }: Impact, nowMs: number): readonly Concern
   const topic = TOPICS[kind];
   if (topic === undefined) return [];
   return pageAtMs !== null && nowMs >= pageAtMs
-    ? [{ topic, key: `${kind} page`, covers: [kind], needsPerson: true }]
+    ? [
+        {
+          topic,
+          key: `${kind} page`,
+          covers: [kind],
+          needsPerson: true,
+          ...(kind === 'unrouted' && { news: kind }),
+        },
+      ]
     : [{ topic, key: kind, needsPerson: false }];
 };
 
@@ -177,6 +185,7 @@ const departures = ({ handover, refreshHold }: State): readonly Concern[] => {
     handover?.problem !== undefined && {
       topic: 'departure',
       key: 'departure',
+      news: 'departure',
       pageCovers: ['sessions'],
       needsPerson: true,
     },

@@ -13,6 +13,7 @@ import {
   NO_QUORUM_CONDITIONS,
   UNCERTAIN_CONDITIONS,
 } from '../incidents/incident.ts';
+import { GAP_MS } from '../incidents/outage.ts';
 import { isPartlyServed, requestsFailingSince } from '../judge/request-failures.ts';
 import type { Observation } from '../observation.ts';
 import type { Policy } from '../policy.ts';
@@ -84,7 +85,8 @@ const tellOfIncident = (tick: Tick, { told: before, ...state }: State): Telling 
   if (isWell && known.atMs === null) return { state, message: null };
   const concern =
     concerns.find(({ key }) => !known.topics.includes(key)) ?? concerns.find(isRepeated) ?? null;
-  const moment = isOver ? 'over' : momentOf(tick, known, concern);
+  const isOutageOver = nowMs - (outage?.seenAtMs ?? -Infinity) >= GAP_MS;
+  const moment = isOver ? 'over' : momentOf(tick, known, concern, isOutageOver);
   const told = { ...known, heldSinceMs, wellSinceMs };
   if (moment === null) return { state: { ...state, told }, message: null };
   const { topic = 'over', holds = [], key = '', covers = [] } = concern ?? {};
@@ -155,15 +157,28 @@ const NOTHING: Omit<NotificationState, 'sinceMs'> = {
 const added = (known: readonly string[], more: readonly string[]): readonly string[] =>
   [...new Set([...known, ...more])].slice(-KEPT_MAX);
 
+/** These describe an outage or its aftermath. Any other concern pages by itself once the outage is over. */
+const ABOUT_OUTAGES: readonly Message['topic'][] = [
+  'lost',
+  'held',
+  'member',
+  'users',
+  'network',
+  'left',
+];
+
 const momentOf = (
   { policy, observation: { nowMs } }: Tick,
   told: NotificationState,
   concern: Concern | null,
+  isOutageOver: boolean,
 ): Message['moment'] | null => {
   if (concern === null) return null;
   const { atMs, topics } = told;
   const { key, needsPerson, news } = concern;
-  const mayPage = !hasOutagePaged(told) || (news !== undefined && !topics.includes(news));
+  const isOther = isOutageOver && !ABOUT_OUTAGES.includes(concern.topic);
+  const mayPage =
+    !hasOutagePaged(told) || isOther || (news !== undefined && !topics.includes(news));
   if (atMs === null || !topics.includes(key)) return needsPerson && mayPage ? 'person' : 'begun';
   const isUrgent = isRepeated(concern) && policy.mode === 'act';
   return isUrgent && nowMs - atMs >= REMIND_MS ? 'reminder' : null;

@@ -4,7 +4,7 @@
  *
  *   deregister -> (its requests have ended, backups reported in sync) -> stop -> (no member lists it) -> the next one
  *
- * The last one is left to AWS. Nothing here needs undoing, because every member that it touches is about to go.
+ * The last one is left to AWS. reversible/registrations.ts deregisters a member, and registers it again if it stays after all.
  */
 import {
   type Act,
@@ -15,6 +15,7 @@ import {
   type Planned,
   type Tick,
 } from '../acts.ts';
+import { restartRecordOf } from '../evict/restarts.ts';
 import { backupsOf } from '../judge/backups.ts';
 import { findingsOf } from '../judge/round.ts';
 import { instanceIn } from '../observation.ts';
@@ -26,7 +27,13 @@ import { activeGroupState, type State, withGroupState } from '../state.ts';
 import type { Handover } from '../stored/departures.ts';
 
 /** `blocked`: shadow mode, a pause, a missing tag or `keep`. */
-export type HandoverProblem = 'nobodyStays' | 'blocked' | 'unreadable' | 'late' | 'stopFailed';
+export type HandoverProblem =
+  | 'nobodyStays'
+  | 'hook'
+  | 'blocked'
+  | 'unreadable'
+  | 'late'
+  | 'stopFailed';
 
 /** Hazelcast's default: one synchronous backup. */
 const BACKUPS = 1;
@@ -63,9 +70,11 @@ export const planHandover = (tick: Tick): Planned | null => {
   const known = state.handover;
   if (!inventory.ok) return known === undefined ? null : idlePlan(tick, state);
   if (known?.turn?.stop !== undefined) return followStop(tick, known, known.turn);
-  const leavers = leaversOf(tick, inventory.value, known?.sinceMs ?? nowMs);
-  // A team's hook may stop its member at any moment, and knows nothing of Quorate's stops.
-  const isOthers = leavers.some(({ instance }) => isHeldByHook(instance));
+  const announced = leaversOf(tick, inventory.value, known?.sinceMs ?? nowMs);
+  const leavers = announced.filter(({ instance }) => !isHeldByHook(instance));
+  // A team's hook may stop its member at any moment, and knows nothing of Quorate's stops. It will get the draining members too.
+  const isHooked = announced.some(({ instance }) => instance.lifecycle === 'Terminating:Wait');
+  const isOthers = isHooked && leavers.every(({ instance }) => isDraining(instance));
   const isEmptied = inventory.value.desired === 0 || state.failover !== null;
   if (leavers.length <= BACKUPS || isOthers || isEmptied) return null;
   const { problem: earlier, ...record } = {
@@ -75,7 +84,8 @@ export const planHandover = (tick: Tick): Planned | null => {
     members: tick.nodes.filter(({ facts }) => facts.isListed).length,
     ...(haveAnswered(tick) && { isReadable: true as const }),
   };
-  const problem = earlier === 'stopFailed' ? earlier : problemOf(tick, record, leavers);
+  const problem =
+    earlier === 'stopFailed' ? earlier : isHooked ? 'hook' : problemOf(tick, record, leavers);
   const handover = { ...record, ...(problem !== null && { problem }) };
   // Only what the members report from now on counts, and they are asked while `resync` is set.
   const resync = { sinceMs: nowMs, safeRounds: 0 };
@@ -128,8 +138,14 @@ const takeTurn = (tick: Tick, handover: Handover, leavers: readonly Leaver[]): P
   const known = handover.turn?.instanceId === node.instanceId ? handover.turn : targetOf(node);
   const turn: Turn = isDraining(instance) ? { outSinceMs: handover.sinceMs, ...known } : known;
   const next = { ...state, handover: { ...handover, turn } };
-  if (turn.outSinceMs === undefined)
-    return planned(tick, next, { kind: 'deregister', target: targetOf(node) });
+  const aside = state.aside.find(isSame(node));
+  if (turn.outSinceMs === undefined) {
+    const out =
+      aside?.isOut === true ? { ...handover, turn: { ...turn, outSinceMs: nowMs } } : next.handover;
+    const records =
+      aside === undefined ? [...state.aside, restartRecordOf(tick, node)] : state.aside;
+    return idlePlan(tick, { ...state, handover: out, aside: records });
+  }
   // The open requests get a share of the time that is left, because the data matters more.
   const leftMs = (leavers[BACKUPS]?.atMs ?? Infinity) - turn.outSinceMs;
   const drainMs = Math.min(policy.drainMs, leftMs / (leavers.length + 1));
@@ -196,13 +212,8 @@ export const isBeingStopped = (
 export const withHandoverOutcome = (state: State, outcome: ActionOutcome): State => {
   const { handover } = state;
   const turn = handover?.turn;
-  if (handover === undefined || turn === undefined || !isSame(turn)(outcome)) return state;
-  const { kind, commandId, finishedAtMs } = outcome;
-  // The last healthy target is not deregistered, and its data is saved all the same.
-  const isOut = kind === 'deregister' && !['deferred', 'unknown'].includes(outcome.outcome);
-  const change = {
-    ...(isOut && { outSinceMs: turn.outSinceMs ?? finishedAtMs }),
-    ...(kind === 'stop' && turn.stop && { stop: { ...turn.stop, commandId } }),
-  };
-  return { ...state, handover: { ...handover, turn: { ...turn, ...change } } };
+  if (handover === undefined || turn?.stop === undefined) return state;
+  if (outcome.kind !== 'stop' || !isSame(turn)(outcome)) return state;
+  const stop = { ...turn.stop, commandId: outcome.commandId };
+  return { ...state, handover: { ...handover, turn: { ...turn, stop } } };
 };

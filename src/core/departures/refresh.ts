@@ -53,9 +53,11 @@ const holdOf = (
   const isNeeded = isHolding(known)
     ? waiting.length > 0 || staying.filter(isListed).length < desired
     : waiting.some(({ launchedAtMs }) => observation.nowMs >= launchedAtMs + warmupMs - LEAD_MS);
-  // Without a readable cluster no member is ever listed, and without an old member nothing is left to protect.
-  if (!isAdvancing || !isNeeded || facts.cluster.majority.length === 0)
-    return known && { ...known, status: 'over' };
+  // Without a readable cluster no member is ever listed, and without an old instance nothing is left to protect.
+  const isUseful = isHolding(known)
+    ? staying.some(({ launchedAtMs }) => launchedAtMs < startedAtMs)
+    : facts.cluster.majority.length > 0;
+  if (!isAdvancing || !isNeeded || !isUseful) return known && { ...known, status: 'over' };
   const failed = waiting
     .map(({ instanceId }) => instanceId)
     .filter((each) => hasFailed(tick, each));

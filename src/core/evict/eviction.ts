@@ -12,7 +12,7 @@ import { isDetached, isInOwnStandby, isReused } from '../observed/inventory.ts';
 import { isHeldByHook, isLeaving } from '../observed/standing.ts';
 import { endsInRestart, newRestart } from '../restart/begin.ts';
 import { withRestart } from '../restart/records.ts';
-import { withSparedMember } from '../reversible/registrations.ts';
+import { isDeregisteredByOthers, withSparedMember } from '../reversible/registrations.ts';
 import { withAttemptsOf, withBackOff, withoutAttempts } from '../safety/back-off.ts';
 import { destructionOf } from '../safety/destruction.ts';
 import { blocksDestruction } from '../safety/gate.ts';
@@ -93,20 +93,20 @@ export const beginEvictionAfterKill = (
   return idlePlan(tick, withEviction(tick.state, eviction));
 };
 
-const recordOf = (
-  { state, observation: { nowMs } }: Tick,
-  node: Diagnosis,
-  how: Origin,
-): Eviction => ({
-  fence: state.fence + 1,
-  ...targetOf(node),
-  ...diagnosisOf(node, nowMs),
-  startedAtMs: nowMs,
-  confirmedAtMs: how.begunBy === 'tolerance' ? null : nowMs,
-  evictedAtMs: null,
-  ...how,
-  rungs: [],
-});
+const recordOf = (tick: Tick, node: Diagnosis, how: Origin): Eviction => {
+  const { nowMs } = tick.observation;
+  return {
+    fence: tick.state.fence + 1,
+    ...targetOf(node),
+    ...diagnosisOf(node, nowMs),
+    startedAtMs: nowMs,
+    confirmedAtMs: how.begunBy === 'tolerance' ? null : nowMs,
+    evictedAtMs: null,
+    ...how,
+    ...(isDeregisteredByOthers(tick, node.instanceId) && { wasOut: true }),
+    rungs: [],
+  };
+};
 
 const diagnosisOf = (
   node: Diagnosis,

@@ -5,7 +5,7 @@ import { isNewProcess, reportCountsFromMs, restartGraceOf } from '../judge/host-
 import { instanceIn } from '../observation.ts';
 import { type InstanceId, isSame } from '../observed/identity.ts';
 import { isLeaving } from '../observed/standing.ts';
-import { isRestarting, unfinishedRestarts } from '../restart/records.ts';
+import { hasRestartFailedSince, isRestarting, unfinishedRestarts } from '../restart/records.ts';
 import { activeGroupState, hostOf } from '../state.ts';
 import type { Outage } from '../stored/host-record.ts';
 import type { MemberState } from '../stored/side.ts';
@@ -36,7 +36,10 @@ export const absenceOf = (diagnosed: Diagnosed, node: Diagnosis): MemberFacts['a
   // The cluster waits for a member that it still lists, unless the host has already started another process.
   const isRestarted = outage.port === 'closed' && isNewProcess(outage, report);
   if (isStillListed(diagnosed, node, outage) && !isRestarted) return null;
-  if (report?.service === 'inactive' && !outage.wasKilled) return 'stopped';
+  // A restart that failed in this outage has stopped the service itself.
+  const isOurs =
+    outage.wasKilled || hasRestartFailedSince(diagnosed.state, node.instanceId, outage.sinceMs);
+  if (report?.service === 'inactive' && !isOurs) return 'stopped';
   const isCurrent =
     report !== undefined && report.askedAtMs >= reportCountsFromMs(diagnosed, outage);
   if (isCurrent && (report.service === 'failed' || report.service === 'inactive')) return null;

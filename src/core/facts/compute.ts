@@ -8,6 +8,7 @@ import { findingsOf } from '../judge/round.ts';
 import { instanceIn } from '../observation.ts';
 import type { InstanceId } from '../observed/identity.ts';
 import { isLeaving } from '../observed/standing.ts';
+import { isEmptyAfterCrashes } from '../restart/records.ts';
 import { activeGroupState, hostOf } from '../state.ts';
 import type { MemberState } from '../stored/side.ts';
 import { absenceOf, graceEndOf, mayBeRunning } from './absence.ts';
@@ -76,7 +77,10 @@ const memberFacts = (
     isHealthy: isInMajority && node?.suspicion === null,
     // A member that one prober cannot reach may be in an isolated zone.
     countsForQuorumAtMs:
-      isInMajority && failingProbers === 0 && worksSinceMs !== null
+      isInMajority &&
+      failingProbers === 0 &&
+      worksSinceMs !== null &&
+      !isEmptyAfterCrashes(state, instanceId)
         ? worksSinceMs + policy.faultToleranceMs
         : null,
     isUnstable: isInMajority && nowMs - (worksSinceMs ?? nowMs) < policy.stableAfterMs,

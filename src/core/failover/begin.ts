@@ -26,6 +26,7 @@ import { inventoryOf, type Observation } from '../observation.ts';
 import { isSame, oppositeGroup } from '../observed/identity.ts';
 import { type Instance, isInOwnStandby, type TargetState } from '../observed/inventory.ts';
 import { standingOf } from '../observed/standing.ts';
+import { mayFormOwnCluster } from '../restart/begin.ts';
 import { isRestarting } from '../restart/records.ts';
 import { lastCopyRisk } from '../safety/last-copy.ts';
 import { untagged } from '../safety/ownership.ts';
@@ -256,7 +257,8 @@ const expectedBack = (tick: Tick, node: Member): Pick<SafetyBlock, 'untilMs'> | 
   if (block === undefined || outage === undefined || memory === undefined) return null;
   // A member that a hung master has not dropped cannot rejoin until that master is gone.
   if (outage.masterFailedAtMs === tick.observation.nowMs && node.facts.isListed) return null;
-  if (block.untilMs === null || isRestarting(tick.state, node.instanceId)) return block;
+  if (isRestarting(tick.state, node.instanceId)) return mayFormOwnCluster(tick) ? null : block;
+  if (block.untilMs === null) return block;
   // A host that loses power closes no port first.
   const isRebooting = outage.wasUnreachable && isOtherProcess(memory);
   if (isRebooting || isNewProcess(outage, report)) return { untilMs: node.facts.graceEndMs };

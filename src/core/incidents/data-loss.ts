@@ -50,10 +50,12 @@ export const dataAccountOf = (tick: Tick): DataAccount => {
     return { ...fresh, loss: lossBySwitch(tick, before.failover) };
   if (isScaledToZero(observation)) return { ...fresh, loss: null };
   const known = before.summary?.holders ?? holdersOf(activeGroupState(before));
+  const present = known.filter(({ goneAtMs }) => goneAtMs === undefined).length;
   const earlier = lossAmong(known);
-  const updated = known.map((each) => withDeparture(tick, each));
-  // Members that join after a loss do not make its share smaller.
-  const holders = lossAmong(updated) === null ? withJoiners(updated, fresh.holders) : updated;
+  const holders = withJoiners(
+    known.map((each) => withDeparture(tick, each, present)),
+    fresh.holders,
+  );
   const gone = holders.filter(({ goneAtMs }) => goneAtMs !== undefined);
   const estimate = lossAmong(holders);
   const isNew = estimate !== null && estimate.detail !== earlier?.detail;
@@ -63,7 +65,7 @@ export const dataAccountOf = (tick: Tick): DataAccount => {
   return {
     summary: isSettled || isGoneForGood ? {} : { holders, ...(isOutOfSync && { isOutOfSync }) },
     holders,
-    loss: ownerlessData(tick) ?? (isNew ? asSeen(tick, estimate) : null),
+    loss: ownerlessData(tick) ?? (isNew ? estimate : null),
     isUnchecked:
       holders.length === 0 ||
       gone.length > (backupsOf(activeGroupState(before)).members.length > 0 ? BACKUPS : 0) ||
@@ -90,7 +92,7 @@ const withJoiners = (known: readonly Holder[], listed: readonly Holder[]): reado
 };
 
 /** A member is gone when its process has ended, or when a cluster with quorum has dropped it. */
-const withDeparture = (tick: Tick, holder: Holder): Holder => {
+const withDeparture = (tick: Tick, holder: Holder, of: number): Holder => {
   const { state, before, cluster, observation } = tick;
   const { nowMs } = observation;
   const { instanceId, uuid, goneAtMs } = holder;
@@ -115,7 +117,20 @@ const withDeparture = (tick: Tick, holder: Holder): Holder => {
     Object.values(was?.streaks ?? {}).some(
       ({ sinceMs, faultSinceMs }) => (faultSinceMs ?? nowMs) - sinceMs >= SILENT_MS,
     );
-  return { ...holder, goneAtMs: nowMs, ...(isAbrupt && { isAbrupt }) };
+  const isUnseen =
+    nowMs - activeGroupState(before).lastTickMs > UNWATCHED_MS &&
+    !isAbrupt &&
+    (node?.failingSinceMs ?? null) === null;
+  // Backups are not made again while a member fails, nor are they while the members say so.
+  const riskSinceMs = before.summary?.isOutOfSync === true ? 0 : (was?.failingSinceMs ?? nowMs);
+  return {
+    ...holder,
+    goneAtMs: nowMs,
+    riskSinceMs,
+    of,
+    ...(isAbrupt && { isAbrupt }),
+    ...(isUnseen && { isUnseen }),
+  };
 };
 
 /** What the members answered about their backups in this tick; `null`: nothing. */
@@ -143,32 +158,36 @@ export const lostPercent = (gone: number, all: number): number =>
   Math.round((100 * gone * (gone - 1)) / (all * (all - 1)));
 
 const lossAmong = (holders: readonly Holder[]): Estimate | null => {
-  const times = holders.flatMap(({ goneAtMs }) => goneAtMs ?? []).toSorted((a, b) => a - b);
-  if (times.length > 0 && times.length === holders.length)
-    return { extent: 'all', detail: 'no member that held them survived' };
-  const wereTogether = times.some((atMs, at) => atMs - (times[at - BACKUPS] ?? 0) <= TOGETHER_MS);
-  if (times.length <= BACKUPS || !(wereTogether || holders.some(({ isAbrupt }) => isAbrupt)))
+  const gone = holders
+    .filter((each) => each.goneAtMs !== undefined)
+    .toSorted((a, b) => (a.goneAtMs ?? 0) - (b.goneAtMs ?? 0));
+  const seen = gone.filter(({ isUnseen }) => isUnseen !== true);
+  if (gone.length > 0 && gone.length === holders.length) {
+    return seen.length === gone.length
+      ? { extent: 'all', detail: 'no member that held them survived' }
+      : {
+          extent: 'unknown',
+          detail: 'every member was replaced or restarted between two checks',
+          isUnseen: true,
+        };
+  }
+  const isApart = ({ riskSinceMs = 0 }: Holder, at: number): boolean =>
+    riskSinceMs - (seen[at - 1]?.goneAtMs ?? 0) > NEW_BACKUPS_MS;
+  const last = seen.slice(Math.max(0, seen.findLastIndex(isApart)));
+  const wereTogether = last.some(
+    ({ goneAtMs = 0 }, at) => goneAtMs - (last[at - BACKUPS]?.goneAtMs ?? 0) <= TOGETHER_MS,
+  );
+  if (last.length <= BACKUPS || !(wereTogether || last.some(({ isAbrupt }) => isAbrupt)))
     return null;
-  const [gone, all] = [times.length, holders.length];
-  const percent = lostPercent(gone, all);
-  const detail = `about ${percent} %, because ${gone} of ${all} members left before backups were in sync again`;
+  const all = Math.max(last.length + 1, ...last.map(({ of = 0 }) => of));
+  const detail = `about ${lostPercent(last.length, all)} % with one backup, because ${last.length} of ${all} members left before backups were in sync again`;
   return { extent: 'some', detail };
-};
-
-/** Between rare ticks, members that seem to have left together may have been replaced one at a time. */
-const asSeen = ({ before, nodes, observation }: Tick, estimate: Estimate): Estimate => {
-  const isWatched = observation.nowMs - activeGroupState(before).lastTickMs <= UNWATCHED_MS;
-  const hasFailures =
-    before.incident !== undefined ||
-    before.summary?.outage !== undefined ||
-    nodes.some(({ suspicion }) => suspicion !== null);
-  if (isWatched || hasFailures) return estimate;
-  const detail = 'several members were replaced or restarted between two checks';
-  return { extent: 'unknown', detail, ...(estimate.extent === 'all' && { isUnseen: true }) };
 };
 
 /** A member restarts and gets its backups within this time at best. */
 const UNWATCHED_MS = 15_000;
+/** Where nothing says otherwise, members that leave this far apart are not taken for one loss: re-replication takes 7 to 20 s a GB. */
+const NEW_BACKUPS_MS = 60_000;
 
 const ownerlessData = ({ before, observation }: Tick): Estimate | null =>
   unservedIn(observation.rounds)?.cause === 'noOwner' &&

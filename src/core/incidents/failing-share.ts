@@ -42,7 +42,8 @@ export const failingShareOf = (situation: Situation, inventory: Inventory): numb
   const hasServed = Object.values(nodes).some(
     ({ hasWorked, unservedSinceMs }) => hasWorked || unservedSinceMs !== undefined,
   );
-  if (inventory.desired === 0 || !(hasServed || seats.length > 0)) return 0;
+  const isStalled = situation.nodes.some(({ suspicion }) => suspicion?.evidence === 'stuck');
+  if (inventory.desired === 0 || !(hasServed || isStalled || seats.length > 0)) return 0;
   const targets = routedTargets(situation, inventory);
   if (targets.length === 0) return 1;
   const members = new Map(situation.nodes.map((node) => [node.address, node.instanceId]));

@@ -148,9 +148,12 @@ const outageOf = (
   const members = idsOf(nodes.filter((node) => hurtsCluster(situation, node)));
   const known = before.summary?.impacts ?? [];
   const cut = networkCut(situation, known);
+  const { lastTickMs } = activeGroupState(before);
+  const suspicions = nodes.flatMap(({ suspicion }) => suspicion ?? []);
   const outage = outageAfter(policy, before.summary?.outage, {
     nowMs,
-    sinceLastTickMs: nowMs - activeGroupState(before).lastTickMs,
+    sinceLastTickMs: nowMs - lastTickMs,
+    isNewFault: suspicions.length > 0 && suspicions.every(({ sinceMs }) => sinceMs > lastTickMs),
     share: failingShareOf(situation, inventory),
     isConfirmed: members.length + cut.length > 0,
     wasConfirmed: known.some(({ kind }) => kind === 'member' || kind === 'network'),

@@ -25,6 +25,8 @@ interface Sample {
   readonly nowMs: number;
   readonly sinceLastTickMs: number;
   readonly share: number;
+  /** What fails now is not what failed in the last tick, so nothing is known of the time between. */
+  readonly isNewFault: boolean;
   /** A cause is confirmed now, and was in the last tick. */
   readonly isConfirmed: boolean;
   readonly wasConfirmed: boolean;
@@ -34,14 +36,17 @@ interface Sample {
 export const outageAfter = (
   { blindGapMs }: Policy,
   known: Outage | undefined,
-  { nowMs, sinceLastTickMs, share, isConfirmed, wasConfirmed }: Sample,
+  { nowMs, sinceLastTickMs, share, isNewFault, isConfirmed, wasConfirmed }: Sample,
 ): Outage | undefined => {
   const breakMs = nowMs - (known?.seenAtMs ?? -Infinity);
   const weight = isConfirmed && wasConfirmed ? 1 : share;
   if (share === 0 && !isConfirmed) return breakMs < WINDOW_MS ? known : undefined;
   const wasFailing = breakMs <= sinceLastTickMs;
   const same = wasFailing || breakMs < GAP_MS ? known : undefined;
-  const passedMs = Math.max(0, Math.min(sinceLastTickMs, wasFailing ? blindGapMs : ONSET_MS));
+  const passedMs = Math.max(
+    0,
+    Math.min(sinceLastTickMs, wasFailing && !isNewFault ? blindGapMs : ONSET_MS),
+  );
   // An outage that has paged must not make the next one page at once.
   const earlier = same === undefined && known?.pageAtMs !== undefined ? [] : known?.affected;
   const affected = withTime(earlier ?? [], nowMs, Math.round(weight * passedMs));

@@ -156,7 +156,13 @@ const withoutNewCluster = (
     isRestarting(operations, instance.instanceId);
   const survivors = seen.filter(
     (each) =>
-      !isNew(each) && each.verdict.verdict === 'works' && each.memory.coreUuid === each.memory.uuid,
+      !isNew(each) &&
+      each.instance.ec2State === 'running' &&
+      each.memory.coreUuid === each.memory.uuid &&
+      !operations.evictions.some(isSame(each.instance)) &&
+      each.verdict.byObserver.some(
+        (it) => it.says === 'works' || (it.says === 'fails' && it.isRefused !== true),
+      ),
   );
   const isApart = (each: ProbedNode): boolean =>
     isNew(each) &&

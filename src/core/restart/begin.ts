@@ -8,7 +8,7 @@ import { harmProblems } from '../safety/ownership.ts';
 import { activeGroupState, hostOf, type State } from '../state.ts';
 import { type Eviction, evictionStepOf } from '../stored/eviction.ts';
 import type { Restart } from '../stored/restart.ts';
-import { restartOf, withRestart } from './records.ts';
+import { isRestarting, restartOf, withRestart } from './records.ts';
 
 export const newRestart = (
   { observation: { nowMs } }: Situation,
@@ -91,14 +91,12 @@ const hasCrashed = (tick: Tick, { instanceId, facts }: Member): boolean => {
 };
 
 /** New processes that cannot join a silent or stalled member would form an empty cluster without it. */
-const mayFormOwnCluster = ({ state, nodes }: Tick): boolean =>
-  nodes.some(
-    ({ instanceId, facts }) =>
-      facts.mayBeRunning &&
-      !facts.isHealthy &&
-      activeGroupState(state).nodes[instanceId]?.coreUuid ===
-        activeGroupState(state).nodes[instanceId]?.uuid,
-  );
+export const mayFormOwnCluster = ({ state, nodes, facts: { cluster } }: Situation): boolean =>
+  nodes.some(({ instanceId, facts }) => {
+    const { uuid, coreUuid } = activeGroupState(state).nodes[instanceId] ?? {};
+    const isMember = coreUuid === uuid && (facts.isListed || !cluster.canServe);
+    return isMember && facts.mayBeRunning && !facts.isHealthy && !isRestarting(state, instanceId);
+  });
 
 /** After a total loss, only a failover to the standby restores the snapshot. */
 const awaitsSnapshot = ({

@@ -13,7 +13,7 @@ import { isSame, targetOf } from '../observed/identity.ts';
 import { refusalsOf } from '../safety/permit.ts';
 import { activeGroupState, hostOf, type State, withCommandResult } from '../state.ts';
 import type { Restart } from '../stored/restart.ts';
-import { isHostFit } from './begin.ts';
+import { isHostFit, mayFormOwnCluster } from './begin.ts';
 import { isUnfinished, withRestarts } from './records.ts';
 
 /** A member that fails again within this time has its instance replaced. */
@@ -70,6 +70,11 @@ const advance = (tick: Tick, restart: Restart): Progress => {
   )
     return enter(tick, restart, 'rejoined');
   if (state.evictions.some(isSame(restart))) return fail(tick, restart, 'it is being evicted');
+  if (
+    state.failover !== null &&
+    (phase === 'drain' || (phase === 'stop' && restart.commandId === null))
+  )
+    return fail(tick, restart, 'a failover has begun');
   if (!isHostFit(tick, instanceId))
     return fail(tick, restart, 'its instance is impaired or leaving');
   const result = observation.commands.find(({ commandId }) => commandId === restart.commandId);
@@ -125,7 +130,7 @@ const start = (tick: Tick, restart: Restart): Progress => {
   const { nowMs } = tick.observation;
   const { fence, commandId, phaseSinceMs } = restart;
   if (nowMs >= phaseSinceMs + START_MS) return fail(tick, restart, 'its host did not start it');
-  if (commandId !== null) return { restart };
+  if (commandId !== null || mayFormOwnCluster(tick)) return { restart };
   return {
     restart,
     act: { kind: 'start', target: targetOf(restart), fence, notAfterMs: nowMs + COMMAND_MS },

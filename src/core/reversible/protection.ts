@@ -99,12 +99,15 @@ const protectsMembers = (
         activeGroupState(state).nodes[node.instanceId]?.hasWorked === true) &&
       instances.some((each) => isSame(node)(each) && !isLeaving(each)),
   );
+  // A drained member that hangs past its tolerance is left to Auto Scaling, like one that was never drained.
+  const isOverdue = ({ condition }: Diagnosis): boolean => condition === 'Zombie';
   const isDeregistered = (node: Diagnosis): boolean =>
     state.aside.some(
       (each) =>
         isSame(node)(each) &&
-        (each.deregistrations !== undefined || each.isEarly === true) &&
-        (each.service !== 'failed' || isRestarting(state, node.instanceId)),
+        (isRestarting(state, node.instanceId) ||
+          ((each.isEarly === true ? !isOverdue(node) : each.deregistrations !== undefined) &&
+            each.service !== 'failed')),
     );
   const isThreatened = (node: Diagnosis): boolean =>
     node.suspicion !== null || failing.some(isSame(node));

@@ -14,7 +14,7 @@ import { isOutsideCluster, restartRecordOf } from '../evict/restarts.ts';
 import { peerVerdict } from '../judge/peers.ts';
 import { findingsOf } from '../judge/round.ts';
 import { instanceIn, inventoryOf } from '../observation.ts';
-import { isSame, type Target, targetOf } from '../observed/identity.ts';
+import { type InstanceId, isSame, type Target, targetOf } from '../observed/identity.ts';
 import { isLeaving } from '../observed/standing.ts';
 import { isRestarting } from '../restart/records.ts';
 import { ownershipProblems } from '../safety/ownership.ts';
@@ -27,6 +27,7 @@ const REASONS = {
   killed: 'a failover has killed it',
   suspect: 'it is failing, and the other members can take its requests',
   restarting: 'it is being restarted',
+  leaving: 'it is stopped before AWS takes it away',
   outside: 'it has left the cluster and may be restarting',
 } as const;
 
@@ -38,6 +39,7 @@ const claimOn = (
 ): keyof typeof REASONS | null => {
   if (isKilled === true && tick.state.failover !== null) return 'killed';
   if (isRestarting(tick.state, node.instanceId) && tick.facts.cluster.canServe) return 'restarting';
+  if (tick.state.handover?.turn?.instanceId === node.instanceId) return 'leaving';
   if (isEarly === true && mayDrainEarly(tick, node) && !awaitsSuspension(tick)) return 'suspect';
   // Without quorum the load balancer's health check is needed as evidence, and deregistering would lose it.
   return isOutsideCluster(tick, node) && tick.facts.cluster.canServe ? 'outside' : null;
@@ -114,7 +116,10 @@ const reconcile = (tick: Tick, record: DeregisteredMember, isBusy: boolean): Upd
   const isEvicted = evictionsOf(tick.state).some(isSame(record));
   if (node === undefined || tick.holds.length > 0 || (isEvicted && record.isKilled !== true))
     return { record };
-  if (isBack(tick, node) && !isRestarting(tick.state, node.instanceId)) {
+  const isBeingStopped =
+    isRestarting(tick.state, node.instanceId) ||
+    tick.state.handover?.turn?.instanceId === node.instanceId;
+  if (isBack(tick, node) && !isBeingStopped) {
     const isOurs = record.wasOut !== true && (record.isOut || record.deregistrations !== undefined);
     if (!isOurs) return { record: null };
     return isBusy || isEvicted || isDamped(tick, node, record)
@@ -154,6 +159,20 @@ const isRecordObsolete = ({ state, observation }: Tick, aside: DeregisteredMembe
 
 /** EC2 lists a terminated instance for about an hour, so an instance that has been missing for longer is gone. */
 const EC2_RETENTION_MS = 3_600_000;
+
+/** The load balancer has no word for a target that has drained, so `unknown` counts only while it knows the others. */
+export const isDeregisteredByOthers = (
+  { state, observation }: Tick,
+  instanceId: InstanceId,
+): boolean => {
+  const { inventory } = observation;
+  const record = state.aside.find(isSame({ instanceId }));
+  if (record?.deregistrations !== undefined) return record.wasOut === true;
+  const { target } = instanceIn(observation, instanceId) ?? {};
+  const isRead =
+    inventory.ok && inventory.value.instances.some((each) => each.target === 'healthy');
+  return target === 'draining' || (target === 'unknown' && isRead);
+};
 
 /** Records the members that a failover kills. */
 export const withKilledMembers = (tick: Tick, victims: readonly Member[]): Tick => {

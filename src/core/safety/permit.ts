@@ -52,7 +52,7 @@ const notKept: Rule = ({ observation }, { instanceId }) =>
 /** I5: nobody else is changing the group. */
 const groupUndisturbed: Rule = (situation, { instanceId }) =>
   blocksReplacement(situation, instanceId);
-/** I13 to I15: the last copy of data, kills that did not help, and restarts. */
+/** I13 to I15: the last copy of data, kills that did not help, and restarts. I5: a service that an operator has stopped. */
 const gate = unlessCommanded(blocksByGate);
 /** I2: late is not silent. */
 const rechecked = unlessCommanded(blocksUntilRechecked);
@@ -82,7 +82,7 @@ const REMOVAL: readonly Rule[] = [
 const EVICTION: readonly Rule[] = [
   ...REMOVAL,
   unlessCommanded(blocksUnfenceableGhost), // I3
-  unlessCommanded(blocksUselessKill), // I5
+  unlessCommanded(blocksUselessKill), // I5: its process is gone, and no instance could replace it
   unlessCommanded(blocksDroppedMember), // I13
   unlessCommanded(blocksSilentLastCopy), // I13, with `prefer: data`: several members fail together
   rechecked,

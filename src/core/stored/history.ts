@@ -24,6 +24,11 @@ const Holder = v.looseObject({
   instanceId: InstanceId,
   uuid: v.string(),
   goneAtMs: v.exactOptional(Ms),
+  /** Since when no new backups could be made before it left, and the size of the cluster then. */
+  riskSinceMs: v.exactOptional(Ms),
+  of: v.exactOptional(v.number()),
+  /** It left, or restarted, between two ticks that were far apart. */
+  isUnseen: v.exactOptional(v.literal(true)),
   /** It left without a chance to hand its data over: it crashed, was killed, or stopped while backups were out of sync. */
   isAbrupt: v.exactOptional(v.literal(true)),
 });
