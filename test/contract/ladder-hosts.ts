@@ -37,7 +37,7 @@ PATH=${REAL_PATH} ss "$@" | grep -F '${address}:'
 /** Stands in for systemd, which a test must not touch. */
 const SYSTEMCTL = (pid: number): string => `#!/bin/bash
 case "$*" in
-  show*wrong.service) printf 'LoadState=not-found\\nMainPID=0\\n' ;;
+  show*wrong.service*) printf 'LoadState=not-found\\nMainPID=0\\n' ;;
   show*) echo MainPID=${pid} ;;
 esac
 `;
