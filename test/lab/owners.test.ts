@@ -14,6 +14,7 @@ import { isThorough } from '../versions/selection.ts';
 import { endRegion, startRegion, userEnvironment } from './region.ts';
 
 const PORT = 5_619;
+const STEP_MS = 240_000;
 const SOON = { timeout: 120_000, interval: 2_000 };
 
 describe.skipIf(!isThorough || missingTools().length > 0)('members without a unit', () => {
@@ -31,7 +32,7 @@ describe.skipIf(!isThorough || missingTools().length > 0)('members without a uni
   });
 
   const quorate = async (...args: readonly string[]): Promise<string> => {
-    const options = { cwd: folder, environment };
+    const options = { cwd: folder, environment, signal: AbortSignal.timeout(STEP_MS) };
     const { exitCode, stdout, stderr } = await run(process.execPath, [PATHS.cli, ...args], options);
     const printed = `$ quorate ${args.join(' ')}\n${stdout}${stderr}`;
     console.log(printed);
