@@ -8,6 +8,7 @@ import {
   DescribeLaunchTemplateVersionsCommand,
   type RequestLaunchTemplateData,
 } from '@aws-sdk/client-ec2';
+import { ModifyTargetGroupCommand } from '@aws-sdk/client-elastic-load-balancing-v2';
 import {
   DeauthorizeConnectionCommand,
   DisableRuleCommand,
@@ -75,6 +76,15 @@ export const IN_STACK: readonly Mistake[] = [
     },
   },
   {
+    name: "a function has another function's role",
+    fails: ['detect/stack:AlarmLambdaFunction'],
+    plant: async ({ region: { lambda }, prefix }) => {
+      const { spec } = lambda.find(`${prefix}-alarm`);
+      lambda.create({ ...spec, role: lambda.find(`${prefix}-schedule`).spec.role });
+      return async () => lambda.create(spec);
+    },
+  },
+  {
     name: 'both probers are in one zone',
     fails: ['detect/zones'],
     plant: async ({ region: { lambda }, prefix, world }) => {
@@ -116,6 +126,12 @@ const changeTemplate = async (
   );
 };
 
+const tagGroup = async ({ region }: Site, Key: string, PropagateAtLaunch: boolean) => {
+  const on = { ResourceId: GROUP, ResourceType: 'auto-scaling-group' };
+  const Tags = [{ ...on, Key, Value: 'soon', PropagateAtLaunch }];
+  return await region.clients.autoScaling.send(new CreateOrUpdateTagsCommand({ Tags }));
+};
+
 export const IN_LAUNCH: readonly Mistake[] = [
   {
     name: "a new launch template version's security group admits nobody",
@@ -141,6 +157,22 @@ export const IN_LAUNCH: readonly Mistake[] = [
           DefaultResult: 'ABANDON',
         }),
       ),
+  },
+  {
+    name: 'the group passes a keep tag on',
+    fails: ['replace/launch-tag'],
+    plant: async (site) => await tagGroup(site, 'quorate:keep-until', true),
+  },
+  {
+    name: "the standby's target group has another health check",
+    fails: ['failover/launch-health-check'],
+    plant: async ({ region: { clients }, world }) => {
+      const TargetGroupArn = world.standby?.targetGroupArn;
+      const use = async (HealthCheckPath: string) =>
+        await clients.elb.send(new ModifyTargetGroupCommand({ TargetGroupArn, HealthCheckPath }));
+      await use('/old');
+      return async () => await use('/health');
+    },
   },
   {
     name: "the standby's template has a deleted key pair, another architecture, and a profile that never ran",
@@ -172,12 +204,6 @@ export const IN_SAFETY: readonly Mistake[] = [
   {
     name: 'a deployment tag never expires',
     fails: ['evict/safety:I5'],
-    plant: async ({ region }) => {
-      const on = { ResourceId: GROUP, ResourceType: 'auto-scaling-group' };
-      const Tags = [
-        { ...on, Key: 'quorate:deploying-until', Value: 'soon', PropagateAtLaunch: false },
-      ];
-      return await region.clients.autoScaling.send(new CreateOrUpdateTagsCommand({ Tags }));
-    },
+    plant: async (site) => await tagGroup(site, 'quorate:deploying-until', false),
   },
 ];

@@ -42,6 +42,11 @@ const checkRouting = async (examination: Examination): Promise<readonly Check[]>
   }
   const { stranded = [], isHalf } = routing;
   if (routing.side !== side || isHalf === true) {
+    const kind = examination.fleet.routing?.kind;
+    if (group.targetGroups.length === 0 && (kind === 'application' || kind === 'network')) {
+      const fix = `attach the one that the listener forwards to: aws autoscaling attach-load-balancer-target-groups --auto-scaling-group-name ${quoted(group.name)} --target-group-arns ARN`;
+      return [failed('routing', `the active group ${group.name} has no target group`, fix)];
+    }
     const targets = group.targetGroups.map(({ arn }) => arn).join(' or ');
     const fix = `forward all traffic to ${targets || `group ${group.name}`} again, and let your infrastructure code ignore changes to it`;
     return [failed('routing', `not all traffic goes to the active group ${group.name}`, fix)];

@@ -11,9 +11,10 @@ import {
 import { contains } from '../adapters/aws/doctor/security-groups.ts';
 import { readSubnets, type Subnet } from '../adapters/aws/doctor/subnets.ts';
 import { instancesById } from '../adapters/aws/inventory/instances.ts';
+import { KEEP_TAG } from '../adapters/aws/inventory/kept-tag.ts';
 import { listed } from '../audit/part.ts';
 import { attemptAll, type Examination } from './examination.ts';
-import { REDEPLOY } from './fixes.ts';
+import { aws, quoted, REDEPLOY } from './fixes.ts';
 import { checkHooks, checkLastLaunch, PROVE_LAUNCH } from './launch-history.ts';
 import { securityGroupProblems } from './launch-network.ts';
 import { type Check, failed, notChecked, orPassed } from './report.ts';
@@ -58,6 +59,8 @@ const checkSettings = async (
   };
   const problems = [
     ...subnetProblems(examination, group, subnets),
+    ...keepTagProblems(examination, group),
+    ...healthCheckProblems(examination.group, group),
     ...(await Promise.all(launches.map(problemsOf))).flat(),
   ];
   const detail = 'launch template, image, subnets, security groups and instance profile';
@@ -84,6 +87,31 @@ const subnetProblems = (
     .map(([which, id, why, fix]) =>
       failed(`subnet-${id}`, `group ${name} launches into subnet ${listed(which)}, ${why}`, fix),
     );
+};
+
+const keepTagProblems = (
+  examination: Examination,
+  { name, propagated }: GroupSetup,
+): readonly Check[] => {
+  if (!propagated.includes(KEEP_TAG)) return [];
+  const tag = `ResourceId=${name},ResourceType=auto-scaling-group,Key=${KEEP_TAG}`;
+  const commands = [aws(examination, `autoscaling delete-tags --tags ${quoted(tag)}`)];
+  const detail = `group ${name} passes the tag ${KEEP_TAG} on to new instances, which blocks their eviction`;
+  return [failed('launch-tag', detail, { fix: 'remove it from the group', commands })];
+};
+
+/** A new instance receives traffic only if it passes its target group's health check, and only the active group's are proven. */
+const healthCheckProblems = (active: GroupSetup, next: GroupSetup): readonly Check[] => {
+  const proven = active.targetGroups.map(({ healthCheck }) => healthCheck);
+  return next.targetGroups
+    .filter(({ healthCheck }) => proven.length > 0 && !proven.includes(healthCheck))
+    .map(({ name, healthCheck }) => ({
+      ...notChecked(
+        'launch-health-check',
+        `target group ${name} has the health check ${healthCheck}, which no running member is known to pass`,
+      ),
+      fix: `give it the active group's health check (${listed(proven)})`,
+    }));
 };
 
 /** The running members are the proof of what works, because doctor has just run a command on them. */

@@ -101,6 +101,7 @@ const compare = async (
 /** Additions, such as another target or variable, do no harm. A deployed value that is unknown matches anything. */
 const isKept = (deployed: unknown, now: unknown): boolean => {
   if (deployed === undefined) return true;
+  if (deployed instanceof RegExp) return deployed.test(textOf(now));
   if (Array.isArray(deployed))
     return deployed.every((each) => [now].flat().some((other) => isKept(each, other)));
   if (typeof deployed === 'object' && deployed !== null)

@@ -16,6 +16,8 @@ export interface GroupSetup {
   readonly subnets: readonly string[];
   /** `unpropagated`: the group has the fleet's tag, but its new instances do not get it. */
   readonly tag: 'propagated' | 'unpropagated' | 'missing';
+  /** The keys of the tags that new instances get. */
+  readonly propagated: readonly string[];
   readonly suspended: readonly string[];
   /** The attached target groups that still exist. */
   readonly targetGroups: readonly TargetGroupSetup[];
@@ -36,6 +38,8 @@ interface TargetGroupSetup {
   readonly isTagged: boolean;
   /** The ports of its requests and of its health check. */
   readonly ports: readonly number[];
+  /** What its health check asks for, such as `HTTP:8080/health`. */
+  readonly healthCheck: string;
   /** The ARNs of its load balancers. */
   readonly balancers: readonly string[];
 }
@@ -60,7 +64,8 @@ export const readGroupSetup = async (
       balancing.send(command, { abortSignal }),
     );
     const isTagged = TagDescriptions.some(({ Tags = [] }) => Tags.some(isOurs));
-    return { name: TargetGroupName, arn: TargetGroupArn, isTagged, ports, balancers };
+    const healthCheck = `${each.HealthCheckProtocol}:${ports.at(-1)}${each.HealthCheckPath ?? ''}`;
+    return { name: TargetGroupName, arn: TargetGroupArn, isTagged, ports, healthCheck, balancers };
   });
   const tag = found.Tags?.find(isOurs);
   const present = tag?.PropagateAtLaunch === true ? 'propagated' : 'unpropagated';
@@ -71,6 +76,9 @@ export const readGroupSetup = async (
     isShort: (found.Instances ?? []).length < (found.DesiredCapacity ?? 0),
     subnets: found.VPCZoneIdentifier?.match(/subnet-\w+/g) ?? [],
     tag: tag === undefined ? 'missing' : present,
+    propagated: (found.Tags ?? []).flatMap(({ Key = '', PropagateAtLaunch }) =>
+      PropagateAtLaunch === true ? Key : [],
+    ),
     suspended: (found.SuspendedProcesses ?? []).map(({ ProcessName = '' }) => ProcessName),
     targetGroups: await Promise.all(targetGroups),
     classicBalancers: found.LoadBalancerNames ?? [],

@@ -66,7 +66,7 @@ const readFunction: Read = async ({ name, properties }, { clients, abortSignal }
     },
     setting('MemorySize', '--memory-size'),
     setting('Timeout', '--timeout'),
-    ...same(properties, now, 'Handler', 'Environment'),
+    ...same(properties, now, 'Role', 'Handler', 'Environment'),
   ];
 };
 

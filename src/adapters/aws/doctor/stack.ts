@@ -20,7 +20,7 @@ export interface StackResource {
   readonly type: string;
   /** The physical id. */
   readonly name: string;
-  /** With each `Ref` resolved. What any other intrinsic function gives is unknown here, and `undefined`. */
+  /** With each `Ref` resolved, and a pattern for the ARN of a role. What any other intrinsic function gives is unknown here, and `undefined`. */
   readonly properties: Properties;
   /** The only fleet that needs the resource. Absent: all do. */
   readonly fleet?: string;
@@ -54,6 +54,9 @@ export const readStack = async (
     if (Array.isArray(value)) return value.map(resolve);
     if (typeof value !== 'object' || value === null) return value;
     if ('Ref' in value) return names.get(String(value.Ref));
+    const [id = ''] = 'Fn::GetAtt' in value ? [value['Fn::GetAtt']].flat().map(String) : [];
+    if (template.output.Resources[id]?.Type === 'AWS::IAM::Role')
+      return new RegExp(`/${names.get(id)}$`);
     return Object.keys(value).some((key) => key.startsWith('Fn::')) ? undefined : resolveAll(value);
   };
   const resolveAll = (block: object): Properties =>
