@@ -2,6 +2,8 @@ import { availableParallelism } from 'node:os';
 import { defineConfig } from 'vitest/config';
 
 const FENCES = 'test/contract/fence-*.test.ts';
+/** Node imports the source itself, as it does for the CLI. Vite's runner makes every use of an import a call, which slows simulations down. */
+const NATIVE = { experimental: { viteModuleRunner: false, nodeLoader: false } };
 /** Real servers and processes with deadlines of seconds: one file at a time, beside units and members that are busy enough. */
 const CONTRACT = {
   globalSetup: ['./test/scratch.ts'],
@@ -24,6 +26,7 @@ const PROCESS = [
   'test/{cli/process,handlers/probe,loop/metrics-schedule,postmortem/page,tools/run-script}.test.ts',
 ];
 const UNIT = {
+  ...NATIVE,
   setupFiles: ['./test/property-seed.ts'],
   globalSetup: ['./test/scratch.ts'],
   // What is imported is read once for many files: most of these have no state, and none may leave any behind.
