@@ -138,12 +138,14 @@ const pagedLoss: Scenario = {
 };
 
 const HELD = /^held still: /m;
+/** The result is the time of the fault. If it is late, a kill after the full tolerance counts as too early. */
+const HELD_POLL_MS = 5;
 
 /** @returns when the host had done it, in ms since the epoch */
 const untilHeld = async ({ region }: Stage): Promise<number> => {
   for (;;) {
     if (region.ssm.all().some(({ stdout }) => HELD.test(stdout))) return Date.now();
-    await sleep(LOOK_EVERY_MS);
+    await sleep(HELD_POLL_MS);
   }
 };
 
