@@ -4,8 +4,10 @@ import { join } from 'node:path';
 import { CelEngine, TemplateFile } from '@aws/cloudformation-validate';
 import { afterAll, beforeAll, describe, expect, inject, it } from 'vitest';
 import { TEMPLATE } from '../../lab/paths.ts';
+import { useMixedStandby } from '../cli/mixed-group.ts';
 import { packaged } from './packaged.ts';
 
+const generate = useMixedStandby();
 let engine: InstanceType<typeof CelEngine>;
 
 beforeAll(() => {
@@ -32,7 +34,22 @@ describe('the CloudFormation validator', () => {
     expect(errorsIn(file)).toEqual([]);
   });
 
-  it.each(['three', 'plumbed'] as const)('finds no error in the plain template of %s', (fleets) => {
-    expect(errorsIn(join(packaged(fleets).out, 'cloudformation/template.json'))).toEqual([]);
+  it.each(['three', 'plumbed', 'trial'] as const)(
+    'finds no error in the plain template of %s',
+    (fleets) => {
+      expect(errorsIn(join(packaged(fleets).out, 'cloudformation/template.json'))).toEqual([]);
+    },
+  );
+
+  it('finds no error in a standby with mixed architectures, but finds a planted one', async () => {
+    const file = join(mkdtempSync(join(inject('scratch'), 'validator-')), 'standby.yml');
+    const errorsOf = (text: string): readonly string[] => {
+      writeFileSync(file, text);
+      return errorsIn(file);
+    };
+    const shared = (await generate()).text;
+
+    expect([shared, (await generate('standby')).text].flatMap(errorsOf)).toEqual([]);
+    expect(errorsOf(shared.replace('MaxSize', 'MaximumSize'))).not.toEqual([]);
   });
 });

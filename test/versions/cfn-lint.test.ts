@@ -1,26 +1,19 @@
-/** cfn-lint checks templates against CloudFormation's own schemas. The test installs it from PyPI. */
+/** cfn-lint checks templates against CloudFormation's own schemas. The test installs it from PyPI. `npm test` has package/validator.test.ts instead. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { beforeAll, expect, inject, it } from 'vitest';
+import { beforeAll, describe, expect, inject, it } from 'vitest';
 import { mustRun, run } from '../../lab/command.ts';
 import { TEMPLATE } from '../../lab/paths.ts';
 import { findPython } from '../../lab/tools.ts';
 import { useMixedStandby } from '../cli/mixed-group.ts';
 import { packaged } from '../package/packaged.ts';
+import { isThorough } from './selection.ts';
 
 const CFN_LINT = 'cfn-lint==1.64.0';
 const DEADLINE_MS = 240_000;
 
 const venv = join(inject('scratch'), 'cfn-lint');
 const generate = useMixedStandby();
-
-beforeAll(async () => {
-  const signal = AbortSignal.timeout(DEADLINE_MS);
-  await mustRun(findPython() ?? 'python3', ['-m', 'venv', venv], { signal });
-  await mustRun(join(venv, 'bin/pip'), ['install', '--quiet', '--no-compile', CFN_LINT], {
-    signal,
-  });
-});
 
 const errorsIn = async (...files: readonly string[]): Promise<readonly string[]> => {
   const args = ['--format', 'json', '--regions', 'eu-central-1', '--template', ...files];
@@ -38,19 +31,29 @@ const saved = (name: string, text: string): string => {
   return file;
 };
 
-it.each(['plumbed', 'trial'] as const)('finds no error in the templates of %s', async (name) => {
-  const { out } = packaged(name);
+describe.runIf(isThorough)('cfn-lint', () => {
+  beforeAll(async () => {
+    const signal = AbortSignal.timeout(DEADLINE_MS);
+    await mustRun(findPython() ?? 'python3', ['-m', 'venv', venv], { signal });
+    await mustRun(join(venv, 'bin/pip'), ['install', '--quiet', '--no-compile', CFN_LINT], {
+      signal,
+    });
+  });
 
-  expect(await errorsIn(join(out, TEMPLATE), join(out, 'cloudformation/template.json'))).toEqual(
-    [],
-  );
-});
+  it.each(['plumbed', 'trial'] as const)('finds no error in the templates of %s', async (name) => {
+    const { out } = packaged(name);
 
-it('finds no error in a standby with mixed architectures, but finds a planted one', async () => {
-  const shared = (await generate()).text;
-  const own = (await generate('standby')).text;
+    expect(await errorsIn(join(out, TEMPLATE), join(out, 'cloudformation/template.json'))).toEqual(
+      [],
+    );
+  });
 
-  expect(await errorsIn(saved('shared.yml', shared), saved('own.yml', own))).toEqual([]);
-  const planted = saved('planted.yml', shared.replace('MaxSize', 'MaximumSize'));
-  expect(await errorsIn(planted)).not.toEqual([]);
+  it('finds no error in a standby with mixed architectures, but finds a planted one', async () => {
+    const shared = (await generate()).text;
+    const own = (await generate('standby')).text;
+
+    expect(await errorsIn(saved('shared.yml', shared), saved('own.yml', own))).toEqual([]);
+    const planted = saved('planted.yml', shared.replace('MaxSize', 'MaximumSize'));
+    expect(await errorsIn(planted)).not.toEqual([]);
+  });
 });
