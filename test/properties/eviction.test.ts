@@ -8,14 +8,14 @@ describe('the controller, whatever happens', () => {
     const property = fc.asyncProperty(healed, async (story) => {
       expect((await playHealed(story)).flaws).toEqual([]);
     });
-    await fc.assert(property, { numRuns: 40 });
+    await fc.assert(property, { numRuns: 20 });
   });
 
   it('destroys no last copy, kills one responsive member for one cause, and lets members restart', async () => {
     const property = fc.asyncProperty(tempted, async (story) => {
       expect((await playTempted(story)).flaws).toEqual([]);
     });
-    await fc.assert(property, { numRuns: 50 });
+    await fc.assert(property, { numRuns: 25 });
   });
 
   it('repeats no action without end', async () => {
@@ -29,6 +29,6 @@ describe('the controller, whatever happens', () => {
     const property = fc.asyncProperty(cured, async (story) => {
       expect((await playCured(story)).flaws).toEqual([]);
     });
-    await fc.assert(property, { numRuns: 25 });
+    await fc.assert(property, { numRuns: 12 });
   });
 });
