@@ -102,17 +102,18 @@ const COMPUTING: readonly Part[] = [
 ];
 
 /**
- * Lanes beside each other, each with its parts in turn. Real members and contracts wait most of their time: they begin at
- * once, and what computes runs beside them with what they leave of the processor. Never real members beside real members: they
- * would take it from each other while they boot. Fences are contracts that need nothing prepared. Without the lab's preparation,
- * the contracts that need moto skip themselves unless an earlier run has installed it.
+ * Lanes beside each other, each with its parts in turn. What has deadlines in real time waits most of its time: it begins at once, and
+ * what computes runs beside it with what is left of the processor. Never real members beside real members: they would take it from each
+ * other while they boot. Fences are contracts that need nothing prepared. Without the lab's preparation, the contracts that need moto skip
+ * themselves unless an earlier run has installed it.
  */
 const lanesOf = (isQuick: boolean): readonly (readonly Part[])[] => {
   if (isQuick) return [COMPUTING, [tests('process'), tests('contract')]];
   const [preparing, contracts] = prepareOnce();
   return [
-    [...COMPUTING, tests('process', true), tests('host', true)],
-    [tests('fence'), contracts],
+    COMPUTING,
+    [tests('fence'), tests('process'), tests('host')],
+    [contracts],
     [preparing, tests('versions'), tests('lab')],
   ];
 };
