@@ -7,6 +7,7 @@ import { existsSync, readdirSync } from 'node:fs';
 import { mkdir } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
+import { copyFunctions } from '../src/deploy/package.ts';
 import { putFleets, type WatchedFleets, watchedFleets } from '../src/deploy/watched-fleets.ts';
 import { ConfigInvalid } from '../src/loop/errors.ts';
 import { type Bundle, bundle } from './bundle.ts';
@@ -36,11 +37,13 @@ export const buildFunctions = async (dir: string): Promise<readonly Bundle[]> =>
   return await bundle(names, dir);
 };
 
-export const buildAll = async (fleets: WatchedFleets, dir: string): Promise<readonly Bundle[]> => {
+/** `npm test` builds once, and names the result in `BUILT_FUNCTIONS`. */
+export const buildAll = async (fleets: WatchedFleets, dir: string): Promise<void> => {
+  const built = process.env['BUILT_FUNCTIONS'];
+  if (built !== undefined && built !== dir) return await copyFunctions(built, fleets, dir);
   const bundles = await buildFunctions(dir);
   await putFleets(fleets, dir);
   console.log(tableOf(bundles));
-  return bundles;
 };
 
 const tableOf = (bundles: readonly Bundle[]): string =>

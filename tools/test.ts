@@ -33,8 +33,10 @@ const checks = async (): Promise<Tally> => {
   return { passed, failed: checked.length - passed, skipped: 0 };
 };
 
+/** Later parts that package take the functions from this build (tools/build.ts). */
 const packaging = async (isShownAtOnce: boolean): Promise<Tally> => {
-  const { isComplete } = await runScript(['tools/package.ts'], { isShownAtOnce, isPatient: true });
+  const { isComplete } = await runScript(['tools/package.ts'], { isShownAtOnce });
+  if (isComplete) process.env['BUILT_FUNCTIONS'] = join(import.meta.dirname, '../dist');
   return isComplete ? PASSED : FAILED;
 };
 
@@ -96,7 +98,6 @@ const prepareOnce = (): readonly [prepare: Part, contract: Part] => {
 
 const COMPUTING: readonly Part[] = [
   { name: 'check', play: checks },
-  { name: 'package', play: packaging },
   tests('unit', true),
   tests('decisions', true),
 ];
@@ -127,9 +128,9 @@ const playInTurn = async (lane: readonly Part[], isShownAtOnce: boolean): Promis
 };
 
 const { values } = parseArgs({ options: { quick: { type: 'boolean', default: false } } });
-await Promise.all(
-  lanesOf(values.quick).map(async (lane, index) => await playInTurn(lane, index === 0)),
-);
+const lanes = lanesOf(values.quick);
+await playInTurn([{ name: 'package', play: packaging }], true);
+await Promise.all(lanes.map(async (lane, index) => await playInTurn(lane, index === 0)));
 for (const [name, tally] of process.env['CI'] === 'true' ? tallies : []) {
   const again = async (files: readonly string[]): Promise<Tally> => {
     console.log(`\n=== ${name}: the failed files once more, alone`);

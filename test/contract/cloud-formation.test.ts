@@ -11,7 +11,7 @@ import {
 } from '@aws-sdk/client-ec2';
 import { InvokeCommand } from '@aws-sdk/client-lambda';
 import { CreateBucketCommand, PutObjectCommand } from '@aws-sdk/client-s3';
-import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, inject, it, vi } from 'vitest';
 import { asRecord, record, records } from '../../lab/cloud/gateway/parameters.ts';
 import type { RawCalls } from '../../lab/cloud/gateway/raw-calls.ts';
 import { run } from '../../lab/command.ts';
@@ -93,6 +93,7 @@ describe.skipIf(skipWithoutMoto)('a stack in the lab', () => {
       AWS_SECRET_ACCESS_KEY: 'x',
       AWS_EC2_METADATA_DISABLED: 'true',
       SLS_AWS_MONITORING_FREQUENCY: '100',
+      NODE_COMPILE_CACHE: join(inject('scratch'), 'compiled'),
     };
     const signal = AbortSignal.timeout(DEADLINE_MS);
     const all = [OSLS, ...args, '--stage', stage];

@@ -6,6 +6,7 @@ import { createWorld, type World } from '../../lab/cloud/world/world.ts';
 import { run } from '../../lab/command.ts';
 import { PATHS } from '../../lab/paths.ts';
 import { FLEETS } from '../package/fleets.ts';
+import { builtFunctions } from '../package/template.ts';
 import { type Bench, skipWithoutMoto, startBench } from './cloud-bench.ts';
 
 const OSLS = resolve('node_modules/serverless/bin/serverless.js');
@@ -33,6 +34,8 @@ describe.skipIf(skipWithoutMoto)('deploy --dry-run', { timeout: 400_000 }, () =>
       AWS_SECRET_ACCESS_KEY: 'x',
       AWS_EC2_METADATA_DISABLED: 'true',
       SLS_AWS_MONITORING_FREQUENCY: '100',
+      NODE_COMPILE_CACHE: join(inject('scratch'), 'compiled'),
+      BUILT_FUNCTIONS: join(builtFunctions().folder, 'dist'),
     };
     const signal = AbortSignal.timeout(DEADLINE_MS);
     const { exitCode, stdout, stderr } = await run(process.execPath, args, {
