@@ -7,6 +7,8 @@ const UNPLAYED: Readonly<Record<string, string>> = {
     'people ask by hand; test/contract/refusals.test.ts asks everything, and judges its rights as here',
   doctor: 'once a day, or asked by people; test/contract/doctor.test.ts plays it',
   routing: 'the same, for fleets with a standby',
+  'stack/SeeConnections events:DescribeConnection':
+    'doctor runs in no scenario with a pager; test/contract/doctor.test.ts plays it',
   'watch/Deregister elasticloadbalancing:RegisterTargets':
     'the undo of an eviction that is not wanted any more; test/contract/cloud-rights.test.ts calls it',
   'watch/Replace autoscaling:ExitStandby':

@@ -185,7 +185,8 @@ describe.skipIf(skipWithoutMoto)('doctor', { timeout: 180_000 }, () => {
 
   it('has needed every permission of its role', () => {
     const { rights } = fleet.bench;
-    const own = (names: readonly string[]) => names.filter((name) => name.startsWith('doctor/'));
+    const own = (names: readonly string[]) =>
+      names.filter((name) => /^(doctor|stack)\//.test(name));
     const played = { rights: { granted: own(rights.granted()), used: own(rights.used()) } };
 
     const surplus = surplusRights([played], NOT_HERE);

@@ -220,7 +220,7 @@ describe.skipIf(skipWithoutMoto)('on the packaged functions', () => {
     const { journal, rights } = fleet.bench;
     // doctor.test.ts judges the permissions of doctor, and the lab's scenarios those of the loop beyond an eviction.
     const judged = (names: readonly string[]) =>
-      names.filter((name) => !/^(watch|lead|doctor)\//.test(name));
+      names.filter((name) => !/^(watch|lead|doctor|stack)\//.test(name));
     const granted = judged(rights.granted());
 
     expect(journal.find().filter(({ code }) => isDenial(code))).toEqual([]);
