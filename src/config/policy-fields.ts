@@ -5,10 +5,19 @@
 import type { Policy } from '../core/policy.ts';
 import { namesOf } from '../core/stored/side.ts';
 
-/** A field of `Policy` that a fleets file may set. */
+/** A number of `Policy` that a fleets file may set. The lighter remedies, which can be off, are in remedies.ts. */
 export type PolicyKey = Exclude<
   keyof Policy,
-  'mode' | 'prefer' | 'failover' | 'standby' | 'verifyBy' | 'sessions' | 'vault'
+  | 'mode'
+  | 'prefer'
+  | 'failover'
+  | 'standby'
+  | 'verifyBy'
+  | 'sessions'
+  | 'vault'
+  | 'restart'
+  | 'deregisterAfterMs'
+  | 'witnessedToleranceMs'
 >;
 
 export interface PolicyField {

@@ -1,6 +1,6 @@
 /** Fleets file -> fleets. One run reports every problem with file, line and field; then nothing starts. */
 import * as v from 'valibot';
-import { DEFAULT_POLICY, type Policy, PROFILES } from '../core/policy.ts';
+import { DEFAULT_POLICY, FAST, type Policy, PROFILES } from '../core/policy.ts';
 import { ConfigInvalid, type ConfigProblem } from '../loop/errors.ts';
 import { asMeant, pathOf } from './as-meant.ts';
 import { canaryMap } from './canary-field.ts';
@@ -14,6 +14,7 @@ import { ingressProblems } from './ingress-field.ts';
 import { nameInFile, POLICY_FIELDS } from './policy-fields.ts';
 import { policyProblems } from './policy-problems.ts';
 import { regionProblems } from './region-problems.ts';
+import { remediesOf, remedyProblems } from './remedies.ts';
 import { toRouting, verifiedBy } from './routing.ts';
 import { sharedParts } from './shared-parts.ts';
 import { sideProblems } from './side-problems.ts';
@@ -89,6 +90,7 @@ const check = (
     ...shapeProblems(value, options),
     ...sound.flatMap(({ fleet, raw }) => policyClashes(fleet, raw)),
     ...sound.flatMap(({ fleet, entry }) => sideProblems(fleet.name, entry)),
+    ...sound.flatMap(({ fleet, entry }) => remedyProblems(fleet.name, entry, fleet.policy)),
     ...entries.flatMap(([name, raw]) => foreignArns(name, raw)),
     ...arnsElsewhere(value),
     ...ingressProblems(value),
@@ -221,13 +223,17 @@ const toPolicy = (entry: FleetEntry): Policy => {
   const { mode, prefer, failover, profile, policy } = entry;
   const vault = toSessions(entry)?.vault ?? null;
   const overrides = POLICY_FIELDS.flatMap(({ key, name }) => {
-    const value = policy[name];
-    return value === undefined ? [] : [[key, value] as const];
+    const value = field(policy, name);
+    return typeof value === 'number' ? [[key, value] as const] : [];
   });
-  return {
+  const amounts = {
     ...DEFAULT_POLICY,
-    ...PROFILES[profile],
+    ...(profile === 'fast' ? { tickEveryMs: FAST.tickEveryMs } : PROFILES[profile]),
     ...Object.fromEntries(overrides),
+  };
+  return {
+    ...amounts,
+    ...remediesOf(entry, amounts.tickEveryMs),
     mode,
     prefer,
     failover,

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { readFleets, readFleetsFile } from '../../src/config/read-fleets.ts';
-import { DEFAULT_POLICY, PROFILES } from '../../src/core/policy.ts';
+import { DEFAULT_POLICY, FAST, PROFILES } from '../../src/core/policy.ts';
 import { ConfigInvalid } from '../../src/loop/errors.ts';
 
 const SOUND = `
@@ -61,7 +61,7 @@ describe('a sound fleets file', () => {
         routing: null,
         sessions: null,
         announce: null,
-        policy: { ...DEFAULT_POLICY, mode: 'shadow' },
+        policy: { ...DEFAULT_POLICY, mode: 'shadow', deregisterAfterMs: 3_000 },
       },
     ]);
   });
@@ -82,6 +82,7 @@ describe('a sound fleets file', () => {
       faultToleranceMs: 2_000,
       startupGraceMs: 900_000,
       fleetKillsMax: 5,
+      deregisterAfterMs: 3_000,
     });
   });
 
@@ -90,6 +91,50 @@ describe('a sound fleets file', () => {
 
     expect(fleets.map(({ name, policy }) => [name, policy.mode])).toEqual([['api', 'shadow']]);
   });
+});
+
+describe('the lighter remedies', () => {
+  const FRUGAL =
+    'tickEvery: 60s, suspectTickEvery: 60s, blindGap: 3m, silenceTolerance: 3m, faultTolerance: 2m';
+  const NETWORK = `application: { port: 80, path: / }
+    standby: { group: green, cluster: green }
+    routing: { listener: 'arn:aws:elasticloadbalancing:eu-central-1:123456789012:listener/net/api/0a/0b' }`;
+  const remediesIn = (lines: string): object =>
+    Object.fromEntries(
+      Object.entries(readFleets(withLine(lines), 'fleets.yml')[0]?.policy ?? {}).filter(
+        ([key]) => !(key in DEFAULT_POLICY),
+      ),
+    );
+
+  it.each([
+    ['policy: { restart: true }', { restart: true, deregisterAfterMs: 3_000 }],
+    ['policy: { restart: off, deregisterAfter: off }', {}],
+    ['profile: careful', {}],
+    ['profile: careful\n    policy: { deregisterAfter: 8s }', { deregisterAfterMs: 8_000 }],
+    [`policy: { ${FRUGAL} }`, {}],
+    [NETWORK, {}],
+    [`profile: fast\n    ${NETWORK}`, { restart: true, witnessedToleranceMs: 3_000 }],
+  ])('follow from %j', (lines, remedies) => expect(remediesIn(lines)).toStrictEqual(remedies));
+
+  it('are all on in the profile fast, which is otherwise balanced', () => {
+    const [fleet] = readFleets(withLine('profile: fast'), 'fleets.yml');
+
+    expect(fleet?.policy).toEqual({ ...DEFAULT_POLICY, ...FAST });
+  });
+
+  it.each([
+    [
+      'policy: { restart: false }\n    profile: fast',
+      /:3: .*restart: found false beside .* remove/,
+    ],
+    [`policy: { ${FRUGAL} }\n    profile: fast`, /:3: .*tickEvery: found 1m beside profile fast/],
+    [`policy: { deregisterAfter: 3s }\n    ${NETWORK}`, /Network Load Balancer.*allowed: off/],
+    ['policy: { deregisterAfter: 3 }', /found 3; allowed: a duration .*, or off/],
+    ['policy: { deregisterAfter: false }', /found false; allowed: a duration .*, or off/],
+    ['policy: { restart: always }', /found "always"; allowed: true or false/],
+  ])('refuse %j', (lines, problem) =>
+    expect(problemsOf(withLine(lines))).toEqual([expect.stringMatching(problem)]),
+  );
 });
 
 describe('one wrong line is told with file, line and field', () => {

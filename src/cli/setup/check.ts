@@ -55,7 +55,8 @@ const fleetLines = (fleet: Fleet, terminal: Terminal): readonly string[] => {
     `  member       port ${member.port}, ${member.service ?? 'no unit'}, Hazelcast ${member.version}`,
     `  canary       ${canaryWords(member)}`,
     `  application  ${application === null ? 'none' : `port ${application.port}, ${application.path}${application.https === true ? ', HTTPS' : ''}`}`,
-    `  tolerances   silence ${formatDuration(policy.silenceToleranceMs)}, wrong answers ${formatDuration(policy.faultToleranceMs)}`,
+    `  tolerances   silence ${formatDuration(policy.silenceToleranceMs)}${policy.witnessedToleranceMs === undefined ? '' : ` (${formatDuration(policy.witnessedToleranceMs)} with a witness)`}, wrong answers ${formatDuration(policy.faultToleranceMs)}`,
+    `  remedies     ${remedyWords(policy)}`,
     `  grace        ${formatDuration(policy.startupGraceMs)} for startup, until five boots have been measured`,
     `  lost         ${place}, ${how} (failover: ${policy.failover})`,
     ...(routing === null ? [] : [`  led by       ${ledBy(routing)}`]),
@@ -63,6 +64,17 @@ const fleetLines = (fleet: Fleet, terminal: Terminal): readonly string[] => {
     `  at most      ${policy.seatKillsMax} per member slot in ${formatDuration(policy.seatBudgetWindowMs)}, ${policy.fleetKillsMax} in ${formatDuration(policy.fleetBudgetWindowMs)}`,
   ];
 };
+
+const remedyWords = ({ deregisterAfterMs, restart }: Policy): string =>
+  [
+    ...(deregisterAfterMs === undefined
+      ? []
+      : [
+          `deregister after ${deregisterAfterMs === 0 ? 'one failed probe' : formatDuration(deregisterAfterMs)}`,
+        ]),
+    'kill',
+    restart === true ? 'restart, and replace if that fails' : 'replace',
+  ].join(', ');
 
 /** Those of the example, which deploying refuses. */
 const PLACEHOLDER = /-0{7}/;

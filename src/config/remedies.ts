@@ -1,0 +1,78 @@
+/** The remedies that are lighter than a replacement, as the fleets file sets them: the early drain and the restart. */
+import * as v from 'valibot';
+import { DEREGISTER_AFTER_MS, FAST, type Policy } from '../core/policy.ts';
+import { DURATION_EXAMPLES, formatDuration, parseDuration } from './duration.ts';
+import type { FleetEntry } from './fleets-schema.ts';
+import { toRouting } from './routing.ts';
+import type { Rule } from './routing-problems.ts';
+import { text } from './schema-parts.ts';
+import { allowed } from './wording.ts';
+import type { Unplaced } from './yaml-source.ts';
+
+export const remedyFields = {
+  restart: v.pipe(
+    v.exactOptional(v.boolean(allowed('true or false'))),
+    v.description(
+      'Restart a killed or crashed member on its host, and replace its instance only if that fails. Needs a systemd unit or a container. The profile fast turns it on. Default false.',
+    ),
+  ),
+  deregisterAfter: v.pipe(
+    v.exactOptional(text(/^([0-9]{1,9}(ms|s|m|h)|off)$/, `${DURATION_EXAMPLES}, or off`)),
+    v.description(
+      `How long a sole suspect may fail before it is deregistered, or off. The profile fast sets 0s; it is off in careful, in low-cost mode and behind a Network Load Balancer. Default ${formatDuration(DEREGISTER_AFTER_MS)}.`,
+    ),
+  ),
+};
+
+const isLowCost = (tickEveryMs: number): boolean => tickEveryMs >= 60_000;
+
+/** The inventory reports a Network Load Balancer that the file does not name. */
+const namesNetworkBalancer = ({ routing }: FleetEntry): boolean =>
+  toRouting(routing)?.kind === 'network';
+
+/** A remedy that is off has no field. */
+export const remediesOf = (
+  entry: FleetEntry,
+  tickEveryMs: number,
+): Pick<Policy, 'restart' | 'deregisterAfterMs' | 'witnessedToleranceMs'> => {
+  const { profile, policy } = entry;
+  const isFast = profile === 'fast';
+  const isOff = profile === 'careful' || isLowCost(tickEveryMs) || namesNetworkBalancer(entry);
+  const usualMs = isOff ? null : isFast ? FAST.deregisterAfterMs : DEREGISTER_AFTER_MS;
+  const afterMs =
+    policy.deregisterAfter === undefined ? usualMs : parseDuration(policy.deregisterAfter);
+  return {
+    ...(afterMs !== null && { deregisterAfterMs: afterMs }),
+    ...((isFast || policy.restart === true) && { restart: true }),
+    ...(isFast && { witnessedToleranceMs: FAST.witnessedToleranceMs }),
+  };
+};
+
+export const remedyProblems = (
+  name: string,
+  entry: FleetEntry,
+  { tickEveryMs }: Policy,
+): readonly Unplaced[] => {
+  const { restart, deregisterAfter = 'off' } = entry.policy;
+  const isFast = entry.profile === 'fast';
+  const rules: readonly Rule[] = [
+    [
+      isFast && restart === false,
+      ['restart'],
+      'found false beside profile fast, whose early kills need the restart; remove this line, or choose profile balanced',
+    ],
+    [
+      isFast && tickEveryMs > FAST.witnessedToleranceMs,
+      ['tickEvery'],
+      `found ${formatDuration(tickEveryMs)} beside profile fast, whose tolerance is ${formatDuration(FAST.witnessedToleranceMs)}; remove this line, or choose profile balanced`,
+    ],
+    [
+      deregisterAfter !== 'off' && namesNetworkBalancer(entry),
+      ['deregisterAfter'],
+      `found ${deregisterAfter} beside a Network Load Balancer, which takes minutes to register a target again; allowed: off`,
+    ],
+  ];
+  return rules
+    .filter(([isBroken]) => isBroken)
+    .map(([, field, message]) => ({ path: ['fleets', name, 'policy', ...field], message }));
+};
