@@ -15,7 +15,7 @@ import {
   instancesXml,
   instanceXml,
 } from './wire-fleet.ts';
-import { ec2Error, htmlError, type WireAnswer, xmlError } from './wire-server.ts';
+import { ec2Error, htmlError, type WireAnswer, xml, xmlError } from './wire-server.ts';
 
 const { clients, inputsOf, answer } = useWire(goodAnswers);
 const clock = { nowMs: () => 1_000, sleep: async () => {} };
@@ -180,5 +180,17 @@ describe("the load balancer's addresses", () => {
     const inventory = await read();
     expect(idsOf(inventory)).toEqual([A, B, C]);
     expect(inventory.balancerAddresses).toBeNull();
+    expect(inventory.mayRegisterSlowly).toBe(true);
+  });
+
+  it.each([
+    ['app', undefined],
+    ['net', true],
+  ])('come with whether a load balancer of kind %s registers slowly', async (kind, isSlow) => {
+    const arn = `arn:aws:elasticloadbalancing:eu-central-1:123456789012:loadbalancer/${kind}/api/0a`;
+    const groups = `<TargetGroups><member><LoadBalancerArns><member>${arn}</member></LoadBalancerArns></member></TargetGroups>`;
+    answer({ DescribeTargetGroups: xml('DescribeTargetGroups', groups) });
+
+    expect((await read()).mayRegisterSlowly).toBe(isSlow);
   });
 });

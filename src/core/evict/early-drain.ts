@@ -38,6 +38,7 @@ export const mayDrainEarly = (tick: Tick, node: Member): boolean => {
       peerVerdict(instanceId, rounds, tick.cluster.core) !== 'reached');
   return (
     hasWorked &&
+    inventory.value.mayRegisterSlowly !== true &&
     failing.length >= PROBERS &&
     isConfirmed &&
     standingOf(instance) === 'serving' &&

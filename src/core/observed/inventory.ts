@@ -83,6 +83,8 @@ export interface Inventory {
   readonly suspended: readonly string[];
   /** Auto Scaling marks instances that the load balancer finds unhealthy (health check type ELB). */
   readonly isCheckedByBalancer?: true;
+  /** A Network Load Balancer, which takes minutes to register a target, uses one of the target groups, or that is not known. */
+  readonly mayRegisterSlowly?: true;
   readonly otherActors: readonly OtherActor[];
   /** The active instance refresh. Absent: there is none, or it cannot be read. */
   readonly refresh?: {

@@ -1,5 +1,5 @@
 /**
- * The load balancer's private addresses, which observers connect to in their self-test.
+ * The load balancer's private addresses, which observers connect to in their self-test, and its kind.
  *
  * They change only when the balancer scales or loses a zone, so they are kept for five minutes. A refresh that fails
  * keeps the old ones for an hour: an address that is gone costs a self-test one more connection and can never make a
@@ -21,11 +21,16 @@ interface Clients {
   readonly ec2: EC2Client;
 }
 
+interface Balancers {
+  readonly addresses: readonly Address[];
+  readonly hasNetworkBalancer: boolean;
+}
+
 /** `null`: not known this time. @throws CallFailed when AWS refuses, which another tick does not mend */
 export type BalancerAddresses = (
   targetGroupArns: readonly string[],
   abortSignal: AbortSignal,
-) => Promise<readonly Address[] | null>;
+) => Promise<Balancers | null>;
 
 export const createBalancerAddresses = (clients: Clients, clock: Clock): BalancerAddresses => {
   const read = keepAnswers(
@@ -47,11 +52,11 @@ const readAddresses = async (
   clients: Clients,
   targetGroupArns: readonly string[],
   abortSignal: AbortSignal,
-): Promise<readonly Address[]> => {
+): Promise<Balancers> => {
   const groups = await readTargetGroups(clients.balancing, targetGroupArns, abortSignal);
   const descriptions = groups.flatMap((group) => group.LoadBalancerArns ?? []).map(descriptionOf);
   const vpcs = groups.map((group) => group.VpcId ?? '').filter((vpc) => vpc !== '');
-  if (descriptions.length === 0) return [];
+  if (descriptions.length === 0) return { addresses: [], hasNetworkBalancer: false };
   const pages = await pagesOf(
     'ec2:DescribeNetworkInterfaces',
     paginateDescribeNetworkInterfaces(
@@ -69,7 +74,10 @@ const readAddresses = async (
     .flatMap((page) => page.NetworkInterfaces ?? [])
     .map((card) => card.PrivateIpAddress ?? '')
     .filter((address) => address !== '');
-  return [...new Set(addresses)].toSorted();
+  return {
+    addresses: [...new Set(addresses)].toSorted(),
+    hasNetworkBalancer: descriptions.some((each) => each.startsWith('ELB net/')),
+  };
 };
 
 /** `...:loadbalancer/app/NAME/ID` owns network interfaces that are described as `ELB app/NAME/ID`. */

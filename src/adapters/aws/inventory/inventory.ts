@@ -118,7 +118,7 @@ const readAll = async (
   // A terminated instance loses its tags after a short while (EC2 User Guide, "Terminate your instance"), and Auto Scaling goes on listing it
   // for as long as a lifecycle hook waits, or for ever in standby. By its id it is found for about an hour.
   const bare = [...ids, ...missing].filter((id) => id !== '' && !described.has(id));
-  const [targets, addresses, agents, impairments, byId] = await Promise.all([
+  const [targets, balancers, agents, impairments, byId] = await Promise.all([
     readTargets(balancing, group.targetGroupArns, extra),
     balancerAddresses(group.targetGroupArns, extra),
     readAgents(ssm, [...ids, ...missing], extra),
@@ -156,7 +156,8 @@ const readAll = async (
     instances: entries.instances,
     ...(unread.length > 0 && { unread }),
     ...(outside.length > 0 && { outside }),
-    balancerAddresses: addresses,
+    balancerAddresses: balancers?.addresses ?? null,
+    ...(balancers?.hasNetworkBalancer !== false && { mayRegisterSlowly: true }),
   };
 };
 
