@@ -14,6 +14,7 @@ export const firstFleet = (example: string, answers: Answers, ownsPlumbing: bool
     if (value === null) document.deleteIn([...FLEET, name]);
     else document.setIn([...FLEET, name], inline(document, value));
   }
+  document.setIn([...FLEET, 'policy', 'restart'], answers.canRestart);
   const createsGroup = ownsPlumbing && answers.securityGroup === NEW;
   const added: readonly Field[] = [
     ['memory', memory, 'JVM memory metrics.'],

@@ -16,6 +16,7 @@ import { type HealthCheck, healthCheckOf, mainTargetGroup } from './endpoints.ts
 export interface HostReport {
   /** `NONE` if a container engine or a script runs the member. */
   readonly service?: string | undefined;
+  readonly isContainer?: true;
   readonly port?: string | undefined;
   readonly line?: string | undefined;
   readonly cluster?: string | undefined;
@@ -119,6 +120,7 @@ export const parseHostReport = (output: string): HostReport => {
   const isAsked = lines.includes('http=asked');
   return {
     service: all(/^service=([\w:.@-]+\.service)$/)[0] ?? (hasNoUnit ? NONE : undefined),
+    ...(all(/^owner=(docker|podman)$/).length > 0 && { isContainer: true }),
     port: all(/^port=(\d{1,5})$/)[0],
     line: major && `${major}.x`,
     cluster: all(/^cluster=([!-~]+)$/)[0],

@@ -22,6 +22,8 @@ export interface Answers extends Place {
   readonly mode: 'shadow' | 'act';
   readonly networks: readonly string[];
   readonly member: Member;
+  /** A unit or a container engine can start the member again. */
+  readonly canRestart: boolean;
   readonly application: Application | null;
   readonly memory: Metrics | null;
   readonly side: SideAnswers | null;
@@ -108,6 +110,7 @@ export const askRest = async (dialogue: Dialogue, found: Discovered): Promise<An
     mode: options.staging === true ? 'act' : 'shadow',
     networks: wordsIn(networks),
     member,
+    canRestart: canRestart(member, host, notes),
     application,
     memory,
     side,
@@ -115,6 +118,14 @@ export const askRest = async (dialogue: Dialogue, found: Discovered): Promise<An
     ...(await askPlace(dialogue, found, { member, side })),
     prefer: options.prefer ?? (await askPrefer(dialogue)),
   };
+};
+
+const canRestart = ({ service }: Member, { isContainer }: HostReport, notes: string[]): boolean => {
+  if (service !== undefined || isContainer === true) return true;
+  notes.push(
+    'policy.restart is off, because no unit or container is known that could start the member again: set it to true if a container engine runs the member',
+  );
+  return false;
 };
 
 /** The tag's value decides what a deployment may terminate, so two fleets must never share one. @throws WrongUsage */
