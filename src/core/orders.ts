@@ -286,13 +286,14 @@ const refused = (tick: Tick, order: OperatorCommand, detail: string): Planned =>
 
 const withRecord = (
   { state, observation }: Tick,
-  { id, kind, instanceId, by }: OperatorCommand,
+  { id, kind, instanceId, member, by }: OperatorCommand,
   decided: Pick<OperatorCommandRecord, 'status' | 'detail'>,
 ): State => {
   const record: OperatorCommandRecord = {
     id,
     kind,
     instanceId,
+    ...(member !== undefined && { member }),
     by,
     ...decided,
     atMs: observation.nowMs,

@@ -7,18 +7,17 @@ import { chooseRecoveryPath } from '../core/failover/begin.ts';
 import { readableMembersOf } from '../core/failover/sessions.ts';
 import { diagnose } from '../core/judge/diagnose.ts';
 import { MapSize } from '../core/map-sizes.ts';
-import type { OperatorCommand } from '../core/observed/commands.ts';
 import { oppositeGroup } from '../core/observed/identity.ts';
 import type { Reading } from '../core/observed/reading.ts';
 import type { Policy } from '../core/policy.ts';
 import type { ReplicationCheck } from '../core/replication-check.ts';
 import { activeGroupState, type State } from '../core/state.ts';
-import { step } from '../core/step.ts';
 import type { Failover } from '../core/stored/failover.ts';
 import { CLUSTER_CONDITIONS } from '../core/stored/side.ts';
 import type { FleetEvaluation } from '../loop/evaluate-once.ts';
 import { describeVault } from '../text/tick-words.ts';
 import { caveatsOf } from './caveats.ts';
+import { Answer, answerIn, stepWithCommand, VERDICTS } from './dry-run.ts';
 import { list } from './list.ts';
 import { Held } from './rails.ts';
 import { forecastSessions, NO_FORECAST } from './session-forecast.ts';
@@ -45,7 +44,7 @@ export const FailoverReport = v.object({
   notCarried: list(v.string()),
   /** Why the standby cannot be had; empty when it can, or when there is none. */
   against: list(Held),
-  answer: v.object({ status: v.picklist(['accepted', 'refused', 'unknown']), detail: v.string() }),
+  answer: Answer,
   caveats: list(v.string()),
 });
 export type FailoverReport = v.InferOutput<typeof FailoverReport>;
@@ -133,12 +132,6 @@ const verificationCaveats = (check: BalancerCheck | null): readonly string[] => 
       ];
 };
 
-const VERDICTS: Readonly<Record<FailoverReport['answer']['status'], Verdict>> = {
-  accepted: 'fine',
-  refused: 'unhealthy',
-  unknown: 'unknown',
-};
-
 const withObstacle = (
   answer: FailoverReport['answer'],
   obstacle: string | null,
@@ -147,27 +140,8 @@ const withObstacle = (
     ? { status: 'refused', detail: `the switchover would be rolled back: ${obstacle}` }
     : answer;
 
-/** Asked of the same code that decides it: the order as if it had been placed just now. */
-const answerTo = (
-  { policy, before, observation }: FleetEvaluation,
-  kind: FailoverReport['kind'],
-): FailoverReport['answer'] => {
-  const order: OperatorCommand = {
-    id: 'dry-run',
-    kind,
-    instanceId: null,
-    by: 'dry run',
-    reason: 'dry run',
-    atMs: observation.nowMs,
-  };
-  const { state } = step(policy, before, { ...observation, orders: [order] });
-  const record = state.orders.find(({ id }) => id === order.id);
-  if (record === undefined) {
-    return { status: 'unknown', detail: 'not decided: the cluster could not be read' };
-  }
-  const { status, detail } = record;
-  return { status: status === 'refused' ? 'refused' : 'accepted', detail };
-};
+const answerTo = (look: FleetEvaluation, kind: FailoverReport['kind']): Answer =>
+  answerIn(stepWithCommand(look, { kind, instanceId: null }), 'the cluster could not be read');
 
 /** What happens in which order. */
 const moveSteps = (

@@ -1,11 +1,13 @@
 /** Orders by people, and their results. */
 import * as v from 'valibot';
 import { expectedLossOf } from '../core/failover/copy-problems.ts';
+import type { OperatorCommand } from '../core/observed/commands.ts';
+import { unfinishedRestarts } from '../core/restart/records.ts';
 import { activeGroupState, evictionsOf } from '../core/state.ts';
 import type { Eviction } from '../core/stored/eviction.ts';
 import { type Failover, reasonToUndo } from '../core/stored/failover.ts';
 import type { Row } from '../loop/ports.ts';
-import { FAILOVER_WORDS, PHASES } from '../text/tick-words.ts';
+import { describeRestart, FAILOVER_WORDS, PHASES } from '../text/tick-words.ts';
 import { list } from './list.ts';
 
 const OrderStory = v.object({
@@ -55,6 +57,8 @@ export const OrdersReport = v.object({
   evictions: v.optional(list(Flight), []),
   /** Replaced in good order. */
   retirement: v.nullable(v.object({ instanceId: v.string(), phase: v.string() })),
+  /** The restarts in progress, each with a sentence for people. */
+  restarts: v.optional(list(v.object({ instanceId: v.string(), words: v.string() })), []),
   failover: v.optional(v.nullable(FailoverStory), null),
   lastTickMs: v.nullable(v.number()),
 });
@@ -68,19 +72,17 @@ export const ordersOf = (fleet: string, { state, orders }: Row): OrdersReport =>
   return {
     fleet,
     orders: [
-      ...decided.map(({ id, kind, instanceId, by, status, detail, atMs }) => ({
+      ...decided.map(({ id, by, status, detail, atMs, ...about }) => ({
         id,
-        kind,
-        instanceId,
+        ...asTyped(about),
         by,
         status,
         detail,
         atMs,
       })),
-      ...waiting.map(({ id, kind, instanceId, by, reason, atMs }) => ({
+      ...waiting.map(({ id, by, reason, atMs, ...about }) => ({
         id,
-        kind,
-        instanceId,
+        ...asTyped(about),
         by,
         status: 'waiting' as const,
         detail: reason,
@@ -93,10 +95,24 @@ export const ordersOf = (fleet: string, { state, orders }: Row): OrdersReport =>
       retirement === null
         ? null
         : { instanceId: retirement.instanceId, phase: PHASES[retirement.phase] },
+    restarts: unfinishedRestarts(state ?? {}).map((restart) => ({
+      instanceId: restart.instanceId,
+      words: describeRestart(restart),
+    })),
     failover: storyOf(state?.failover ?? null),
     lastTickMs: state === null ? null : activeGroupState(state).lastTickMs,
   };
 };
+
+/** A restart is stored as a replacement (`RESTART_MEMBER`). */
+export const asTyped = ({
+  kind,
+  instanceId,
+  member,
+}: Pick<OperatorCommand, 'kind' | 'instanceId' | 'member'>): Pick<
+  OrderStory,
+  'kind' | 'instanceId'
+> => (member === undefined ? { kind, instanceId } : { kind: 'restart', instanceId: member });
 
 const storyOf = (failover: Failover | null): FailoverStory | null => {
   if (failover === null) return null;

@@ -1,5 +1,5 @@
 /**
- * What a person orders. An order to evict, replace, fail over or abort is added to the row and decided by the loop like anything else,
+ * What a person orders. An order to evict, replace, restart, fail over or abort is added to the row and decided by the loop like anything else,
  * by every rail; here it is checked before and waited for after. A pause goes to the row at once.
  *
  * All of them may be repeated: an order is known by its request id, pauses as pauses.ts says; a test message comes again.
@@ -7,7 +7,7 @@
 
 import * as v from 'valibot';
 import { followedIn } from '../core/following.ts';
-import { type OperatorCommand, RETAINED_GROUP } from '../core/observed/commands.ts';
+import { type OperatorCommand, RESTART_MEMBER, RETAINED_GROUP } from '../core/observed/commands.ts';
 import type { InstanceId } from '../core/observed/identity.ts';
 import { activeGroupState, INITIAL_STATE, type State } from '../core/state.ts';
 import { QuorateError } from '../loop/errors.ts';
@@ -29,7 +29,7 @@ const every = { fleet: FleetName, by: By, requestId: RequestId };
 
 const CommandSchema = v.variant('kind', [
   v.strictObject({
-    kind: v.picklist(['evict', 'replace']),
+    kind: v.picklist(['evict', 'replace', 'restart']),
     ...every,
     instanceId: InstanceName,
     reason: Reason,
@@ -62,13 +62,13 @@ export const carryOut = async (
     switch (command.kind) {
       case 'evict':
       case 'replace':
+      case 'restart':
       case 'failover':
       case 'move':
       case 'abort':
       case 'retire': {
         const { kind, requestId: id, by, reason } = command;
-        const instanceId = 'instanceId' in command ? command.instanceId : null;
-        const about = kind === 'retire' ? RETIRE : { kind, instanceId };
+        const about = storedAs(kind, 'instanceId' in command ? command.instanceId : null);
         const allows = 'allowEmptyMaps' in command && command.allowEmptyMaps === true;
         const more = allows ? ({ allowsEmptyMaps: true } as const) : {};
         const order = { id, ...about, ...more, by, reason, atMs: fleet.deps.clock.nowMs() };
@@ -86,7 +86,16 @@ export const carryOut = async (
   }
 };
 
-const RETIRE = { kind: 'replace', instanceId: RETAINED_GROUP } as const;
+/** `retire` and `restart` are stored in forms that an earlier version can parse, and refuses. */
+const storedAs = (
+  kind: OperatorCommand['kind'] | 'retire' | 'restart',
+  instanceId: InstanceId | null,
+): Pick<OperatorCommand, 'kind' | 'instanceId' | 'member'> => {
+  if (kind === 'retire') return { kind: 'replace', instanceId: RETAINED_GROUP };
+  return kind === 'restart'
+    ? { kind: 'replace', instanceId: RESTART_MEMBER, member: instanceId ?? '' }
+    : { kind, instanceId };
+};
 
 const ON_ITS_WAY =
   'a test notification was sent by email, and to Slack and PagerDuty if configured. It arrives within a minute';
@@ -129,7 +138,7 @@ const placeOrder = async (fleet: Watchable, order: OperatorCommand): Promise<Ref
   const row = await loadRow(fleet);
   const known = knownAs(row, order);
   if (known !== 'new') return known === 'same' ? null : takenId(order);
-  const { instanceId } = order;
+  const instanceId = order.member ?? order.instanceId;
   const foreign =
     instanceId === null || instanceId === RETAINED_GROUP
       ? null
@@ -149,6 +158,7 @@ const knownAs = ({ orders, state }: Row, order: OperatorCommand): 'new' | 'same'
   const isSame =
     known.kind === order.kind &&
     known.instanceId === order.instanceId &&
+    known.member === order.member &&
     (waiting === undefined || waiting.reason === order.reason);
   return isSame ? 'same' : 'other';
 };

@@ -6,6 +6,7 @@
 
 import { inFlightOf } from '../core/evictions.ts';
 import type { OperatorCommand } from '../core/observed/commands.ts';
+import { unfinishedRestarts } from '../core/restart/records.ts';
 import type { OperatorCommandRecord } from '../core/state.ts';
 import { StoreUnavailable } from '../loop/errors.ts';
 import { loadRow, type Watchable } from '../loop/evaluate-once.ts';
@@ -110,13 +111,14 @@ const lookAtRow = async (fleet: Watchable): Promise<Row | null> => {
 
 const isUnderWay = (
   row: Row | null,
-  { id, status, instanceId }: OperatorCommandRecord,
+  { id, status, instanceId, member }: OperatorCommandRecord,
 ): boolean => {
   const state = row?.state ?? null;
   if (instanceId === null) return state?.failover?.orderId === id;
   if (state?.retained?.retiring?.orderId === id) return true;
+  if (unfinishedRestarts(state ?? {}).some(({ orderId }) => orderId === id)) return true;
   const busy = (state && inFlightOf(state)) ?? state?.retirement;
-  return status === 'accepted' && busy?.instanceId === instanceId;
+  return status === 'accepted' && busy?.instanceId === (member ?? instanceId);
 };
 
 const replyOf = ({ id }: OperatorCommand, decided: OperatorCommandRecord | null): CommandReply => {

@@ -9,6 +9,7 @@ import { manualPlanOf } from '../report/manual.ts';
 import { type OrdersReport, ordersOf } from '../report/orders.ts';
 import { type PlanReport, planOf } from '../report/plan.ts';
 import { type ProbeReport, probeReport } from '../report/probe.ts';
+import { type RestartReport, restartReport } from '../report/restart.ts';
 import { statusOf, withUnwatched } from '../report/status.ts';
 import { statusReport } from '../report/status-report.ts';
 import { fleetIn, type Refusal, refusal, storeRefusal, wrongRequest } from './reply.ts';
@@ -23,6 +24,7 @@ const QuerySchema = v.variant('kind', [
     order: v.picklist(['failover', 'move']),
     allowEmptyMaps: v.optional(v.boolean()),
   }),
+  v.strictObject({ kind: v.literal('restart'), fleet: FleetName, instanceId: InstanceName }),
   v.strictObject({
     kind: v.picklist(['explain', 'probe']),
     fleet: FleetName,
@@ -39,6 +41,7 @@ export type QueryReply =
   | { readonly ok: true; readonly kind: 'probe'; readonly report: ProbeReport }
   | { readonly ok: true; readonly kind: 'failover'; readonly report: FailoverReport }
   | { readonly ok: true; readonly kind: 'orders'; readonly report: OrdersReport }
+  | { readonly ok: true; readonly kind: 'restart'; readonly report: RestartReport }
   | Refusal;
 
 /** Rejects only for a fault of the program: the store that is down is an answer. */
@@ -90,6 +93,11 @@ const answer = async (query: Query, fleet: Watchable): Promise<QueryReply> => {
     case 'explain': {
       const look = await evaluateOnce(fleet);
       const report = explain(look, query.instanceId ?? null);
+      return report === null ? noMembers(fleet, look.stepped.nodes) : { ok: true, kind, report };
+    }
+    case 'restart': {
+      const look = await evaluateOnce(fleet);
+      const report = restartReport(look, query.instanceId);
       return report === null ? noMembers(fleet, look.stepped.nodes) : { ok: true, kind, report };
     }
     case 'probe':

@@ -4,6 +4,7 @@ import { ExplainReport } from '../../report/explain.ts';
 import { FailoverReport } from '../../report/failover.ts';
 import { PlanReport } from '../../report/plan.ts';
 import { ProbeReport } from '../../report/probe.ts';
+import { RestartReport } from '../../report/restart.ts';
 import type { Verdict } from '../../report/verdict.ts';
 import type { Query } from '../../requests/query.ts';
 import { tellAnswer } from '../shared/answer.ts';
@@ -15,6 +16,7 @@ import { EvictionReport, evictionLines } from './eviction-lines.ts';
 import { explainLines } from './explain-lines.ts';
 import { planLines } from './plan-lines.ts';
 import { probeLines } from './probe-lines.ts';
+import { restartLines } from './restart-lines.ts';
 
 export const plan = async (options: BackendOptions, terminal: Terminal): Promise<Exit> =>
   await show(options, terminal, { kind: 'plan' }, [PlanReport, planLines]);
@@ -59,6 +61,14 @@ export const eviction = async (
   instanceId: string,
 ): Promise<Exit> =>
   await show(options, terminal, { kind: 'explain', instanceId }, [EvictionReport, evictionLines]);
+
+/** Shows what would be said to a command to restart this member; nothing is ordered. */
+export const restart = async (
+  options: BackendOptions,
+  terminal: Terminal,
+  instanceId: string,
+): Promise<Exit> =>
+  await show(options, terminal, { kind: 'restart', instanceId }, [RestartReport, restartLines]);
 
 /** A query, before its fleet is known. */
 type Asked = Query extends infer Each ? (Each extends Query ? Omit<Each, 'fleet'> : never) : never;

@@ -1,4 +1,4 @@
-/** What `evict` or `failover` would lose. These commands override the gate, so the operator reads this before confirming. */
+/** What `evict`, `restart` or `failover` would lose. These commands can override the gate, so the operator reads this before confirming. */
 import { ExplainReport } from '../../report/explain.ts';
 import { FailoverReport } from '../../report/failover.ts';
 import { printable } from '../../text/printable.ts';
@@ -16,11 +16,12 @@ export const expectedLoss = async (
   options: BackendOptions & { readonly fleet: string },
   terminal: Terminal,
 ): Promise<string | null> => {
-  if (kind !== 'evict' && kind !== 'failover' && kind !== 'move') return null;
+  const isOfMember = kind === 'evict' || kind === 'restart';
+  if (!isOfMember && kind !== 'failover' && kind !== 'move') return null;
   const { fleet } = options;
   const backend = await openBackend(options, terminal);
   try {
-    if (kind === 'evict') {
+    if (isOfMember) {
       const query = { kind: 'explain', fleet, instanceId: instanceId ?? undefined } as const;
       const reply = reportIn(await backend.ask(query), ExplainReport);
       return printable(

@@ -66,6 +66,8 @@ const progressOf = (report: OrdersReport, requestId: string): readonly string[] 
   const order = orders.find(({ id }) => id === requestId);
   if (order === undefined) return [];
   if (failover !== null && failover.orderId === requestId) return [failoverLine(failover)];
+  const restart = report.restarts.find(({ instanceId }) => instanceId === order.instanceId);
+  if (restart !== undefined) return [restart.words];
   const flight = evictionsIn(report).find(({ instanceId }) => instanceId === order.instanceId);
   return flight === undefined ? [`${order.status}: ${order.detail}`] : flightLines(flight);
 };
@@ -100,7 +102,9 @@ const endOf = (report: OrdersReport, requestId: string, nowMs: number): Ended | 
   const isUnderWay =
     order.instanceId === null
       ? failover?.orderId === requestId
-      : [...evictionsIn(report), retirement].some((each) => each?.instanceId === order.instanceId);
+      : [...evictionsIn(report), ...report.restarts, retirement].some(
+          (each) => each?.instanceId === order.instanceId,
+        );
   return order.status === 'waiting' || order.instanceId === RETAINED_GROUP || isUnderWay
     ? null
     : refusal(

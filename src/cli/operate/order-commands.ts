@@ -1,6 +1,6 @@
 /** Commands that ask the loop to act. */
 import type { Command } from 'commander';
-import { eviction, failover } from '../inspect/look.ts';
+import { eviction, failover, restart } from '../inspect/look.ts';
 import { type GlobalOptions, WrongUsage } from '../shared/options.ts';
 import type { Access } from '../shared/target.ts';
 import type { Exit, Session } from '../shared/terminal.ts';
@@ -64,6 +64,14 @@ export const addOrders = (program: Command, { terminal, setExit, optionsOf }: Ru
     .action(
       async (instanceId: string, own: Own) => await place({ kind: 'replace', instanceId }, own),
     );
+  orderCommand(program, 'restart', 'restart a member on its host, gracefully if it is healthy')
+    .argument('<node>', 'instance id')
+    .option('--dry-run', 'show whether a safety rule would block it; change nothing')
+    .option(...REASON_UNLESS_DRY)
+    .action(async (instanceId: string, { dryRun, ...own }: Dry) => {
+      if (dryRun !== true) return await place({ kind: 'restart', instanceId }, own);
+      setExit(await restart({ ...(await optionsOf()), ...own }, terminal, instanceId));
+    });
   orderCommand(program, 'failover', FAILOVER)
     .option('--dry-run', 'show the steps and the expected session loss; change nothing')
     .option('--planned', 'switchover of a healthy cluster: no member is isolated')

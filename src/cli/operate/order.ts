@@ -1,4 +1,4 @@
-/** `quorate evict`, `replace`, `failover`, `abort` and `retire`: asked of the loop, answered when it has decided, followed until it is over. */
+/** `quorate evict`, `replace`, `restart`, `failover`, `abort` and `retire`: asked of the loop, answered when it has decided, followed until it is over. */
 import { randomUUID } from 'node:crypto';
 import * as v from 'valibot';
 import type { Command } from '../../requests/command.ts';
@@ -30,12 +30,14 @@ const DECIDE_MS = 25_000;
 
 /** The order, and the instance that it is about; `null`: the whole fleet. */
 export type Asked =
-  | { readonly kind: 'evict' | 'replace'; readonly instanceId: string }
+  | { readonly kind: 'evict' | 'replace' | 'restart'; readonly instanceId: string }
   | { readonly kind: 'failover' | 'move' | 'abort' | 'retire'; readonly instanceId: null };
 
 const MEANS: Readonly<Record<Asked['kind'], string>> = {
   evict: 'kills its member and replaces its instance, whatever its health',
   replace: 'removes it gracefully once a spare has joined the cluster',
+  restart:
+    'stops its member, or kills one that is unhealthy, and starts it again. If the member does not come back, the instance is replaced',
   failover: 'routes all traffic to a new cluster, or rebuilds it in place; --dry-run shows which',
   move: 'routes all traffic to a new cluster in the standby group, and retires this one',
   abort: 'rolls back the failover in progress',
@@ -106,10 +108,9 @@ export const order = async (
 };
 
 const commandOf = (
-  { kind, instanceId }: Asked,
+  asked: Asked,
   every: Readonly<Record<'fleet' | 'reason' | 'by' | 'requestId', string>>,
-): Command =>
-  kind === 'evict' || kind === 'replace' ? { kind, instanceId, ...every } : { kind, ...every };
+): Command => (asked.instanceId === null ? { kind: asked.kind, ...every } : { ...asked, ...every });
 
 /** @throws WrongUsage */
 const check = (schema: v.GenericSchema<string, string>, value: string): void => {
