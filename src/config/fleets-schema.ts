@@ -7,7 +7,8 @@ import { durationField, durationOr } from './duration-field.ts';
 import { ingressField } from './ingress-field.ts';
 import { NETWORK_ALLOWED, networkProblem } from './network.ts';
 import { POLICY_FIELDS, type PolicyField } from './policy-fields.ts';
-import { remedyFields } from './remedies.ts';
+import { PROFILE_NAMES } from './profiles.ts';
+import { remedyFields } from './remedy-fields.ts';
 import { routingField } from './routing-field.ts';
 import { block, port, secretName, text, wholeNumber, words } from './schema-parts.ts';
 import { vaultField } from './vault-field.ts';
@@ -201,7 +202,7 @@ export const fleetSchema = block({
     v.description('A webhook that is notified when traffic moves to another cluster.'),
   ),
   profile: v.pipe(
-    v.optional(words(['careful', 'balanced', 'eager', 'fast']), 'balanced'),
+    v.optional(words(PROFILE_NAMES), 'balanced'),
     v.description(
       'How long a member may be unresponsive / faulty: careful 30s/15s, balanced 10s/5s, eager 4s/3s. fast is balanced with restarts, a tick every second, and 3s for a silence that a witness confirms.',
     ),

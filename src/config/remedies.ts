@@ -1,28 +1,10 @@
 /** The remedies that are lighter than a replacement, as the fleets file sets them: the early drain and the restart. */
-import * as v from 'valibot';
 import { DEREGISTER_AFTER_MS, FAST, type Policy } from '../core/policy.ts';
-import { DURATION_EXAMPLES, formatDuration, parseDuration } from './duration.ts';
+import { formatDuration, parseDuration } from './duration.ts';
 import type { FleetEntry } from './fleets-schema.ts';
 import { toRouting } from './routing.ts';
 import type { Rule } from './routing-problems.ts';
-import { text } from './schema-parts.ts';
-import { allowed } from './wording.ts';
 import type { Unplaced } from './yaml-source.ts';
-
-export const remedyFields = {
-  restart: v.pipe(
-    v.exactOptional(v.boolean(allowed('true or false'))),
-    v.description(
-      'Restart a killed or crashed member on its host, and replace its instance only if that fails. Needs a systemd unit or a container. The profile fast turns it on. Default false.',
-    ),
-  ),
-  deregisterAfter: v.pipe(
-    v.exactOptional(text(/^([0-9]{1,9}(ms|s|m|h)|off)$/, `${DURATION_EXAMPLES}, or off`)),
-    v.description(
-      `How long a sole suspect may fail before it is deregistered, or off. The profile fast sets 0s; it is off in careful, in low-cost mode and behind a Network Load Balancer. Default ${formatDuration(DEREGISTER_AFTER_MS)}.`,
-    ),
-  ),
-};
 
 const isLowCost = (tickEveryMs: number): boolean => tickEveryMs >= 60_000;
 

@@ -1,6 +1,7 @@
 /** What of a fleet's routing does not fit together. */
 import { isNetworkListener } from './balancer-arn.ts';
 import { formatDuration } from './duration.ts';
+import { field } from './field.ts';
 import type { FleetEntry } from './fleets-schema.ts';
 import type { RoutingEntry } from './routing-field.ts';
 
@@ -16,7 +17,7 @@ const RECORD_DRAIN_MS = 120_000;
 export const routingRules = ({ routing, policy }: FleetEntry): readonly Rule[] => {
   if (routing === undefined) return [];
   const named = KINDS.filter((kind) => routing[kind] !== undefined);
-  const drainMs = policy['drain'] ?? 0;
+  const drainMs = Number(field(policy, 'drain') ?? 0);
   return [
     [
       named.length !== 1,

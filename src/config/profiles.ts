@@ -1,0 +1,3 @@
+/** `fast` is `balanced` with the changes in `FAST` (core/policy.ts). */
+export const PROFILE_NAMES = ['careful', 'balanced', 'eager', 'fast'] as const;
+export type ProfileName = (typeof PROFILE_NAMES)[number];

@@ -1,0 +1,21 @@
+/** The fields of `policy` that switch the lighter remedies on and off. remedies.ts applies their defaults. */
+import * as v from 'valibot';
+import { DEREGISTER_AFTER_MS } from '../core/policy.ts';
+import { DURATION_EXAMPLES, formatDuration } from './duration.ts';
+import { text } from './schema-parts.ts';
+import { allowed } from './wording.ts';
+
+export const remedyFields = {
+  restart: v.pipe(
+    v.exactOptional(v.boolean(allowed('true or false'))),
+    v.description(
+      'Restart a killed or crashed member on its host, and replace its instance only if that fails. Needs a systemd unit or a container. The profile fast turns it on. Default false.',
+    ),
+  ),
+  deregisterAfter: v.pipe(
+    v.exactOptional(text(/^([0-9]{1,9}(ms|s|m|h)|off)$/, `${DURATION_EXAMPLES}, or off`)),
+    v.description(
+      `How long a sole suspect may fail before it is deregistered, or off. The profile fast sets 0s; it is off in careful, in low-cost mode and behind a Network Load Balancer. Default ${formatDuration(DEREGISTER_AFTER_MS)}.`,
+    ),
+  ),
+};
