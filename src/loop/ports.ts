@@ -22,6 +22,7 @@ import type { State } from '../core/state.ts';
 import type { Eviction } from '../core/stored/eviction.ts';
 import type { Failover, SnapshotState } from '../core/stored/failover.ts';
 import type { BalancerCounts, Incident, Summary } from '../core/stored/history.ts';
+import type { Restart } from '../core/stored/restart.ts';
 import type { SightedRound } from '../findings/sight.ts';
 
 export interface Clock {
@@ -254,6 +255,8 @@ export interface Report {
   readonly inFlight: Eviction | null;
   readonly finishingBefore: readonly Eviction[];
   readonly finishing: readonly Eviction[];
+  /** The restarts in progress, and those of the last hour. Absent: none. */
+  readonly restarts?: readonly Restart[];
   readonly failoverBefore: Failover | null;
   readonly failover: Failover | null;
   /** The session replication report in this tick. `null`: it was not read, or there is none. */

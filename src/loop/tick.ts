@@ -374,6 +374,7 @@ const reportOf = (
     inFlight: inFlightOf(state),
     finishingBefore: finishingOf(before),
     finishing: finishingOf(state),
+    ...(state.restarts && { restarts: state.restarts }),
     failoverBefore: before.failover,
     failover: state.failover,
     carried,

@@ -14,6 +14,7 @@ const ACTS: readonly Act['kind'][] = [
   'fence',
   'lift',
   'stop',
+  'start',
   'enterStandby',
   'exitStandby',
   'resize',
@@ -146,6 +147,10 @@ export const EVENT_SCHEMAS = {
     ended: described(
       v.picklist(['completed', 'stoodDown']),
       'stoodDown: the node was found working before anything was done to it',
+    ),
+    isRestarted: described(
+      v.optional(v.literal(true)),
+      'present when the instance stays and its member is started again; if that fails, another eviction follows',
     ),
     tookMs: v.number(),
   }),

@@ -3,6 +3,7 @@
 import { describeTarget, type Target } from '../../../config/target.ts';
 import { blocksOf, type Change } from '../../../core/acts.ts';
 import { evictionsFrom } from '../../../core/evictions.ts';
+import { unfinishedRestarts } from '../../../core/restart/records.ts';
 import type { Eviction } from '../../../core/stored/eviction.ts';
 import type { Advice, Report } from '../../../loop/ports.ts';
 import { type Written, writeAdvice, writeMessage, writeTest } from '../../../report/message.ts';
@@ -66,14 +67,22 @@ const startEvents = (report: Report): readonly QuorateEvent[] => {
   return [{ name: 'EvictionStarted', detail }];
 };
 
-const proofEvents = (report: Report): readonly QuorateEvent[] => {
-  return evictionsFrom(report).flatMap((eviction): QuorateEvent[] => {
-    if (eviction.evictedAtMs !== report.atMs) return [];
-    const afterMs = eviction.evictedAtMs - eviction.failingSinceMs;
-    const detail = { ...everyOf(report), ...evictionOf(eviction), afterMs };
-    return [{ name: 'MemberEvicted', detail }];
-  });
-};
+/** An eviction that ends in a restart ends in the tick that finds its member gone. */
+const proofEvents = (report: Report): readonly QuorateEvent[] =>
+  [
+    ...evictionsFrom(report).filter(({ evictedAtMs }) => evictedAtMs === report.atMs),
+    ...endedIn(report).filter((each) => each.evictedAtMs === null && isRestarted(report, each)),
+  ].map((eviction) => ({
+    name: 'MemberEvicted',
+    detail: {
+      ...everyOf(report),
+      ...evictionOf(eviction),
+      afterMs: report.atMs - eviction.failingSinceMs,
+    },
+  }));
+
+const isRestarted = ({ restarts = [] }: Report, { fence }: Eviction): boolean =>
+  restarts.some((each) => each.fence === fence);
 
 /** Outcomes come in the order of the plan's acts. */
 const stepEvents = (report: Report): readonly QuorateEvent[] => {
@@ -82,14 +91,17 @@ const stepEvents = (report: Report): readonly QuorateEvent[] => {
   if (plan.kind !== 'act' || outcome?.kind !== 'acted') return [];
   return outcome.outcomes.flatMap((one, index): QuorateEvent[] => {
     const act = plan.acts[index];
-    if (act === undefined || act.kind === 'ask') return [];
+    // A kill that the host decides on is no step yet. If the host carries it out, an eviction starts.
+    if (act === undefined || act.kind === 'ask' || 'ifSilentAtMs' in act) return [];
     const ofFailover = evictions.length === 0 ? failoverActEvent(report, act, one) : null;
     if (ofFailover !== null) return [ofFailover];
     if (!('target' in act)) return [];
     const { instanceId } = act.target;
     const detail = {
       ...everyOf(report),
-      fence: evictions.find((each) => each.instanceId === instanceId)?.fence ?? null,
+      fence:
+        [...evictions, ...unfinishedRestarts(report)].find((each) => each.instanceId === instanceId)
+          ?.fence ?? null,
       instanceId,
       address: act.target.address,
       act: act.kind,
@@ -100,23 +112,25 @@ const stepEvents = (report: Report): readonly QuorateEvent[] => {
   });
 };
 
-const endEvents = (report: Report): readonly QuorateEvent[] => {
+const endedIn = (report: Report): readonly Eviction[] => {
   // An eviction that stood down in the tick that decided it was never in flight.
   const { inFlightBefore: inFlight, finishingBefore: finishing } = report;
   const before = evictionsFrom({ inFlight, finishing });
   const left = evictionsFrom(report);
-  return before
-    .filter(({ fence }) => left.every((each) => each.fence !== fence))
-    .map((ended) => ({
-      name: 'EvictionEnded',
-      detail: {
-        ...everyOf(report),
-        ...evictionOf(ended),
-        ended: ended.confirmedAtMs === null ? ('stoodDown' as const) : ('completed' as const),
-        tookMs: report.atMs - ended.startedAtMs,
-      },
-    }));
+  return before.filter(({ fence }) => left.every((each) => each.fence !== fence));
 };
+
+const endEvents = (report: Report): readonly QuorateEvent[] =>
+  endedIn(report).map((ended) => ({
+    name: 'EvictionEnded',
+    detail: {
+      ...everyOf(report),
+      ...evictionOf(ended),
+      ended: ended.confirmedAtMs === null ? ('stoodDown' as const) : ('completed' as const),
+      ...(isRestarted(report, ended) && { isRestarted: true }),
+      tookMs: report.atMs - ended.startedAtMs,
+    },
+  }));
 
 const usersFailingEvents = (report: Report): readonly QuorateEvent[] => {
   const { usersFail, symptoms } = report;
