@@ -4,6 +4,7 @@
  */
 import * as v from 'valibot';
 import type { Diagnosis } from '../core/diagnosis.ts';
+import { withWitnessedTolerance } from '../core/evict/witnessed.ts';
 import { withFacts } from '../core/facts/compute.ts';
 import { describeImpairment } from '../core/judge/node.ts';
 import { answeredOf, judgementFor } from '../core/judge/process.ts';
@@ -115,7 +116,10 @@ const nodeReport = (look: FleetEvaluation, node: Diagnosis): NodeReport => {
       rounds,
       memory && judgementFor(activeGroupState(look.before).nodes[instanceId], answeredOf(memory)),
     ),
-    streaks: memory === undefined ? [] : streaksOf(policy, memory, nowMs),
+    streaks:
+      memory === undefined
+        ? []
+        : streaksOf(withWitnessedTolerance(policy, look.before), memory, nowMs),
     lists: memory?.view ?? null,
     listedBy: Object.entries(activeGroupState(stepped.state).nodes)
       .filter(([id, { view }]) => id !== instanceId && view?.includes(address) === true)

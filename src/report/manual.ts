@@ -71,16 +71,29 @@ export const manualPlanOf = async (
     steps: acts.length === 0 ? [] : [check, ...(await Promise.all(acts.map(stepOf)))],
     validUntilMs,
     afterwards: await Promise.all(afterwards.map(stepOf)),
-    notes: [...notes, ...look.stepped.nodes.flatMap((node) => stoppedNote(node, acts))],
+    notes: [
+      ...notes,
+      ...(look.policy.restart === true && acts.some(({ kind }) => kind === 'replace')
+        ? [NO_RESTART]
+        : []),
+      ...look.stepped.nodes.flatMap((node) => stoppedNote(node, acts)),
+    ],
   };
 };
 
 /**
  * Only two things are assumed away: shadow mode, and the approval of `failover: tell`, which the operator gives by running the
- * commands. Every other safety rule applies, a pause included.
+ * commands. Every other safety rule applies, a pause included. The lighter remedies are left out: each needs a second step at the right
+ * moment, which nobody would take.
  */
 const decide = (look: FleetEvaluation): Decision | null => {
-  const policy = { ...look.policy, mode: 'act', failover: 'act' } as const;
+  const {
+    deregisterAfterMs: _drain,
+    restart: _restart,
+    witnessedToleranceMs: _witness,
+    ...rest
+  } = look.policy;
+  const policy = { ...rest, mode: 'act', failover: 'act' } as const;
   const observation = { ...withSuspendedProcesses(look.observation), orders: [] };
   const stepped = step(policy, look.before, observation);
   const { plan, state, learnt, nodes, cluster } = stepped;
@@ -171,6 +184,8 @@ const stoppedNote = (node: Diagnosis, acts: readonly Act[]): readonly string[] =
     ? [`Not checked: whether somebody stopped ${node.instanceId} on purpose. If so, start it.`]
     : [];
 
+const NO_RESTART =
+  'In mode act Quorate restarts a member on its host where it can. These commands replace the instance instead.';
 const NO_FENCE =
   'Quorate would have its peers fence it, which is not safe by hand. They wait for it until their heartbeat timeout.';
 const FAILOVER =

@@ -1,12 +1,21 @@
 /** What happens to a node next, and when. Derived from the plan, so that it cannot disagree with what is done. */
 import type { Plan, SafetyBlock } from '../core/acts.ts';
 import { type Diagnosis, EVICTABLE } from '../core/diagnosis.ts';
-import type { InstanceId } from '../core/observed/identity.ts';
+import { type InstanceId, isSame } from '../core/observed/identity.ts';
+import { unfinishedRestarts } from '../core/restart/records.ts';
 import { seconds } from '../core/seconds.ts';
 import { evictionsOf } from '../core/state.ts';
 import type { Eviction } from '../core/stored/eviction.ts';
+import type { WitnessedKill } from '../core/stored/restart.ts';
 import type { FleetEvaluation } from '../loop/evaluate-once.ts';
-import { describeAside, describeFailover, heldWords, PHASES } from '../text/tick-words.ts';
+import {
+  describeAside,
+  describeFailover,
+  describeRestart,
+  heldWords,
+  PHASES,
+} from '../text/tick-words.ts';
+import { asTyped } from './orders.ts';
 
 export const whatIsNext = (
   look: FleetEvaluation,
@@ -21,8 +30,16 @@ export const whatIsNext = (
   const acts = eviction?.evictedAtMs == null ? actsOn(stepped.plan, instanceId) : null;
   if (acts !== null) return acts;
   if (eviction !== undefined) {
-    return `${inFlightWords(eviction)}${heldBack(holds, observation.nowMs)}`;
+    const then =
+      stepped.state.summary?.restarting?.includes(instanceId) === true
+        ? '; then it is restarted on its host'
+        : '';
+    return `${inFlightWords(eviction)}${then}${heldBack(holds, observation.nowMs)}`;
   }
+  const restart = unfinishedRestarts(stepped.state).find(isSame(node));
+  if (restart !== undefined) return describeRestart(restart);
+  const { witnessedKill } = stepped.state;
+  if (witnessedKill?.instanceId === instanceId) return describeWitnessedKill(witnessedKill);
   if (retirement?.instanceId === instanceId) {
     const phase = PHASES[retirement.phase];
     return `being replaced gracefully: ${phase}${heldBack(holds, observation.nowMs)}`;
@@ -31,6 +48,8 @@ export const whatIsNext = (
     return `${describeFailover(before.failover, before.sides, { carried: null, nowMs: observation.nowMs })}${heldBack(holds, observation.nowMs)}`;
   }
   const aside = stepped.state.aside.find((each) => each.instanceId === instanceId);
+  if (aside?.isEarly === true && node.suspicion !== null)
+    return `${describeAside(aside, observation.nowMs)}; ${ripening(look, node, holds)}`;
   if (aside !== undefined) {
     return `${describeAside(aside, observation.nowMs)}${heldBack(
       holds.filter(({ rail }) => rail !== 'I15'),
@@ -39,18 +58,22 @@ export const whatIsNext = (
   }
   const order = observation.orders.find(
     (each) =>
-      each.instanceId === instanceId && before.orders.every((record) => record.id !== each.id),
+      asTyped(each).instanceId === instanceId &&
+      before.orders.every((record) => record.id !== each.id),
   );
   return order === undefined
     ? ripening(look, node, holds)
-    : `the command to ${order.kind} it is decided at the next tick`;
+    : `the command to ${asTyped(order).kind} it is decided at the next tick`;
 };
+
+export const describeWitnessedKill = ({ instanceId }: WitnessedKill): string =>
+  `the host of ${instanceId} was asked to kill it if it stays silent`;
 
 const actsOn = (plan: Plan, instanceId: InstanceId): string | null => {
   if (plan.kind !== 'act') return null;
   const kinds = plan.acts
     .filter((act) => 'target' in act && act.target.instanceId === instanceId)
-    .map(({ kind }) => kind);
+    .map((act) => ('ifSilentAtMs' in act ? 'kill if it stays silent' : act.kind));
   if (kinds.length === 0) return null;
   const unless = plan.lastLook ? ', unless the final check finds it healthy' : '';
   return `at the next tick: ${kinds.join(' and ')}${unless}`;

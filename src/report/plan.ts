@@ -3,12 +3,18 @@ import * as v from 'valibot';
 import { blocksOf, type Plan } from '../core/acts.ts';
 import { type Diagnosis, EVICTABLE } from '../core/diagnosis.ts';
 import { targetOf } from '../core/observed/identity.ts';
+import { unfinishedRestarts } from '../core/restart/records.ts';
 import { isPaused } from '../core/safety/operator-intent.ts';
 import { evictionsOf, type State } from '../core/state.ts';
 import { step } from '../core/step.ts';
 import { CLUSTER_CONDITIONS } from '../core/stored/side.ts';
 import type { FleetEvaluation } from '../loop/evaluate-once.ts';
-import { describeSuspicion, describeTick, describeVault } from '../text/tick-words.ts';
+import {
+  describeRestart,
+  describeSuspicion,
+  describeTick,
+  describeVault,
+} from '../text/tick-words.ts';
 import { caveatsOf } from './caveats.ts';
 import { list } from './list.ts';
 import { ManualPlan } from './manual.ts';
@@ -24,6 +30,8 @@ const Step = v.object({
       instanceId: v.nullable(v.string()),
       address: v.nullable(v.string()),
       side: v.nullable(v.string()),
+      /** Of a kill that the host decides on at this time. */
+      ifSilentAtMs: v.optional(v.number()),
     }),
   ),
   reason: v.string(),
@@ -108,6 +116,7 @@ const verdictOf = ({ stepped }: FleetEvaluation): Verdict => {
   const isBusy =
     (plan.kind !== 'watch' && !isUpkeep(plan)) ||
     evictionsOf(state).length > 0 ||
+    unfinishedRestarts(state).length > 0 ||
     state.retirement !== null ||
     state.failover !== null;
   return verdict === 'fine' && isBusy ? 'unhealthy' : verdict;
@@ -120,6 +129,8 @@ const underWay = (state: State): string | null => {
   if (eviction !== undefined) {
     return `eviction ${eviction.fence} of ${eviction.instanceId} is under way`;
   }
+  const [restart] = unfinishedRestarts(state);
+  if (restart !== undefined) return describeRestart(restart);
   return state.retirement === null ? null : `${state.retirement.instanceId} is being replaced`;
 };
 
@@ -143,7 +154,12 @@ const stepOf = ({
       return {
         acts: plan.acts.map((act) =>
           'target' in act
-            ? { kind: act.kind, ...targetOf(act.target), side: null }
+            ? {
+                kind: act.kind,
+                ...targetOf(act.target),
+                side: null,
+                ...('ifSilentAtMs' in act && { ifSilentAtMs: act.ifSilentAtMs }),
+              }
             : { kind: act.kind, instanceId: null, address: null, side: act.side },
         ),
         reason: reasonOf(plan, nodes),

@@ -3,6 +3,7 @@
 import { clusterHasQuorum } from '../core/diagnosis.ts';
 import { confirmedImpacts, impactOf } from '../core/incidents/impact.ts';
 import { oppositeGroup } from '../core/observed/identity.ts';
+import { unfinishedRestarts } from '../core/restart/records.ts';
 import { activeGroupState, evictionsOf, type State } from '../core/state.ts';
 import type { ClusterCondition } from '../core/stored/side.ts';
 import { canaryCaveat, keptWords } from './caveats.ts';
@@ -22,7 +23,8 @@ export const statusVerdict = (told: Status): Verdict => {
     impacts.some(({ kind }) => kind !== 'blind') ||
     (impactOf(summary, 'quorum') !== undefined && impactOf(summary, 'blind') === undefined);
   const isEvicting = evictionsOf(state).length > 0 && !isOnlyDraining(state);
-  const isBusy = isEvicting || (retirement ?? failover) !== null;
+  const isBusy =
+    isEvicting || unfinishedRestarts(state).length > 0 || (retirement ?? failover) !== null;
   return hasImpact || (verdict === 'fine' && isBusy) ? 'unhealthy' : verdict;
 };
 
@@ -101,6 +103,10 @@ export const statusReport = (told: Status) => {
     inFlight: evictions.at(-1) ?? null,
     evictions,
     retirement: state?.retirement ?? null,
+    restarts: state?.restarts ?? [],
+    deregistered: (state?.aside ?? [])
+      .filter(({ isOut }) => isOut)
+      .map(({ instanceId }) => instanceId),
     active: state?.active ?? null,
     failover: failoverOf(state),
     retained: state?.retained ?? null,

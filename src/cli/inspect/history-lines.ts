@@ -80,7 +80,15 @@ const memberWords = (member: Affected): string => {
     dueAtMs === undefined
       ? ''
       : `; in act mode it would have been evicted after ${span(dueAtMs - sinceMs)}`;
-  return `${instanceId} ${condition}, ${because}${member.isRehearsal === true ? ' (rehearsal)' : ''}: ${fateWords(member)}${due}`;
+  return `${instanceId} ${condition}, ${because}${member.isRehearsal === true ? ' (rehearsal)' : ''}: ${outcomeWords(member)}${due}`;
+};
+
+const outcomeWords = (member: Affected): string => {
+  const { instanceId, restart, fate } = member;
+  if (restart === undefined) return fateWords(member);
+  const words = `restart ${instanceId} ${restart === 'rejoined' ? 'succeeded' : 'failed'}`;
+  // A member that was started again did not recover by itself.
+  return fate === 'recovered' && restart === 'rejoined' ? words : `${fateWords(member)}; ${words}`;
 };
 
 const fateWords = ({ fate, fateAtMs, sinceMs, askedBy }: Affected): string => {

@@ -56,9 +56,15 @@ const stepLines = ({ acts, reason, lastLook, holds }: Step, nowMs: number): read
   ];
 };
 
-const stepWords = ({ kind, instanceId, address, side }: Step['acts'][number]): string => {
+const stepWords = ({
+  kind,
+  instanceId,
+  address,
+  side,
+  ifSilentAtMs,
+}: Step['acts'][number]): string => {
   const what = instanceId === null ? (side ?? '') : `${instanceId} (${address ?? ''})`;
-  return `${kind} ${what}`.trim();
+  return `${kind} ${what}${ifSilentAtMs === undefined ? '' : ' if it stays silent'}`.trim();
 };
 
 /** New fleets are in shadow so that people can compare. */

@@ -4,6 +4,7 @@ import { mainBlock } from '../../core/alerts/alerts.ts';
 import { expectedLossOf } from '../../core/failover/copy-problems.ts';
 import { impactOf } from '../../core/incidents/impact.ts';
 import type { Pause } from '../../core/observed/commands.ts';
+import { isRestarting, isUnfinished, unfinishedRestarts } from '../../core/restart/records.ts';
 import { activeGroupState, evictionsOf, type State } from '../../core/state.ts';
 import type {
   Eviction,
@@ -12,7 +13,9 @@ import type {
   GracefulReplacement,
 } from '../../core/stored/eviction.ts';
 import { type Failover, reasonToUndo } from '../../core/stored/failover.ts';
+import type { Restart } from '../../core/stored/restart.ts';
 import type { NodeCondition } from '../../core/stored/side.ts';
+import { describeWitnessedKill } from '../../report/next.ts';
 import type { OrderStory } from '../../report/orders.ts';
 import { adviceWords, RETIRE, situationOf } from '../../report/situation.ts';
 import { isStale, type Status } from '../../report/status.ts';
@@ -25,7 +28,14 @@ import {
   describeUnserved,
 } from '../../text/impact-words.ts';
 import { quoted } from '../../text/printable.ts';
-import { describeTolerance, describeVault, FAILOVER_WORDS, PHASES } from '../../text/tick-words.ts';
+import {
+  describeAside,
+  describeRestart,
+  describeTolerance,
+  describeVault,
+  FAILOVER_WORDS,
+  PHASES,
+} from '../../text/tick-words.ts';
 import { labelled, span } from '../shared/layout.ts';
 import { paint, type Terminal } from '../shared/terminal.ts';
 import { paintCondition } from './colours.ts';
@@ -68,7 +78,8 @@ export const statusLines = (told: Told, flags: string, terminal: Terminal): read
     '',
     ...nodeLines(state, nowMs, terminal),
     '',
-    ...flightLines(evictionsOf(state), nowMs),
+    ...(isIdle(state) ? ['in flight  nothing'] : flightLines(evictionsOf(state), nowMs)),
+    ...lighterLines(state, nowMs),
     ...retirementLines(state.retirement, nowMs),
     ...failoverLines(state.failover, nowMs),
     ...retainedLines(state, flags, nowMs),
@@ -192,16 +203,40 @@ const nodeLines = (state: State, nowMs: number, terminal: Terminal): readonly st
   return [paint(terminal, 'dim', header), ...rows];
 };
 
-const flightLines = (evictions: readonly Eviction[], nowMs: number): readonly string[] => {
-  if (evictions.length === 0) return ['in flight  nothing'];
-  return evictions.flatMap(({ fence, instanceId, condition, startedAtMs, evictedAtMs, rungs }) => {
+const isIdle = (state: State): boolean =>
+  evictionsOf(state).length === 0 &&
+  unfinishedRestarts(state).length === 0 &&
+  state.witnessedKill === undefined;
+
+/** The remedies that come before a replacement. */
+const lighterLines = (state: State, nowMs: number): readonly string[] => {
+  const { witnessedKill, restarts = [], aside } = state;
+  const drained = aside.filter(
+    ({ isEarly, instanceId }) => isEarly === true && !isRestarting(state, instanceId),
+  );
+  return [
+    ...optional('in flight', witnessedKill ? describeWitnessedKill(witnessedKill) : null),
+    ...restarts.flatMap((restart) => restartLines(restart, nowMs)),
+    ...drained.flatMap((each) => labelled('drain', describeAside(each, nowMs))),
+  ];
+};
+
+const restartLines = (restart: Restart, nowMs: number): readonly string[] => {
+  const { instanceId, startedAtMs, phaseSinceMs, detail } = restart;
+  if (isUnfinished(restart))
+    return labelled('in flight', `${describeRestart(restart)}, ${span(nowMs - startedAtMs)}`);
+  const end = detail ?? 'it rejoined; a failure within the hour replaces its instance';
+  return labelled('restart', `${instanceId}, ${span(nowMs - phaseSinceMs)} ago: ${end}`);
+};
+
+const flightLines = (evictions: readonly Eviction[], nowMs: number): readonly string[] =>
+  evictions.flatMap(({ fence, instanceId, condition, startedAtMs, evictedAtMs, rungs }) => {
     const proof = evictedAtMs === null ? '' : ', removed from all member lists';
     return [
       `in flight  eviction ${fence} of ${instanceId} (${condition}), ${span(nowMs - startedAtMs)}${proof}`,
       ...rungs.flatMap((rung) => labelled('', rungText(rung, nowMs))),
     ];
   });
-};
 
 const retirementLines = (
   retirement: GracefulReplacement | null,
