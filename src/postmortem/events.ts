@@ -1,13 +1,19 @@
 /** The events of one tick: what changed since the previous tick, and what Quorate did. */
+import * as v from 'valibot';
 import type { Block, Tick, Verdict } from '../recording/format.ts';
 import type { TimelineEvent } from './model.ts';
 import { sentence } from './units.ts';
+
+/** A kill that the host decides on. Only the host's confirmation is a `kill`. */
+export const KILL_IF_SILENT = 'killIfSilent';
 
 /** Kinds that are missing here are shown by their name. */
 const ACTIONS = new Map([
   ['deregister', 'Deregister from the load balancer'],
   ['register', 'Register with the load balancer'],
   ['kill', 'Kill the member process'],
+  [KILL_IF_SILENT, 'Ask the host to kill the member if it stays silent'],
+  ['start', 'Start the member on its host'],
   ['fence', 'Fence the member on its peers'],
   ['lift', 'Lift the fence'],
   ['stop', 'Stop the member gracefully'],
@@ -60,7 +66,7 @@ export const eventsOf = (tick: Tick, previous: Verdict | null): readonly Timelin
     const { moment } = notification;
     add('notification', moment, NOTIFICATIONS.get(moment) ?? `Sent a notification (${moment}).`);
   }
-  return [...events, ...outcomeEvents(tick)];
+  return [...events, ...witnessEvents(tick), ...outcomeEvents(tick)];
 };
 
 /** An action that lost the lease at a handover is repeated by the next tick, so it explains no delay. */
@@ -108,12 +114,55 @@ const outcomeEvents = ({ atMs, plan, outcome }: Tick): readonly TimelineEvent[] 
     const text = sentence(`Action cancelled (${rail}): ${reason}`);
     return [{ atMs, type: 'block', name: rail, instanceId: null, text }];
   }
-  return outcome.outcomes.map(({ kind, instanceId, startedAtMs, outcome: result, detail }) => ({
-    atMs: Math.max(atMs, startedAtMs),
-    type: 'action',
-    name: kind,
-    instanceId,
-    outcome: result,
-    text: sentence(`${ACTIONS.get(kind) ?? kind}: ${result}${detail === '' ? '' : ` (${detail})`}`),
-  }));
+  const isConditional = [plan['acts']].flat().some((act) => v.is(ConditionalKill, act));
+  return outcome.outcomes.map(({ kind, instanceId, startedAtMs, outcome: result, detail }) => {
+    const name = kind === 'kill' && isConditional ? KILL_IF_SILENT : kind;
+    const text = sentence(
+      `${ACTIONS.get(name) ?? name}: ${result}${detail === '' ? '' : ` (${detail})`}`,
+    );
+    return {
+      atMs: Math.max(atMs, startedAtMs),
+      type: 'action',
+      name,
+      instanceId,
+      outcome: result,
+      text,
+    };
+  });
+};
+
+const ConditionalKill = v.object({ ifSilentAtMs: v.number() });
+const Asked = v.object({ instanceId: v.string(), commandId: v.string() });
+const Answer = v.object({
+  commandId: v.string(),
+  status: v.picklist(['succeeded', 'failed']),
+  detail: v.string(),
+});
+
+/** The host's answer to a kill that it decides on. */
+const witnessEvents = ({ atMs, state, observation }: Tick): readonly TimelineEvent[] => {
+  const asked = state['witnessedKill'];
+  if (!v.is(Asked, asked)) return [];
+  const { instanceId, commandId } = asked;
+  return [observation['commands']].flat().flatMap((answer): readonly TimelineEvent[] => {
+    if (!v.is(Answer, answer) || answer.commandId !== commandId) return [];
+    const event = { atMs, type: 'action', instanceId } as const;
+    return answer.status === 'succeeded'
+      ? [
+          {
+            ...event,
+            name: 'kill',
+            outcome: 'done',
+            text: 'The host reports that it killed the silent member.',
+          },
+        ]
+      : [
+          {
+            ...event,
+            name: KILL_IF_SILENT,
+            outcome: 'skipped',
+            text: sentence(`The host did not confirm a kill: ${answer.detail}`),
+          },
+        ];
+  });
 };

@@ -5,7 +5,7 @@ import { describeData, describeImpact } from '../text/impact-words.ts';
 import { changesFor } from './advice.ts';
 import { countFigure, countSentences } from './balancer-counts.ts';
 import { causesOf } from './causes.ts';
-import { isRuleBlock } from './events.ts';
+import { isRuleBlock, KILL_IF_SILENT } from './events.ts';
 import type { Cause, Figure, IncidentReport, Summary, Timeline, TimelineEvent } from './model.ts';
 import { timelineOf } from './timeline.ts';
 import { clockTime, count, duration, names, plural, sentence } from './units.ts';
@@ -111,6 +111,8 @@ const responseOf = ({ events, mode }: Timeline, { members, failover }: Incident)
       : 'Quorate failed over to the standby group';
   }
   if (failover !== undefined) return 'the failover was rolled back';
+  if (members.length > 0 && members.every(({ restart }) => restart === 'rejoined'))
+    return `Quorate restarted ${them}`;
   if (allHave('evicted')) return `Quorate evicted ${them}`;
   if (allHave('recovered')) return `${members.length === 1 ? 'it' : 'they'} recovered`;
   if (mode === 'shadow') return 'no action in shadow mode';
@@ -122,7 +124,10 @@ const happenedIn = (timeline: Timeline, incident: Incident): readonly string[] =
   const { members, failover, sinceMs } = incident;
   const during = events.filter(({ atMs }) => atMs >= sinceMs);
   const failure = clusterFailureOf(timeline, incident);
-  const groups = Map.groupBy(members, ({ condition, fate }) => `${condition} ${fate}`);
+  const groups = Map.groupBy(
+    members,
+    ({ condition, fate, restart }) => `${condition} ${fate} ${restart}`,
+  );
   // A failover starts because evictions are blocked, so those blocks explain nothing more.
   const blocks = failover === undefined ? during.filter(isRuleBlock) : [];
   const firstOfEachRule = [...Map.groupBy(blocks, ({ name }) => name).values()].flatMap((each) =>
@@ -149,14 +154,14 @@ const impactsOf = ({ impacts = [] }: Incident): string =>
 const memberSentence = (group: readonly Affected[], events: readonly TimelineEvent[]): string => {
   const [first] = group;
   if (first === undefined) return '';
-  const { condition, because, sinceMs, fateAtMs, dueAtMs, askedBy } = first;
+  const { condition, because, sinceMs, fateAtMs, dueAtMs, askedBy, restart } = first;
   const it = group.length === 1 ? 'it' : 'them';
   const kill = events.find((each) => each.name === 'kill' && each.instanceId === first.instanceId);
   const endMs = first.fate === 'evicted' ? (kill?.atMs ?? fateAtMs) : fateAtMs;
   const after = `after ${duration(endMs - sinceMs)}`;
   const fates = new Map([
     ['evicted', `Quorate evicted ${it} ${after}${askedBy ? `, as requested by ${askedBy}` : ''}.`],
-    ['recovered', `Recovered without action ${after}.`],
+    ['recovered', `Recovered ${restart === undefined ? 'without action ' : ''}${after}.`],
     ['taken', `Auto Scaling, an operator or another program removed ${it} ${after}.`],
   ]);
   const due =
@@ -165,7 +170,11 @@ const memberSentence = (group: readonly Affected[], events: readonly TimelineEve
       : ` In act mode Quorate would have evicted ${it} after ${duration(dueAtMs - sinceMs)}.`;
   const who = names(group.map(({ instanceId }) => instanceId));
   const fate = fates.get(first.fate) ?? 'Still unhealthy when the recording ends.';
-  return `${who} became ${condition} at ${clockTime(sinceMs)}: ${because}. ${fate}${due}`;
+  const restarted =
+    restart === undefined
+      ? ''
+      : ` Quorate ${restart === 'rejoined' ? 'restarted' : 'could not restart'} ${it} on the same host.`;
+  return `${who} became ${condition} at ${clockTime(sinceMs)}: ${because}. ${fate}${restarted}${due}`;
 };
 
 const failoverSentence = (
@@ -227,7 +236,14 @@ const impactOf = (timeline: Timeline): readonly string[] => {
 };
 
 /** Actions that protect or observe, and do not remediate. */
-const PREPARATORY: readonly string[] = ['suspend', 'unsuspend', 'markHealthy', 'ask', 'keep'];
+const PREPARATORY: readonly string[] = [
+  'suspend',
+  'unsuspend',
+  'markHealthy',
+  'ask',
+  'keep',
+  KILL_IF_SILENT,
+];
 
 const isRemedy = ({ type, name }: TimelineEvent): boolean =>
   type === 'action' && !PREPARATORY.includes(name);

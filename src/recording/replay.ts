@@ -2,9 +2,16 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import * as v from 'valibot';
+import type { ProfileName } from '../config/profiles.ts';
 import { evictionsFrom } from '../core/evictions.ts';
 import type { Observation } from '../core/observation.ts';
-import { DEFAULT_POLICY, type Policy } from '../core/policy.ts';
+import {
+  DEFAULT_POLICY,
+  DEREGISTER_AFTER_MS,
+  FAST,
+  type Policy,
+  PROFILES,
+} from '../core/policy.ts';
 import { type State, StoredFleetState } from '../core/state.ts';
 import { type StepResult, step } from '../core/step.ts';
 import { Eviction } from '../core/stored/eviction.ts';
@@ -49,10 +56,10 @@ const RecordedState = v.looseObject({
   evictions: v.array(Eviction),
 });
 
-/** @param overrides policy fields to try in place of the recorded ones. @throws RecordingRefused */
+/** @param profile to try in place of the recorded one. @throws RecordingRefused */
 export const replay = async (
   entries: AsyncIterable<Entry>,
-  overrides: Partial<Policy> = {},
+  profile?: ProfileName,
 ): Promise<Replay> => {
   const counts = { ticks: 0, identical: 0, unreadable: 0, gaps: 0 };
   let header: Header | null = null;
@@ -73,14 +80,24 @@ export const replay = async (
       difference = withLaterAction(difference, entry);
       continue;
     }
-    const policy = { ...DEFAULT_POLICY, ...header?.policy, ...overrides };
-    const stepped = stepOver(policy, entry, carried);
+    const policy = { ...DEFAULT_POLICY, ...header?.policy };
+    const stepped = stepOver(profile ? withProfile(policy, profile) : policy, entry, carried);
     carried = stepped?.state ?? null;
     if (stepped === null) counts.unreadable += 1;
     else if (isSameDecision(entry.plan, stepped.plan)) counts.identical += 1;
     else difference = differenceAt(entry, stepped);
   }
   return { fleet: header?.fleet ?? '', recordedBy: header?.quorate ?? null, ...counts, difference };
+};
+
+/** Only `fast` adds a remedy. Otherwise an early drain would hide what the tolerances change in a recording without one. */
+const withProfile = (recorded: Policy, profile: ProfileName): Policy => {
+  if (profile === 'fast') return { ...recorded, ...PROFILES.balanced, ...FAST };
+  const { witnessedToleranceMs, deregisterAfterMs, ...rest } = recorded;
+  const policy = { ...rest, ...PROFILES[profile] };
+  if (deregisterAfterMs === undefined || profile === 'careful') return policy;
+  const wasFast = witnessedToleranceMs !== undefined;
+  return { ...policy, deregisterAfterMs: wasFast ? DEREGISTER_AFTER_MS : deregisterAfterMs };
 };
 
 /** @returns `null` when the installed version cannot read the tick. */

@@ -40,7 +40,7 @@ describe('replay', () => {
       reports.find(({ plan }) => plan.kind === 'act' && plan.acts.some((a) => a.kind === 'kill'))!
         .atMs;
     const eager = await record({ ...EVICTION, policy: PROFILES.eager });
-    const { difference } = await replay(readRecording([eviction.bytes]), PROFILES.eager);
+    const { difference } = await replay(readRecording([eviction.bytes]), 'eager');
     expect(killAt(eager)).toBeLessThan(killAt(eviction));
     // A replay has only the recorded ticks, while a real fleet schedules one for the end of the tolerance.
     expect(Math.abs(difference!.atMs - killAt(eager))).toBeLessThanOrEqual(1_000);
@@ -49,7 +49,7 @@ describe('replay', () => {
   });
 
   it('does not evict yet with profile careful', async () => {
-    const { difference } = await replay(readRecording([eviction.bytes]), PROFILES.careful);
+    const { difference } = await replay(readRecording([eviction.bytes]), 'careful');
     expect(difference?.recorded.actions).toContainEqual({ kind: 'kill', target: 'i-3' });
     expect(difference?.replayed.actions).toEqual([]);
   });

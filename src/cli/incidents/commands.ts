@@ -1,7 +1,7 @@
 /** The commands that work on recordings: `report`, `replay` and `demo`. */
 import { existsSync } from 'node:fs';
 import { Argument, type Command, Option } from 'commander';
-import { PROFILES } from '../../core/policy.ts';
+import { PROFILE_NAMES, type ProfileName } from '../../config/profiles.ts';
 import type { Run } from '../operate/order-commands.ts';
 import { type GlobalOptions, WrongUsage } from '../shared/options.ts';
 import type { ReportOptions } from './report.ts';
@@ -12,8 +12,8 @@ export const DEMOS = ['metaspace-zombie', 'quorum-loss'] as const;
 
 const SUBJECT = 'a time during the incident (2026-11-23T20:00:05Z), latest, or a recording file';
 
-const isTolerances = (name: string | undefined): name is keyof typeof PROFILES =>
-  name !== undefined && Object.hasOwn(PROFILES, name);
+const isTolerances = (name: string | undefined): name is ProfileName =>
+  PROFILE_NAMES.some((each) => each === name);
 
 const withSource = (command: Command): Command =>
   command
@@ -54,13 +54,13 @@ export const addIncidents = (program: Command, run: Run): void => {
     .argument('<incident>', SUBJECT)
     .addHelpText(
       'after',
-      '\nWith --profile careful, balanced or eager the replay uses those tolerances.\nExit code 1 means that a decision differs.',
+      '\nWith --profile careful, balanced, eager or fast the replay uses that profile.\nExit code 1 means that a decision differs.',
     )
     .action(async (subject: string, own: Own) => {
       const { profile } = program.opts<{ profile?: string }>();
       const tolerances = isTolerances(profile) ? profile : undefined;
       if (profile !== tolerances && existsSync(subject)) {
-        throw new WrongUsage(`--profile is ${Object.keys(PROFILES).join(', ')}, not ${profile}`);
+        throw new WrongUsage(`--profile is ${PROFILE_NAMES.join(', ')}, not ${profile}`);
       }
       // For every other command, and with any other name, `--profile` is an AWS profile.
       if (tolerances !== undefined) program.setOptionValue('profile', undefined);

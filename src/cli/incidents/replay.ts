@@ -1,5 +1,5 @@
 /** `quorate replay`: whether the installed version, or another profile, decides as the recording did. */
-import { PROFILES } from '../../core/policy.ts';
+import type { ProfileName } from '../../config/profiles.ts';
 import { clockTime, duration, plural } from '../../postmortem/units.ts';
 import { readRecording } from '../../recording/read.ts';
 import { type Decision, type Replay, replay as run } from '../../recording/replay.ts';
@@ -10,13 +10,13 @@ import { openRecording, type SourceOptions } from './sources.ts';
 
 export interface ReplayOptions extends SourceOptions {
   /** Absent: the recorded policy. */
-  readonly tolerances: keyof typeof PROFILES | undefined;
+  readonly tolerances: ProfileName | undefined;
 }
 
 export const replay = async (options: ReplayOptions, terminal: Terminal): Promise<Exit> => {
   const { tolerances } = options;
   const source = await openRecording(options, terminal.nowMs());
-  const result = await run(readRecording(source), tolerances && PROFILES[tolerances]);
+  const result = await run(readRecording(source), tolerances);
   tellAnswer({ ...result, profile: tolerances ?? null }, terminal, (shown) => [
     ...wrapped(
       `Replayed fleet ${shown.fleet}, recorded by Quorate ${shown.recordedBy ?? 'of an unknown version'}, with ${tolerances ? `profile ${tolerances}` : 'the recorded policy'}.`,

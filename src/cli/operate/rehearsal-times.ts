@@ -62,6 +62,11 @@ export const createStopwatch = (watched: Watched): Stopwatch => {
   return {
     note: async (state) => {
       last = state;
+      const isDrainedEarly = state.aside.some(
+        (each) => each.instanceId === victim && each.deregistrations !== undefined,
+      );
+      if (isDrainedEarly && !startedAtMs.has('deregister'))
+        startedAtMs.set('deregister', activeGroupState(state).lastTickMs);
       const eviction = evictionsOf(state).find(isSame({ instanceId: victim }));
       for (const name of ['deregister', 'kill'] as const) {
         const step = eviction && evictionStepOf(eviction, name);

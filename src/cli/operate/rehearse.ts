@@ -11,7 +11,9 @@ import { holdMemberStill } from '../../adapters/aws/ssm/hang-order.ts';
 import { parseDuration } from '../../config/duration.ts';
 import { type Fleet, fleetOn, withFollowed } from '../../config/fleet.ts';
 import type { InstanceId } from '../../core/observed/identity.ts';
-import { activeGroupState, type State } from '../../core/state.ts';
+import { isRestarting, restartOf } from '../../core/restart/records.ts';
+import { activeGroupState, INITIAL_STATE, type State } from '../../core/state.ts';
+import type { Affected } from '../../core/stored/history.ts';
 import { QuorateError, StoreUnavailable } from '../../loop/errors.ts';
 import type { StateStore } from '../../loop/ports.ts';
 import { isStale, type Status, statusOf } from '../../report/status.ts';
@@ -89,14 +91,22 @@ interface Cured {
   /** Since the probers noticed that it hangs. */
   readonly evictedAfterMs: number;
   readonly wholeAfterMs: number;
+  /** The member came back on its host. Absent: its instance was replaced. */
+  readonly isRestarted?: true;
   /** As the probers saw it: calls waited for the member. */
   readonly feltMs: number;
   readonly measured: Times;
   readonly assumedInLab: Times;
 }
 
-const endWords = ({ instanceId, evictedAfterMs, wholeAfterMs, feltMs }: Cured): string =>
-  `cured: users felt it for ${span(feltMs)}. ${instanceId} was evicted after ${span(evictedAfterMs)}, and replaced after ${span(wholeAfterMs)}`;
+const endWords = ({
+  instanceId,
+  evictedAfterMs,
+  wholeAfterMs,
+  feltMs,
+  isRestarted,
+}: Cured): string =>
+  `cured: users felt it for ${span(feltMs)}. ${instanceId} was evicted after ${span(evictedAfterMs)}, and ${isRestarted ? 'restarted' : 'replaced'} after ${span(wholeAfterMs)}`;
 
 const play = async (stand: Stand, seconds: number): Promise<Cured | Refusal> => {
   const { store, options, terminal } = stand;
@@ -119,7 +129,7 @@ const play = async (stand: Stand, seconds: number): Promise<Cured | Refusal> => 
       const who = options.node === undefined ? 'no member' : `${options.node} is no member that`;
       return refusal('refused', `nothing was begun: ${who} works in ${fleet.group}`);
     }
-    const means = `holds ${victim} still for ${span(seconds * 1_000)} at most; Quorate will replace it`;
+    const means = `holds ${victim} still for ${span(seconds * 1_000)} at most; Quorate will ${remedyFor(fleet, status, victim)} it`;
     const who = { name: fleet.name, options, terminal };
     const where = inTarget(options.target);
     if (!(await confirm(`rehearse a hung member in fleet ${fleet.name}${where}`, means, who))) {
@@ -151,6 +161,10 @@ const play = async (stand: Stand, seconds: number): Promise<Cured | Refusal> => 
     clients.destroy();
   }
 };
+
+/** A member is restarted once an hour. */
+const remedyFor = ({ policy }: Fleet, { state }: Status, victim: InstanceId): string =>
+  policy.restart === true && restartOf(state ?? {}, victim) === undefined ? 'restart' : 'replace';
 
 /** The label is worth less than the rehearsal, so a caller who may not set the tag goes on without it. */
 const markRehearsed = async (
@@ -227,11 +241,7 @@ const follow = async (
           'the member resumed before Quorate evicted it; see npx --no-install quorate history';
         return refusal('refused', `NOT CURED: ${why}`);
       }
-      tell(
-        fate === 'evicted'
-          ? `${instanceId} is evicted; waiting for its replacement`
-          : 'Quorate has detected the fault',
-      );
+      tell(progressOf(state ?? INITIAL_STATE, member));
       if (fate === 'evicted' && quietSinceMs !== null) {
         const [evictedAfterMs, wholeAfterMs] = [fateAtMs - sinceMs, quietSinceMs - sinceMs];
         const times = { measured: stopwatch.times(), assumedInLab: LAB_TIMES };
@@ -241,6 +251,7 @@ const follow = async (
           instanceId,
           evictedAfterMs,
           wholeAfterMs,
+          ...(member.restart === 'rejoined' && { isRestarted: true }),
           feltMs,
           ...times,
         };
@@ -252,6 +263,14 @@ const follow = async (
     'unknown',
     `the end was not seen: ${instanceId} goes on by itself, and npx --no-install quorate status ${flagsOf(fleet.name, stand.options)} says how it is`,
   );
+};
+
+const progressOf = (state: State, { instanceId, fate, restart }: Affected): string => {
+  if (fate !== 'evicted') return 'Quorate has detected the fault';
+  if (restart === 'rejoined') return `${instanceId} has rejoined the cluster`;
+  const isComingBack =
+    isRestarting(state, instanceId) || state.summary?.restarting?.includes(instanceId) === true;
+  return `${instanceId} is evicted; waiting for its ${isComingBack ? 'restart' : 'replacement'}`;
 };
 
 const stateOf = async ({ store, fleet }: Stand): Promise<State | null> => {
