@@ -1,13 +1,16 @@
 /** The whole audit of one fleet: read, judged, and told in one report. */
 import type { Verdict } from '../report/verdict.ts';
 import type { Facts } from './facts.ts';
-import { type Cost, type Judgement, judge } from './judge.ts';
+import { type Cost, type Finding, type Judgement, judge } from './judge.ts';
 import type { Unread } from './part.ts';
+import { recommendationsOf, toleranceFindings } from './remedies.ts';
 import { settingsOf } from './settings.ts';
 
 export interface AuditReport extends Judgement {
   readonly fleet: string;
   readonly verdict: Verdict;
+  /** Options worth turning on. They do not change the verdict. */
+  readonly recommendations: readonly Finding[];
   readonly unread: readonly Unread[];
   /** Without the group nothing that was read is about this fleet, and findings and worst cases mean nothing. */
   readonly isGroupRead: boolean;
@@ -15,11 +18,20 @@ export interface AuditReport extends Judgement {
 
 export const auditOf = (facts: Facts): AuditReport => {
   const { unread, ...settings } = settingsOf(facts);
-  const judgement = judge(settings);
+  const { cases, findings: others } = judge(settings);
+  const findings = [...toleranceFindings(facts), ...others];
   const isGroupRead = facts.group.ok;
   const withoutFindings = !isGroupRead || hasGaps(unread) ? 'unknown' : 'fine';
-  const verdict = isGroupRead && judgement.findings.length > 0 ? 'unhealthy' : withoutFindings;
-  return { fleet: facts.fleet.name, verdict, ...judgement, unread, isGroupRead };
+  const verdict = isGroupRead && findings.length > 0 ? 'unhealthy' : withoutFindings;
+  return {
+    fleet: facts.fleet.name,
+    verdict,
+    cases,
+    findings,
+    recommendations: recommendationsOf(facts),
+    unread,
+    isGroupRead,
+  };
 };
 
 /** Whether something that exists could not be read. */

@@ -2,6 +2,7 @@
 import { readConcurrency } from '../adapters/aws/lambda/concurrency.ts';
 import { isAbsent } from '../adapters/aws/sdk/call.ts';
 import { activeGroupState } from '../core/state.ts';
+import type { Silences } from '../core/stored/restart.ts';
 import type { Row } from '../loop/ports.ts';
 import { canaryCaveat } from '../report/caveats.ts';
 import { isStale, statusOf } from '../report/status.ts';
@@ -31,6 +32,7 @@ export const readController = async (
     ...off.map((name) => `the function ${name} has a reserved concurrency of 0`),
     ...(isStale(told) ? ['no function has looked at the fleet for minutes'] : []),
   ];
+  const silences = told.state?.silences;
   const side = told.state === null ? null : activeGroupState(told.state);
   return {
     isDeployed: true,
@@ -38,8 +40,14 @@ export const readController = async (
     idleFor: idle[0] ?? null,
     isMute: side !== null && canaryCaveat(side) !== null,
     bootsS: (side?.boots ?? []).map((ms) => ms / 1000),
+    ...(silences !== undefined && !isStale(told) && { silences: summaryOf(silences, nowMs) }),
   };
 };
+
+const summaryOf = ({ watchedSinceMs, longest }: Silences, nowMs: number) => ({
+  longestMs: Math.max(0, ...longest.map(({ lastedMs }) => lastedMs)),
+  quietMs: nowMs - Math.max(watchedSinceMs, ...longest.map(({ endedAtMs }) => endedAtMs)),
+});
 
 /** The audit's worst cases assume that these run. Doctor checks the whole stack. */
 const FUNCTIONS = ['schedule', 'alarm', 'probe-a', 'probe-b'];

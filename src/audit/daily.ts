@@ -21,13 +21,14 @@ export const auditDaily = async (
   if (!report.isGroupRead) return `${name}: the group could not be read`;
   const { notes } = sources.store;
   const known = await knownOf(sources);
-  const fresh = report.findings.filter((finding) => !known.includes(finding.name));
+  const all = [...report.findings, ...report.recommendations];
+  const fresh = all.filter((finding) => !known.includes(finding.name));
   if (fresh.length > 0) await advise(adviceOf(report, fresh));
   // What could not be read today may stand as it was.
   const kept = hasGaps(report.unread) ? known : [];
-  const names = new Set([...kept, ...report.findings.map((finding) => finding.name)]);
+  const names = new Set([...kept, ...all.map((finding) => finding.name)]);
   await notes?.write(name, 'audit', JSON.stringify([...names]));
-  return `${name}: ${report.findings.length} findings, ${fresh.length} of them new`;
+  return `${name}: ${all.length} findings, ${fresh.length} of them new`;
 };
 
 const knownOf = async ({ store, fleet }: Sources): Promise<readonly string[]> => {

@@ -105,4 +105,11 @@ export interface ControllerFacts {
   /** The canary gets no connection to any member. */
   readonly isMute: boolean;
   readonly bootsS: readonly number[];
+  /** Of silences that ended by themselves. Absent: there is no current record. */
+  readonly silences?: {
+    /** The longest of 30 days; 0: there was none. */
+    readonly longestMs: number;
+    /** For how long the fleet has been watched without one. */
+    readonly quietMs: number;
+  };
 }

@@ -56,7 +56,7 @@ export const WELL: Facts = {
   fleet: {
     ...FLEET,
     member: { ...FLEET.member, canary: 'quorate-canary' },
-    policy: { ...DEFAULT_POLICY, mode: 'act' },
+    policy: { ...DEFAULT_POLICY, mode: 'act', restart: true },
   },
   region: 'eu-central-1',
   group: known(GROUP),

@@ -16,6 +16,10 @@ export const auditLines = (report: AuditReport, terminal: Terminal): readonly st
     `${paint(terminal, 'bold', fleet)}  ${paint(terminal, colour, isKnown ? summary : 'cannot tell')}`,
     ...findings.flatMap((finding) => ['', ...findingLines(finding, terminal)]),
     ...restartLines(findings),
+    ...(isKnown ? report.recommendations : []).flatMap((each) => [
+      '',
+      ...findingLines(each, terminal, 'advice'),
+    ]),
     ...(isKnown ? ['', ...caseLines(cases, terminal)] : []),
     ...(findings.length > 1 ? labelled('begin with', titleOf(first?.name ?? '')) : []),
     ...(unread.length === 0
@@ -80,8 +84,9 @@ const COLOURS: Readonly<Record<Finding['severity'], Colour>> = {
 const findingLines = (
   { name, severity, read, costs, remedy, commands, flags, source }: Finding,
   terminal: Terminal,
+  label: string = severity,
 ): readonly string[] => [
-  `${paint(terminal, COLOURS[severity], severity.padEnd(9))}  ${paint(terminal, 'bold', titleOf(name))}`,
+  `${paint(terminal, COLOURS[severity], label.padEnd(9))}  ${paint(terminal, 'bold', titleOf(name))}`,
   ...labelled('read', read),
   ...costs.flatMap((cost, index) => labelled(index === 0 ? 'costs' : '', costWords(cost, span))),
   ...labelled('remedy', remedy),
