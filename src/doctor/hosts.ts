@@ -53,10 +53,34 @@ export const evaluateHost = (fleet: Fleet, reply: HostReply): HostResult => {
   });
   const hostNowMs = Number(settings['now']);
   return {
-    problems: [...timingProblems(fleet, reply, hostNowMs), ...problems],
+    problems: [
+      ...timingProblems(fleet, reply, hostNowMs),
+      ...problems,
+      ...restartProblems(fleet, settings),
+    ],
     delayMs: hostNowMs - sentAtMs,
     owner: describeOwner(fleet, settings),
   };
+};
+
+/** A host without a member has that finding already. */
+const restartProblems = (
+  { policy }: Fleet,
+  { owner = '', restart }: Readonly<Record<string, string>>,
+): readonly Check[] => {
+  if (policy.restart !== true || restart === 'yes') return [];
+  if (owner === '' || restart === undefined)
+    return [notChecked('restart', 'could not tell whether the member can be started again')];
+  const way =
+    owner === 'unit'
+      ? 'remove RefuseManualStart from the unit'
+      : 'run the member as a systemd unit, or in a container without --rm';
+  const off =
+    policy.witnessedToleranceMs === undefined
+      ? 'set policy.restart: false'
+      : 'choose profile balanced';
+  const detail = 'cannot start the member again, so each restart fails and delays the replacement';
+  return [failed('restart', detail, `${way}; or ${off}, ${REDEPLOY}`)];
 };
 
 const describeOwner = (

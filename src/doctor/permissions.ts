@@ -22,8 +22,9 @@ const need = (service: string, actions: string, resources: readonly string[]): N
 });
 
 export const evictionNeeds = (examination: Examination): readonly Need[] => {
-  const { settings, group } = examination;
-  const documents = ['kill-member', 'fence-peer', 'stop-member', 'ask-host'].map((name) =>
+  const { settings, group, fleet } = examination;
+  const start = fleet.policy.restart === true ? ['start-member'] : [];
+  const documents = ['kill-member', 'fence-peer', 'stop-member', ...start, 'ask-host'].map((name) =>
     arnOf(examination, 'ssm', `document/${settings.documents}-${name}`),
   );
   const targetGroups = group.targetGroups.map(({ arn }) => arn);
