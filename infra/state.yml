@@ -72,6 +72,15 @@ Resources:
       TargetType: /AWS::EC2::Instance
       UpdateMethod: NewVersion
       Content: ${file(infra/documents/stop-member.yml)}
+  StartDocument:
+    Type: AWS::SSM::Document
+    Properties:
+      Name: ${self:service}-${sls:stage}-start-member
+      DocumentType: Command
+      DocumentFormat: JSON
+      TargetType: /AWS::EC2::Instance
+      UpdateMethod: NewVersion
+      Content: ${file(infra/documents/start-member.yml)}
   AskDocument:
     Type: AWS::SSM::Document
     Properties:

@@ -137,10 +137,12 @@ refuse_newer_processes
 record_owner
 # The owner has no process, or those that were found have ended since.
 if [ -z "$told" ]; then
+  record_takedown
   owner stop
   keep_down
   finish 0 "already gone: $(owner name) does not run and nothing listens on port $SSM_Port, fence $fence$caveat"
 fi
+record_takedown
 capture_within
 refuse_late
 owner kill

@@ -6,7 +6,7 @@
 #   kill        kills the member, so that no restart policy revives it
 #   stop        begins a graceful stop, and does not wait for it
 #   keep_down   runs after the member has ended; fails if something may still start it
-#   start       starts the member again, and does not wait for it; no document calls it, because Quorate replaces the instance
+#   start       starts the member again, and does not wait for it
 #   output      prints what the member has written to its standard output since a time (seconds since the epoch)
 
 owner() { "${owner}_$1" "${2-}"; }
@@ -134,3 +134,10 @@ keep_down() {
   caveat=
   owner keep_down || caveat="; no container engine confirmed the stop, so a restart policy may revive it"
 }
+
+# Records that this command takes the member down, so that start-member.sh may start it again. A member that an operator has stopped,
+# or is stopping, is not recorded.
+record_takedown() {
+  case $(echo $pids):$(owner state) in *:inactive | *stopping | :unknown) return 0 ;; esac
+  own_folder "$record_folder" && echo "$fence" >"$record_folder/down"
+} 2>/dev/null

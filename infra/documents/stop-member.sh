@@ -46,6 +46,7 @@ refuse_older_fence "$SSM_InstanceId"
 recall_port
 require_member
 record_owner
+record_takedown
 began_ms=$(now_ms)
 deadline_ms=$((began_ms + 10#$SSM_StopMs))
 asked=yes

@@ -29,6 +29,7 @@ const KINDS: Readonly<Record<string, string>> = {
 const ORDERS: readonly (readonly [document: RegExp, kind: string])[] = [
   [/"DocumentName":"[^"]*kill-member"/, 'kill'],
   [/"DocumentName":"[^"]*stop-member"/, 'stop'],
+  [/"DocumentName":"[^"]*start-member"/, 'start'],
   [/"Action":\["lift"\]/, 'lift'],
   [/"DocumentName":"[^"]*fence-peer"/, 'fence'],
 ];

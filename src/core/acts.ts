@@ -44,6 +44,8 @@ export type MemberAction =
       readonly target: Target;
       readonly fence: number;
       readonly notAfterMs: number;
+      /** As in `HostQuery`. */
+      readonly port?: number;
     }
   /** Asks the peers' hosts to block the victim's address until `untilMs`, or until the fence is lifted. */
   | {

@@ -10,6 +10,7 @@ export const DOCUMENTS = [
   'kill-member',
   'fence-peer',
   'stop-member',
+  'start-member',
   'ask-host',
   'read-member',
   'hang-member',

@@ -15,6 +15,8 @@ export interface Host {
     overrides?: Readonly<Record<string, string>>,
     more?: Readonly<Record<string, string>>,
   ) => Promise<Ran>;
+  /** The same host, for another document. */
+  readonly load: (document: DocumentName) => Promise<void>;
   /** What was asked of systemctl, in order. */
   readonly systemctlCalls: () => Promise<readonly string[]>;
   /** Makes systemctl say that the unit's main process is this one. */
@@ -32,7 +34,7 @@ export interface Ran {
 export const INSTANCE = 'i-0123456789abcdef0';
 
 /**
- * Stands in for systemd, which a test must not touch: it notes what it was asked, knows one main process and control group,
+ * Stands in for systemd, which a test must not touch: it notes what it was asked, knows one main process, a control group and `properties`,
  * and does what a test has put into `on-stop` and `on-kill`.
  */
 const SYSTEMCTL = `#!/bin/bash
@@ -40,6 +42,7 @@ echo "$*" >>"$QUORATE_ROOT/systemctl.log"
 case "$1" in
   show)
     echo "MainPID=$(cat "$QUORATE_ROOT/main.pid" 2>/dev/null || echo 0)"
+    cat "$QUORATE_ROOT/properties" 2>/dev/null
     case "$*" in *ControlGroup*) echo "ControlGroup=$(cat "$QUORATE_ROOT/control-group" 2>/dev/null)" ;; esac ;;
   stop) touch "$QUORATE_ROOT/stopped"; if [ -e "$QUORATE_ROOT/on-stop" ]; then bash "$QUORATE_ROOT/on-stop"; fi ;;
   kill) if [ -e "$QUORATE_ROOT/on-kill" ]; then bash "$QUORATE_ROOT/on-kill"; fi ;;
@@ -85,6 +88,7 @@ export const createHost = async (
         ...more,
       });
     },
+    load: async (other) => await writeFile(join(root, 'script.sh'), scriptOf(other)),
     systemctlCalls: async () => {
       const log = await readFile(join(root, 'systemctl.log'), 'utf8').catch(() => '');
       return log.split('\n').filter((line) => line !== '');

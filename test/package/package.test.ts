@@ -150,6 +150,7 @@ describe('the template', () => {
     ['KillDocument', 'kill-member'],
     ['FenceDocument', 'fence-peer'],
     ['StopDocument', 'stop-member'],
+    ['StartDocument', 'start-member'],
     ['AskDocument', 'ask-host'],
     ['ReadDocument', 'read-member'],
     ['HangDocument', 'hang-member'],

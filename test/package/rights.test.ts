@@ -197,6 +197,7 @@ describe('rights', () => {
       'KillDocument',
       'FenceDocument',
       'StopDocument',
+      'StartDocument',
       'AskDocument',
     ]);
   });

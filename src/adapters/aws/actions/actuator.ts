@@ -125,6 +125,7 @@ const onNode = async (
     case 'fence':
     case 'lift':
     case 'stop':
+    case 'start':
       return await orderHosts(parts, act, signal);
     case 'ask':
       return await askHost(parts, act, signal);

@@ -13,7 +13,7 @@ import { reachedMemberParameters } from './member-parameters.ts';
 /** SSM's smallest allowed delivery deadline. The document's own `NotAfter` is the one that counts. */
 const DELIVERY_TIMEOUT_S = 30;
 
-type HostAct = Extract<Act, { kind: 'kill' | 'fence' | 'lift' | 'stop' }>;
+type HostAct = Extract<Act, { kind: 'kill' | 'fence' | 'lift' | 'stop' | 'start' }>;
 
 type NamedOrder = HostOrder & { readonly words: readonly string[] };
 
@@ -113,7 +113,7 @@ const send = async (
 };
 
 interface HostOrder {
-  readonly document: 'kill-member' | 'fence-peer' | 'stop-member' | 'ask-host';
+  readonly document: 'kill-member' | 'fence-peer' | 'stop-member' | 'start-member' | 'ask-host';
   readonly hosts: readonly InstanceId[];
   readonly parameters: Readonly<Record<string, string | number>>;
 }
@@ -135,6 +135,12 @@ const orderOf = (fleet: Fleet, act: HostAct): HostOrder => {
         document: 'stop-member',
         hosts: [act.target.instanceId],
         parameters: { InstanceId: act.target.instanceId, StopMs: Math.floor(act.stopMs) },
+      };
+    case 'start':
+      return {
+        document: 'start-member',
+        hosts: [act.target.instanceId],
+        parameters: { InstanceId: act.target.instanceId },
       };
     case 'fence':
     case 'lift':

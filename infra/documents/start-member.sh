@@ -1,0 +1,41 @@
+# Asks the member's owner to start it again, and does not wait until it listens. Run by the SSM agent as root, behind the scripts
+# that start-member.yml lists. It starts only a member that has failed, or that a kill or stop with the same fence number took down.
+#
+# Its own exit codes:
+#
+#   0 started, or already running   21 its owner refuses the start   22 its state cannot be told
+#   24 neither the member nor its owner was found   25 it has no owner that could start it   26 an operator has stopped it
+
+# Agents before 3.3.2746 know no environment variables and put the values into the text instead.
+if [ -z "${SSM_InstanceId+x}" ]; then export SSM_InstanceId="{{InstanceId}}"; fi
+if [ -z "${SSM_Fence+x}" ]; then export SSM_Fence="{{Fence}}"; fi
+if [ -z "${SSM_NotAfter+x}" ]; then export SSM_NotAfter="{{NotAfter}}"; fi
+if [ -z "${SSM_Service+x}" ]; then export SSM_Service="{{Service}}"; fi
+if [ -z "${SSM_Port+x}" ]; then export SSM_Port="{{Port}}"; fi
+if [ -z "${SSM_Reached+x}" ]; then export SSM_Reached="{{Reached}}"; fi
+
+require_numbers Fence NotAfter Port
+require_unit
+refuse_late
+refuse_other_host
+take_lock lock
+refuse_older_fence "$SSM_InstanceId"
+
+recall_port
+require_member
+state=$(owner state)
+if [ -z "$pids" ] && [ "$(cat "$record_folder/down" 2>/dev/null)" = "$fence" ]; then state=failed; fi
+case $owner:$state in
+  *:running | *:starting)
+    rm -f "$record_folder/down"
+    finish 0 "already running: $(owner name), fence $fence"
+    ;;
+  process:*) finish 25 'refused: the member has neither a unit nor a container that could start it' ;;
+  *:failed) ;;
+  *:unknown) finish 22 "failed: cannot tell whether $(owner name) has failed or was stopped" ;;
+  *) finish 26 "refused: $(owner name) was stopped, and not by this eviction" ;;
+esac
+refuse_late
+owner start || finish 21 "failed: $(owner name) could not be started, fence $fence"
+rm -f "$record_folder/down"
+finish 0 "started $(owner name), fence $fence"

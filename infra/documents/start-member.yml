@@ -1,0 +1,53 @@
+# SSM command document. Parameters are data and never text of the script: environment variables, patterns besides.
+schemaVersion: '2.2'
+description: >-
+  Quorate: starts the cluster member on this instance again, after it has failed or Quorate has killed or stopped it. Refuses what is
+  late, meant for another instance, or older than an earlier command, and a member that an operator has stopped.
+parameters:
+  InstanceId:
+    type: String
+    description: The instance that is meant.
+    allowedPattern: '^i-[0-9a-f]{8,17}$'
+    interpolationType: ENV_VAR
+  Fence:
+    type: String
+    description: Number of the eviction; a host refuses a lower one than it has seen.
+    allowedPattern: '^[0-9]{1,15}$'
+    interpolationType: ENV_VAR
+  NotAfter:
+    type: String
+    description: Milliseconds since the epoch after which the order is refused.
+    allowedPattern: '^[0-9]{13}$'
+    interpolationType: ENV_VAR
+  Service:
+    type: String
+    description: The systemd unit that runs the member, or none.
+    allowedPattern: '^[A-Za-z0-9][A-Za-z0-9:_.@-]{0,127}$'
+    interpolationType: ENV_VAR
+  Port:
+    type: String
+    description: The port on which the probers last reached the member, or else member.port.
+    allowedPattern: '^[0-9]{1,5}$'
+    interpolationType: ENV_VAR
+  Reached:
+    type: String
+    description: Whether the probers have reached the present process on Port. If not, the port that the host has recorded counts.
+    default: 'no'
+    allowedPattern: '^(yes|no)$'
+    interpolationType: ENV_VAR
+mainSteps:
+  - action: aws:runShellScript
+    name: startMember
+    precondition:
+      StringEquals: [platformType, Linux]
+    inputs:
+      timeoutSeconds: '45'
+      runCommand:
+        - ${file(infra/documents/order.sh)}
+        - ${file(infra/documents/processes.sh)}
+        - ${file(infra/documents/containers.sh)}
+        - ${file(infra/documents/owner.sh)}
+        - ${file(infra/documents/owner-unit.sh)}
+        - ${file(infra/documents/owner-container.sh)}
+        - ${file(infra/documents/owner-process.sh)}
+        - ${file(infra/documents/start-member.sh)}
