@@ -6,9 +6,9 @@
 # The JVM keeps its counters in a file that needs no answer from the JVM. The header gives the offset of the first entry at byte 24.
 # An entry holds its length, the offset of its name, and at byte 16 the offset of its value. Both supported architectures are
 # little-endian.
-jvm_counters() { # pid
+jvm_counters() { # pid, a pattern for other counters than those of the evidence
   file=$(counters_of "$1") || return 0
-  timeout -s KILL "$limit" od -An -v -tu1 -w1024 -N 131072 "$file" | awk '
+  timeout -s KILL "$limit" od -An -v -tu1 -w1024 -N 131072 "$file" | awk -v only="${2-}" '
     function number(at, size,    value) { value = 0; while (size-- > 0) value = value * 256 + bytes[at + size]; return value }
     function text(at,    value) { value = ""; while (bytes[at] > 0) value = value sprintf("%c", bytes[at++] + 0); return value }
     { for (field = 1; field <= NF; field++) bytes[count++] = $field + 0 }
@@ -16,7 +16,9 @@ jvm_counters() { # pid
       for (at = number(24, 4); at < count && number(at, 4) > 0; at += number(at, 4)) {
         name = text(at + number(at + 4, 4))
         data = at + number(at + 16, 4)
-        if (name ~ /^(sun\.gc\.(metaspace\.(used|capacity)|collector\.[01]\.(invocations|time)|generation\.[12]\.space\.0\.(used|maxCapacity))|sun\.os\.hrt\.(frequency|ticks)|java\.cls\.loadedClasses)$/) {
+        if (only != "") {
+          if (name ~ only) printf "%s %.0f\n", name, number(data, 8)
+        } else if (name ~ /^(sun\.gc\.(metaspace\.(used|capacity)|collector\.[01]\.(invocations|time)|generation\.[12]\.space\.0\.(used|maxCapacity))|sun\.os\.hrt\.(frequency|ticks)|java\.cls\.loadedClasses)$/) {
           printf "%s %.0f\n", name, number(data, 8)
         } else if (name == "sun.gc.lastCause" && text(data) ~ /^[A-Za-z0-9 ._()]+$/) {
           print name, substr(text(data), 1, 60)

@@ -4,7 +4,7 @@
 #
 #   0 killed, or already gone   14 the process is newer than the order   20 the process does not die
 #   21 something listens again   22 cannot see which process listens, or which one it is in a container
-#   23 it is process 1   24 neither the member nor its owner was found
+#   23 it is process 1   24 neither the member nor its owner was found   27 spared, with IfSilentAt (witness.sh)
 
 # Agents before 3.3.2746 know no environment variables and put the values into the text instead.
 if [ -z "${SSM_InstanceId+x}" ]; then export SSM_InstanceId="{{InstanceId}}"; fi
@@ -15,9 +15,10 @@ if [ -z "${SSM_Service+x}" ]; then export SSM_Service="{{Service}}"; fi
 if [ -z "${SSM_Port+x}" ]; then export SSM_Port="{{Port}}"; fi
 if [ -z "${SSM_Reached+x}" ]; then export SSM_Reached="{{Reached}}"; fi
 if [ -z "${SSM_CaptureMs+x}" ]; then export SSM_CaptureMs="{{CaptureMs}}"; fi
+if [ -z "${SSM_IfSilentAt+x}" ]; then export SSM_IfSilentAt="{{IfSilentAt}}"; fi
 
 check_parameters() {
-  require_numbers Fence NotAfter StartedBefore Port CaptureMs
+  require_numbers Fence NotAfter StartedBefore Port CaptureMs IfSilentAt
   require_unit
 }
 
@@ -85,6 +86,7 @@ capture() {
   for pid in $pids; do
     { options_of "$pid"; cat "/proc/$pid/status" "/proc/$pid/limits"; } >"$log-$pid-process.txt"
     jvm_counters "$pid" >"$log-$pid-counters.txt" &
+    [ -z "${is_passive-}" ] || continue
     # A process that is stopped can give no dump, so the kill does not wait for one.
     case $(stat_field "$pid" 3) in [Tt]) continue ;; esac
     # Attaching sends SIGQUIT, which ends every other program.
@@ -128,23 +130,27 @@ prove() {
 check_parameters
 refuse_late
 refuse_other_host
-take_lock lock
-refuse_older_fence "$SSM_InstanceId"
-
-recall_port
-require_member
-refuse_newer_processes
-record_owner
-# The owner has no process, or those that were found have ended since.
-if [ -z "$told" ]; then
+if [ "$((10#$SSM_IfSilentAt))" -gt 0 ]; then
+  witness
+  record_owner
   record_takedown
-  owner stop
-  keep_down
-  finish 0 "already gone: $(owner name) does not run and nothing listens on port $SSM_Port, fence $fence$caveat"
+else
+  take_lock lock
+  refuse_older_fence "$SSM_InstanceId"
+  recall_port
+  require_member
+  refuse_newer_processes
+  record_owner
+  record_takedown
+  # The owner has no process, or those that were found have ended since.
+  if [ -z "$told" ]; then
+    owner stop
+    keep_down
+    finish 0 "already gone: $(owner name) does not run and nothing listens on port $SSM_Port, fence $fence$caveat"
+  fi
+  capture_within
+  refuse_late
 fi
-record_takedown
-capture_within
-refuse_late
 owner kill
 prove
 keep_down

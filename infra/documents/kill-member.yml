@@ -45,14 +45,20 @@ parameters:
     description: How long evidence may be gathered before the kill, in milliseconds.
     allowedPattern: '^[0-9]{1,4}$'
     interpolationType: ENV_VAR
+  IfSilentAt:
+    type: String
+    description: Milliseconds since the epoch; the host waits until then, and kills only a member that is silent and idle. 0 kills at once.
+    default: '0'
+    allowedPattern: '^(0|[0-9]{13})$'
+    interpolationType: ENV_VAR
 mainSteps:
   - action: aws:runShellScript
     name: killMember
     precondition:
       StringEquals: [platformType, Linux]
     inputs:
-      # Capture, kill, proof and mask take at most about 20 s together.
-      timeoutSeconds: '30'
+      # Capture, kill, proof and mask take at most about 20 s together, and the wait for IfSilentAt 10 s.
+      timeoutSeconds: '40'
       runCommand:
         - ${file(infra/documents/order.sh)}
         - ${file(infra/documents/processes.sh)}
@@ -63,4 +69,5 @@ mainSteps:
         - ${file(infra/documents/owner-process.sh)}
         - ${file(infra/documents/counters.sh)}
         - ${file(infra/documents/evidence.sh)}
+        - ${file(infra/documents/witness.sh)}
         - ${file(infra/documents/kill-member.sh)}

@@ -104,12 +104,20 @@ take_lock() { # its name
 # All orders about one victim are numbered by its eviction, whichever host they go to; orders about different victims
 # say nothing of each other. The same number again is the same order delivered twice, or the next step.
 refuse_older_fence() { # victim
+  check_fence "$1"
+  remember_fence "$1"
+}
+
+check_fence() { # victim
   fence=$((10#$SSM_Fence))
   for folder in "$root/var/lib/quorate" "$root/run/quorate"; do
     known=$(cat "$folder/fence-$1" 2>/dev/null) || continue
     is_number "$known" || continue
     if [ "$fence" -lt "$((10#$known))" ]; then finish 13 "refused: fence $fence is older than $known"; fi
   done
+}
+
+remember_fence() { # victim
   fence_folder=$(writable_folder "$root/var/lib/quorate" "$root/run/quorate") &&
     echo "$fence" >"$fence_folder/fence-$1.new" && mv "$fence_folder/fence-$1.new" "$fence_folder/fence-$1" ||
     finish 15 'refused: cannot remember the fence number'

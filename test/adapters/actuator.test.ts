@@ -57,6 +57,14 @@ describe('kill', () => {
     expect(inputsOf('SendCommand')).not.toHaveProperty('1.Parameters.Reached');
   });
 
+  it('never drops the condition of a kill, even for the document of an older version', async () => {
+    answer({ SendCommand: jsonError('InvalidParameters', '') });
+    const outcome = await perform({ ...KILL, port: 5703, ifSilentAtMs: 1_795_000_003_000 });
+    expect(outcome).toMatchObject({ outcome: 'failed' });
+    const sent = { Parameters: { IfSilentAt: ['1795000003000'] } };
+    expect(inputsOf('SendCommand')).toMatchObject([sent, sent]);
+  });
+
   it("ignores a port outside Hazelcast's range", async () => {
     await perform({ ...KILL, port: 22 });
     expect(inputsOf('SendCommand')).toMatchObject([{ Parameters: { Port: ['5701'] } }]);

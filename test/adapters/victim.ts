@@ -76,6 +76,7 @@ export const createHost = async (
         Port: `${port}`,
         Reached: 'yes',
         CaptureMs: '0',
+        IfSilentAt: '0',
         StopMs: '10000',
         ...overrides,
       };

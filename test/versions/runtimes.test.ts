@@ -53,6 +53,7 @@ const output = async (document: DocumentName | 'start', given: Given = {}) => {
     NotAfter: `${nowMs + 60_000}`,
     StartedBefore: `${nowMs}`,
     CaptureMs: '0',
+    IfSilentAt: '0',
     StopMs: '20000',
     ...given,
   };

@@ -128,6 +128,8 @@ const orderOf = (fleet: Fleet, act: HostAct): HostOrder => {
           InstanceId: act.target.instanceId,
           StartedBefore: Math.floor(act.startedBeforeMs),
           CaptureMs: Math.floor(fleet.policy.captureMs),
+          // A document that lacks this parameter refuses the command, which must never be repeated without it.
+          ...(act.ifSilentAtMs !== undefined && { IfSilentAt: Math.ceil(act.ifSilentAtMs) }),
         },
       };
     case 'stop':

@@ -1,0 +1,107 @@
+# For a kill with IfSilentAt: the host waits until that time, and agrees only if the member is silent on its own host and does no work.
+# In doubt it spares the member, and the usual tolerance applies. Process state T counts neither way.
+
+# The member is watched for at least this long, also when the command arrives late.
+watch_ms=400
+longest_wait_ms=10000
+
+spare() {
+  [ -z "${log-}" ] || rm -f "$log"-*
+  finish 27 "spared: $1"
+}
+
+# Every version of Hazelcast rejects these bytes at once, with or without REST or TLS. Any byte and a closed connection are answers.
+# The probe stays open until the signal, and reports on file descriptor 7.
+begin_probe() {
+  local address
+  address=$(ss -ltn "sport = :$SSM_Port" | awk 'NR == 2 { sub(/(%.*)?:[0-9]+$/, "", $4); gsub(/[][]/, "", $4); print $4 }')
+  case $address in '' | '*' | 0.0.0.0 | ::) address=127.0.0.1 ;; esac
+  exec 7< <(exec timeout 20 bash -c 'exec 3<>"/dev/tcp/$0/$1" && printf "QUORATE\r\n" >&3 && echo open && read -rn 1 <&3' \
+    "$address" "$SSM_Port" 2>/dev/null </dev/null)
+  trap "kill $! 2>/dev/null" EXIT
+  read -rt 2 <&7 || spare "cannot connect to port $SSM_Port"
+  probed_at_ms=$(now_ms)
+}
+
+require_silence_until() { # ms since the epoch
+  local left=$(($1 - $(now_ms))) seconds=0
+  [ "$left" -le 0 ] || printf -v seconds '%d.%03d' $((left / 1000)) $((left % 1000))
+  if [ "$seconds" != 0 ]; then read -rt "$seconds" <&7; fi
+  if read -rt 0 <&7; then spare 'it answers on its own host, or has ended'; fi
+}
+
+# Sets `cpu`: the clock ticks that the member's processes have used.
+read_cpu() {
+  local each line
+  cpu=0
+  for each in $pids; do
+    line=
+    { IFS= read -r -d '' line <"/proc/$each/stat"; } 2>/dev/null
+    [ -n "$line" ] || spare "pid $each has ended"
+    set -- ${line##*)}
+    cpu=$((cpu + ${12} + ${13}))
+  done
+}
+
+# A collection, a heap dump and a safepoint stall each keep a thread running, or waiting for the disk. So does a host that is overloaded.
+require_idle_threads() {
+  local each
+  for each in $pids; do
+    if grep -qsE '\) [RD] [0-9]+ ' "/proc/$each/task/"*/stat; then spare "a thread of pid $each is busy"; fi
+  done
+}
+
+# gcore and jhsdb suspend the process while they dump it.
+require_no_dump() {
+  local each
+  for each in $pids; do
+    if grep -qsE '^(TracerPid|CoreDumping):[[:space:]]+[1-9]' "/proc/$each/status"; then spare "pid $each is being dumped or traced"; fi
+  done
+}
+
+# A collector that was entered later than it was left is running.
+require_no_collection() {
+  local each limit=1
+  case $(for each in $pids; do jvm_counters "$each" '^sun[.]gc[.]collector[.][0-9][.]last(Entry|Exit)Time$'; done 2>/dev/null | awk '
+    { split($1, name, "."); lead[name[4]] += name[5] == "lastEntryTime" ? $2 : -$2 }
+    END { for (each in lead) if (lead[each] > 0) running = 1; if (NR) print running ? "running" : "idle" }') in
+    idle) ;;
+    running) spare 'a garbage collection is running' ;;
+    *) spare 'the JVM publishes no counters, so a garbage collection cannot be ruled out' ;;
+  esac
+}
+
+# Returns at IfSilentAt, with the lock taken. Everything slow comes before the last wait, so that the signal follows at once.
+witness() {
+  local at_ms=$((10#$SSM_IfSilentAt)) cpu_before
+  [ "$((at_ms - $(now_ms)))" -le "$longest_wait_ms" ] || finish 10 'refused: IfSilentAt is too far ahead'
+  check_fence "$SSM_InstanceId"
+  require_sight
+  recall_port
+  begin_probe
+  find_member
+  [ -n "$listeners" ] && [ -z "$unseen" ] || spare 'it has ended, or its process cannot be told'
+  read_cpu
+  cpu_before=$cpu
+  refuse_newer_processes
+  [ -n "$told" ] || spare 'it has ended'
+  [ "$(owner state)" = running ] || spare "$(owner name) is being stopped, or its state cannot be told"
+  require_silence_until 0
+  # A thread dump would make the JVM busy, so only what can be read from outside is kept.
+  is_passive=yes capture_within
+  [ "$at_ms" -ge "$((probed_at_ms + watch_ms))" ] || at_ms=$((probed_at_ms + watch_ms))
+  require_silence_until "$((at_ms - watch_ms))"
+  take_lock lock
+  check_fence "$SSM_InstanceId"
+  require_no_dump
+  require_no_collection
+  require_idle_threads
+  require_silence_until "$at_ms"
+  require_idle_threads
+  read_cpu
+  # Two ticks are 20 ms, which the timers of an idle JVM may use.
+  [ "$((cpu - cpu_before))" -le 2 ] || spare 'it is using the processor'
+  refuse_late
+  require_silence_until 0
+  remember_fence "$SSM_InstanceId"
+}
