@@ -26,7 +26,7 @@ Resources:
                 Action: [dynamodb:GetItem, dynamodb:UpdateItem]
                 Resource: !GetAtt StateTable.Arn
               # group.ts readGroup, other-actors.ts readRefreshes, inventory.ts createInventory, impairments.ts readImpairments,
-              # target-health.ts readTargetHealth, balancer-addresses.ts readAddresses, agents.ts readAgents.
+              # target-health.ts readTargetHealth, balancer-addresses.ts readAddresses, agents.ts readAgents, deregistration-delay.ts.
               # `*`: these reads have no resource level.
               - &see
                 Sid: See
@@ -38,6 +38,7 @@ Resources:
                   - ec2:DescribeInstanceStatus
                   - ec2:DescribeNetworkInterfaces
                   - ec2:DescribeSpotInstanceRequests
+                  - elasticloadbalancing:DescribeTargetGroupAttributes
                   - elasticloadbalancing:DescribeTargetGroups
                   - elasticloadbalancing:DescribeTargetHealth
                   - ssm:DescribeInstanceInformation
@@ -276,7 +277,6 @@ Resources:
                 Action:
                   - autoscaling:DescribeLifecycleHooks
                   - autoscaling:DescribeWarmPool
-                  - elasticloadbalancing:DescribeTargetGroupAttributes
                   - ssm:GetCommandInvocation
                 Resource: '*'
               # audit/hosts.ts readHosts: a document that only reads.

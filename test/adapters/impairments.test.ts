@@ -107,13 +107,13 @@ describe('a spot notice', () => {
   const requestsXml = (codes: Readonly<Record<string, string>>): WireAnswer => {
     const items = Object.entries(codes).map(
       ([id, code]) =>
-        `<item><spotInstanceRequestId>sir-${id.at(-1)}</spotInstanceRequestId><instanceId>${id}</instanceId><state>active</state><status><code>${code}</code></status></item>`,
+        `<item><spotInstanceRequestId>sir-${id.at(-1)}</spotInstanceRequestId><instanceId>${id}</instanceId><state>active</state><status><code>${code}</code><updateTime>2026-11-23T10:00:00.000Z</updateTime></status></item>`,
     );
     const set = `<spotInstanceRequestSet>${items.join('')}</spotInstanceRequestSet>`;
     return ec2Xml('DescribeSpotInstanceRequests', set);
   };
 
-  it('is asked for spot instances only', async () => {
+  it('is asked for spot instances only, and gives the time of the interruption', async () => {
     answer({ DescribeInstances: instancesXml([spot(A), spot(B), instanceXml(C)]) });
     answer({
       DescribeSpotInstanceRequests: requestsXml({
@@ -122,7 +122,13 @@ describe('a spot notice', () => {
       }),
     });
     expect(await impairments()).toEqual({
-      [A]: [{ kind: 'spotNotice', code: 'marked-for-termination', atMs: null }],
+      [A]: [
+        {
+          kind: 'spotNotice',
+          code: 'marked-for-termination',
+          atMs: Date.parse('2026-11-23T10:02:00Z'),
+        },
+      ],
     });
     expect(inputsOf('DescribeSpotInstanceRequests')[0]).toMatchObject({
       'SpotInstanceRequestId.1': 'sir-a',

@@ -33,6 +33,7 @@ const QUESTIONS = [
 /** Rights that nothing here needs, and why. */
 const NOT_HERE = {
   'query/See ec2:DescribeSpotInstanceRequests': 'no instance here is a spot instance',
+  'query/See elasticloadbalancing:DescribeTargetGroupAttributes': 'no instance here is terminating',
   'invoke/Undelivered sqs:SendMessage': 'the scheduler of the lab loses no tick',
   'people/Forward sns:Publish':
     "the lab delivers events to a topic without checking the rule's role",

@@ -46,6 +46,8 @@ export interface Group {
   /** Processes that are suspended, by whomever. */
   readonly suspended: readonly string[];
   readonly isCheckedByBalancer: boolean;
+  /** The warm-up of an instance refresh that sets none of its own. */
+  readonly warmupS: number;
   /** Suspensions that show that others are changing the group. Quorate must not get in their way. */
   readonly suspendedBy: readonly OtherActor[];
   readonly tags: readonly TagDescription[];
@@ -117,10 +119,18 @@ const groupOf = (found: AutoScalingGroup, fleet: Fleet): Group => {
     suspended: (found.SuspendedProcesses ?? []).map(({ ProcessName }) => ProcessName ?? ''),
     // One type, or several with commas between them.
     isCheckedByBalancer: (found.HealthCheckType ?? '').split(',').includes('ELB'),
+    warmupS: warmupOf(found),
     suspendedBy: suspendedProcesses(found),
     tags,
   };
 };
+
+/** A default instance warm-up of -1 means that it was removed. */
+const warmupOf = ({
+  DefaultInstanceWarmup = -1,
+  HealthCheckGracePeriod = 0,
+}: AutoScalingGroup): number =>
+  DefaultInstanceWarmup >= 0 ? DefaultInstanceWarmup : HealthCheckGracePeriod;
 
 /** Then its desired capacity is no number of members, and a majority could not be told by it. */
 const countsUnits = ({

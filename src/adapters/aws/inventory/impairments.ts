@@ -91,6 +91,7 @@ const spotRequestsOf = (instances: readonly Instance[]): readonly string[] =>
 
 /** `marked-for-termination` or `marked-for-stop`: two minutes before it happens, at best. */
 const NOTICE = /^marked-for-/;
+const NOTICE_MS = 120_000;
 
 const readSpotNotices = async (
   client: EC2Client,
@@ -105,7 +106,9 @@ const readSpotNotices = async (
     .filter((request) => NOTICE.test(request.Status?.Code ?? ''))
     .map((request) => {
       const code = request.Status?.Code ?? '';
-      return [request.InstanceId ?? '', { kind: 'spotNotice', code, atMs: null }] as const;
+      const noticedAt = request.Status?.UpdateTime;
+      const atMs = noticedAt === undefined ? null : noticedAt.getTime() + NOTICE_MS;
+      return [request.InstanceId ?? '', { kind: 'spotNotice', code, atMs }] as const;
     });
 };
 

@@ -17,6 +17,7 @@ import { readingOf, within } from '../sdk/call.ts';
 import type { AwsClients } from '../sdk/clients.ts';
 import { readAgents } from './agents.ts';
 import { type BalancerAddresses, createBalancerAddresses } from './balancer-addresses.ts';
+import { createDeregistrationDelay, type DeregistrationDelay } from './deregistration-delay.ts';
 import {
   AnswerUnusable,
   FLEET_TAG,
@@ -28,7 +29,7 @@ import {
 import { type Impairments, readImpairments } from './impairments.ts';
 import { describeInstances, instancesById } from './instances.ts';
 import { keptBy } from './kept-tag.ts';
-import { deployment, readRefreshes } from './other-actors.ts';
+import { activeRefresh, deployment, readRefreshes, refreshing } from './other-actors.ts';
 import { rehearsedBy } from './rehearsed-tag.ts';
 import { readTargets, type TargetEntry, worstStateOf } from './target-health.ts';
 import { readTrafficGroup } from './traffic-group.ts';
@@ -46,6 +47,7 @@ interface InventoryParts {
 
 export const createInventory = ({ fleet, clock, clients }: InventoryParts): InventoryReader => {
   const balancerAddresses = createBalancerAddresses(clients.retried, clock);
+  const delay = createDeregistrationDelay(clients.retried.balancing, clock);
   return {
     read: async (side, signal, known = [], followed) => {
       const there = fleetOn(fleet, side);
@@ -53,7 +55,7 @@ export const createInventory = ({ fleet, clock, clients }: InventoryParts): Inve
       try {
         const deadline = within(READ_DEADLINE_MS, signal);
         const readAtMs = clock.nowMs();
-        const sources = { fleet: there, clients, balancerAddresses, readAtMs, known };
+        const sources = { fleet: there, clients, balancerAddresses, delay, readAtMs, known };
         const found = await (there.group === BY_TAG
           ? readFollowed(sources, followed, deadline)
           : readAll(sources, deadline));
@@ -71,6 +73,7 @@ export const createInventory = ({ fleet, clock, clients }: InventoryParts): Inve
 
 type Sources = Pick<InventoryParts, 'fleet' | 'clients'> & {
   readonly balancerAddresses: BalancerAddresses;
+  readonly delay: DeregistrationDelay;
   readonly readAtMs: number;
   readonly known: readonly InstanceId[];
 };
@@ -101,15 +104,16 @@ const readFollowed = async (
 };
 
 const readAll = async (
-  { fleet, clients, balancerAddresses, readAtMs, known }: Sources,
+  { fleet, clients, balancerAddresses, delay, readAtMs, known }: Sources,
   signal: AbortSignal,
 ): Promise<Inventory> => {
   const { autoScaling, ec2, balancing, ssm } = clients.retried;
-  const [group, described, refreshes] = await Promise.all([
+  const [group, described, refreshes, region] = await Promise.all([
     readGroup(autoScaling, fleet, signal),
     // By Auto Scaling's own tag, so that it needs no list of ids and runs beside the reading of the group.
     describeInstances(ec2, { Name: `tag:${GROUP_TAG}`, Values: [fleet.group] }, signal),
     readRefreshes(autoScaling, fleet, within(EXTRA_DEADLINE_MS, signal)),
+    autoScaling.config.region(),
   ]);
   const ids = group.members.map((member) => member.instanceId);
   const listed = ids.flatMap((id) => described.get(id) ?? []);
@@ -118,12 +122,13 @@ const readAll = async (
   // A terminated instance loses its tags after a short while (EC2 User Guide, "Terminate your instance"), and Auto Scaling goes on listing it
   // for as long as a lifecycle hook waits, or for ever in standby. By its id it is found for about an hour.
   const bare = [...ids, ...missing].filter((id) => id !== '' && !described.has(id));
-  const [targets, balancers, agents, impairments, byId] = await Promise.all([
+  const [targets, balancers, agents, impairments, byId, draining] = await Promise.all([
     readTargets(balancing, group.targetGroupArns, extra),
     balancerAddresses(group.targetGroupArns, extra),
     readAgents(ssm, [...ids, ...missing], extra),
     readImpairments(ec2, listed, extra),
     readingOf(instancesById(ec2, bare, extra)),
+    delay(group, extra),
   ]);
   const untagged = byId.ok ? byId.value : null;
   const all = new Map([...described, ...(untagged ?? [])]);
@@ -151,7 +156,13 @@ const readAll = async (
     min: group.min,
     suspended: group.suspended,
     ...(group.isCheckedByBalancer && { isCheckedByBalancer: true }),
-    otherActors: [...refreshes, ...group.suspendedBy, ...deployment(group.tags, readAtMs)],
+    otherActors: [
+      ...refreshing(refreshes),
+      ...group.suspendedBy,
+      ...deployment(group.tags, readAtMs),
+    ],
+    ...activeRefresh(refreshes, { group: fleet.group, region, warmupS: group.warmupS, readAtMs }),
+    ...draining,
     departed: departedOf(ids, all),
     instances: entries.instances,
     ...(unread.length > 0 && { unread }),

@@ -9,10 +9,12 @@ import {
   type AutoScalingClient,
   type AutoScalingGroup,
   DescribeInstanceRefreshesCommand,
+  type InstanceRefresh,
   type TagDescription as Tag,
 } from '@aws-sdk/client-auto-scaling';
 import type { Fleet } from '../../../config/fleet.ts';
-import type { OtherActor } from '../../../core/observed/inventory.ts';
+import type { Inventory, OtherActor } from '../../../core/observed/inventory.ts';
+import type { Reading } from '../../../core/observed/reading.ts';
 import { quoted } from '../../../text/printable.ts';
 import { call, readingOf } from '../sdk/call.ts';
 import { untilTag } from './until-tag.ts';
@@ -29,30 +31,63 @@ const ACTIVE: ReadonlySet<string> = new Set([
   'Baking',
 ]);
 
+type Refreshes = Reading<readonly InstanceRefresh[]>;
+
 /** The newest come first, and only one can be active. */
 const REFRESHES_MAX = 5;
 
-/** Never rejects for what AWS answers. */
+/** The active refreshes. Never rejects for what AWS answers. */
 export const readRefreshes = async (
   client: AutoScalingClient,
   fleet: Fleet,
   abortSignal: AbortSignal,
-): Promise<readonly OtherActor[]> => {
+): Promise<Refreshes> => {
   const input = { AutoScalingGroupName: fleet.group, MaxRecords: REFRESHES_MAX };
   const command = new DescribeInstanceRefreshesCommand(input);
   const answer = await readingOf(
     call('autoscaling:DescribeInstanceRefreshes', client.send(command, { abortSignal })),
   );
-  if (!answer.ok) {
-    const detail = `whether an instance refresh is under way is not known: ${answer.error}`;
+  if (!answer.ok) return answer;
+  const { InstanceRefreshes = [] } = answer.value;
+  return { ok: true, value: InstanceRefreshes.filter(({ Status = '' }) => ACTIVE.has(Status)) };
+};
+
+export const refreshing = (refreshes: Refreshes): readonly OtherActor[] => {
+  if (!refreshes.ok) {
+    const detail = `whether an instance refresh is under way is not known: ${refreshes.error}`;
     return [{ kind: 'instanceRefresh', detail }];
   }
-  return (answer.value.InstanceRefreshes ?? [])
-    .filter((refresh) => ACTIVE.has(refresh.Status ?? ''))
-    .map(({ InstanceRefreshId, Status, PercentageComplete }) => ({
-      kind: 'instanceRefresh',
-      detail: `instance refresh ${InstanceRefreshId ?? 'without an id'} is ${Status ?? ''} (${PercentageComplete ?? 0} %)`,
-    }));
+  return refreshes.value.map(({ InstanceRefreshId, Status, PercentageComplete }) => ({
+    kind: 'instanceRefresh',
+    detail: `instance refresh ${InstanceRefreshId ?? 'without an id'} is ${Status ?? ''} (${PercentageComplete ?? 0} %)`,
+  }));
+};
+
+interface RefreshContext {
+  readonly group: string;
+  readonly region: string;
+  /** The group's own warm-up. */
+  readonly warmupS: number;
+  readonly readAtMs: number;
+}
+
+export const activeRefresh = (
+  refreshes: Refreshes,
+  { group, region, warmupS, readAtMs }: RefreshContext,
+): Pick<Inventory, 'refresh'> => {
+  const [active] = refreshes.ok ? refreshes.value : [];
+  if (active === undefined) return {};
+  return {
+    refresh: {
+      id: active.InstanceRefreshId ?? '',
+      group,
+      region,
+      isAdvancing: active.Status === 'Pending' || active.Status === 'InProgress',
+      // A pending refresh may have no start time yet.
+      startedAtMs: active.StartTime?.getTime() ?? readAtMs,
+      warmupMs: (active.Preferences?.InstanceWarmup ?? warmupS) * 1_000,
+    },
+  };
 };
 
 /** Without `Launch` nothing takes the place of what is terminated; without `Terminate` nothing goes. */
