@@ -49,7 +49,6 @@ export interface GroupFacts {
 }
 
 export interface HookFacts {
-  readonly name: string;
   readonly isTermination: boolean;
   readonly timeoutS: number;
 }

@@ -36,10 +36,8 @@ const BALANCING = 'https://docs.aws.amazon.com/elasticloadbalancing/latest/appli
 
 /** Hazelcast's default since 3.9; it was 300 before. */
 const HEARTBEAT_S = 60;
-/** Room for the longest call that users wait for. */
-const DEREGISTRATION_S = 30;
-/** Room for a script that ships logs. */
-const HOOK_S = 60;
+/** Room for a handover: Quorate sees a departure up to 15 s late, lets requests drain for up to 15 s, and needs a stop and a backup sync. */
+const DEREGISTRATION_S = 60;
 const HEALTHY = 'target_group_health.unhealthy_state_routing.minimum_healthy_targets';
 /** As docs/tuning.md recommends. */
 const CHECK: Check = { intervalS: 10, timeoutS: 5, failures: 3, successes: 2 };
@@ -290,9 +288,30 @@ export const RULES: readonly Rule[] = [
     right: ({ deregistrationS }) => ({
       deregistrationS: Math.min(deregistrationS, DEREGISTRATION_S),
     }),
-    remedy: `set deregistration_delay.timeout_seconds of the target group to ${DEREGISTRATION_S}, or to your longest request`,
+    remedy: `set deregistration_delay.timeout_seconds of the target group to ${DEREGISTRATION_S}, or to your longest request if that is longer`,
     commands: ({ deregistrationS }, { draining }) =>
       above(deregistrationS, draining).map((arn) =>
+        setAttributes(arn, `Key=deregistration_delay.timeout_seconds,Value=${deregistrationS}`),
+      ),
+    source: `${BALANCING}/edit-target-group-attributes.html`,
+  },
+  {
+    name: 'short deregistration delay',
+    of: 'deregistrationS',
+    // Members that shut down gracefully hand their data over by themselves, however many stop together.
+    right: ({ deregistrationS, stopsGracefully }) => ({
+      deregistrationS: stopsGracefully
+        ? deregistrationS
+        : Math.max(deregistrationS, DEREGISTRATION_S),
+    }),
+    effect: {
+      effect:
+        'Quorate has too little time to stop the members one at a time, and sessions are lost',
+      when: 'Auto Scaling terminates several instances at once',
+    },
+    remedy: `set deregistration_delay.timeout_seconds of the target group to at least ${DEREGISTRATION_S}, or set hazelcast.shutdownhook.policy to GRACEFUL`,
+    commands: ({ deregistrationS }, { draining }) =>
+      Object.keys(draining).map((arn) =>
         setAttributes(arn, `Key=deregistration_delay.timeout_seconds,Value=${deregistrationS}`),
       ),
     source: `${BALANCING}/edit-target-group-attributes.html`,
@@ -337,21 +356,6 @@ export const RULES: readonly Rule[] = [
     }),
     remedy: 'give the group subnets in three zones',
     source: 'https://docs.hazelcast.com/hazelcast/5.7/clusters/partition-group-configuration',
-  },
-  {
-    name: 'termination hook',
-    of: 'hookS',
-    right: ({ hookS }) => ({ hookS: Math.min(hookS, HOOK_S) }),
-    remedy: `set HeartbeatTimeout of the termination hook to ${HOOK_S} s: a member that hangs never completes it`,
-    commands: ({ hookS }, names) =>
-      above(hookS, names.hooks).map((hook) =>
-        scaling(
-          'put-lifecycle-hook',
-          names,
-          `--lifecycle-hook-name ${shellWord(hook)} --heartbeat-timeout ${hookS}`,
-        ),
-      ),
-    source: `${SCALING}/warm-pool-instance-lifecycle.html`,
   },
   {
     name: 'warm pool',

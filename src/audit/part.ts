@@ -18,8 +18,6 @@ export interface Names {
   readonly untagged: readonly string[];
   /** Processes of the group that must not be suspended, and are. */
   readonly suspended: readonly string[];
-  /** The timeout of each termination hook, by name. */
-  readonly hooks: Readonly<Record<string, number>>;
   /** Properties that Hazelcast's own configuration sets: a flag of the JVM changes nothing there. */
   readonly configured: readonly string[];
   /** A limit with room, as the JVM writes it. */

@@ -132,11 +132,9 @@ const groupOf = (found: AutoScalingGroup): GroupFacts => ({
 });
 
 const hookOf = (hook: {
-  readonly LifecycleHookName?: string | undefined;
   readonly LifecycleTransition?: string | undefined;
   readonly HeartbeatTimeout?: number | undefined;
 }): HookFacts => ({
-  name: hook.LifecycleHookName ?? '',
   isTermination: hook.LifecycleTransition === 'autoscaling:EC2_INSTANCE_TERMINATING',
   timeoutS: hook.HeartbeatTimeout ?? HOOK_S,
 });

@@ -73,7 +73,6 @@ export const settingsOf = (facts: Facts): Settings => {
 const NAMELESS: Omit<Names, 'fleet' | 'group' | 'region'> = {
   untagged: [],
   suspended: [],
-  hooks: {},
   configured: [],
   // Most applications need less.
   metaspace: '512m',
@@ -149,18 +148,12 @@ const groupSettings = (group: GroupFacts, name: string): Part => {
   );
 };
 
+/** A hook counts in the worst cases, but is no finding: it may be waiting for a safe cluster, and a shorter timeout would lose data. */
 const hookSettings = (hooks: readonly HookFacts[]): Part => {
-  const terminating = hooks.filter(({ isTermination }) => isTermination);
-  const [longest] = terminating.toSorted((a, b) => b.timeoutS - a.timeoutS);
-  return longest === undefined
-    ? { chain: { hookS: 0 }, told: {} }
-    : {
-        chain: { hookS: longest.timeoutS },
-        told: { hookS: `the hook ${longest.name} may take ${longest.timeoutS} s` },
-        names: {
-          hooks: Object.fromEntries(terminating.map(({ name, timeoutS }) => [name, timeoutS])),
-        },
-      };
+  const timeouts = hooks
+    .filter(({ isTermination }) => isTermination)
+    .map(({ timeoutS }) => timeoutS);
+  return { chain: { hookS: Math.max(0, ...timeouts) }, told: {} };
 };
 
 /** Hazelcast's pages that wait for other members. */

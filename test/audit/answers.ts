@@ -40,7 +40,7 @@ export const goodAudit = () => ({
   DescribeLifecycleHooks: xml('DescribeLifecycleHooks', '<LifecycleHooks/>'),
   DescribeWarmPool: xml('DescribeWarmPool', '<Instances/>'),
   DescribeTargetGroups: targetGroup('/health'),
-  DescribeTargetGroupAttributes: attributes(30),
+  DescribeTargetGroupAttributes: attributes(60),
   DescribeInstanceInformation: agentsJson(Object.fromEntries(IDS.map((id) => [id, 'Online']))),
   SendCommand: json({ Command: { CommandId: 'command-1' } }),
   ListCommandInvocations: outputOf(GOOD_HOST),

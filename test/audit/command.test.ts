@@ -51,7 +51,7 @@ describe('quorate audit', () => {
     // Can be copied as they stand.
     expect(long.every((line) => /^ {13}--\S+ \S+( \\)?$|^source +\S+$/.test(line))).toBe(true);
     expect(out).toContain(
-      `--target-group-arn ${BLUE} \\\n             --attributes Key=deregistration_delay.timeout_seconds,Value=30 \\\n             --region eu-central-1\n`,
+      `--target-group-arn ${BLUE} \\\n             --attributes Key=deregistration_delay.timeout_seconds,Value=60 \\\n             --region eu-central-1\n`,
     );
     expect(out).toContain('high       shadow mode\nread       mode is shadow\n');
     expect(out).toContain(

@@ -54,13 +54,16 @@ const PLANTED: Readonly<Record<string, Partial<Facts>>> = {
     check: { intervalS: 30, timeoutS: 5, failures: 2, successes: 5 },
   }),
   'deregistration delay': wellBut.targets({ deregistrationS: 300 }),
+  'short deregistration delay': {
+    ...wellBut.hosts('GRACEFUL', 'TERMINATE'),
+    ...wellBut.targets({ deregistrationS: 59 }),
+  },
   'fails open early': wellBut.targets({ healthyPercent: 70 }),
   'short grace period': wellBut.group({ graceS: 60 }),
   'suspended processes': wellBut.group({ suspended: ['Launch', 'AZRebalance'] }),
   'one zone': wellBut.group({
     instances: IDS.map((instanceId) => ({ instanceId, zone: shared, isProtected: false })),
   }),
-  'termination hook': { hooks: known([{ name: 'logs', isTermination: true, timeoutS: 3_600 }]) },
   'warm pool': { pooled: known(2) },
 };
 
@@ -70,6 +73,22 @@ describe('an audit', () => {
     expect([verdict, findings, unread]).toEqual(['fine', [], []]);
     const group = wellBut.group({ checkTypes: ['EC2'], graceS: 95 });
     expect(namesIn({ ...WELL, ...group })).toEqual([]);
+  });
+
+  it('accepts a deregistration delay of 60 s, and a shorter one where members stop gracefully', () => {
+    const abrupt = wellBut.hosts('GRACEFUL', 'TERMINATE');
+    expect(namesIn({ ...WELL, ...abrupt, ...wellBut.targets({ deregistrationS: 60 }) })).toEqual(
+      [],
+    );
+    expect(namesIn({ ...WELL, ...wellBut.targets({ deregistrationS: 10 }) })).toEqual([]);
+    const [short] = auditOf({ ...WELL, ...PLANTED['short deregistration delay'] }).findings;
+    expect(short?.commands).toEqual([expect.stringContaining('timeout_seconds,Value=60 ')]);
+  });
+
+  it('leaves a long termination hook alone, and counts it in the worst cases', () => {
+    const hooked = auditOf({ ...WELL, hooks: known([{ isTermination: true, timeoutS: 3_600 }]) });
+    expect(hooked.findings).toEqual([]);
+    expect(hooked.cases).not.toEqual(auditOf(WELL).cases);
   });
 
   it('wants no REST API of members that let Quorate in as a client', () => {
@@ -227,7 +246,6 @@ describe('an audit', () => {
       ...PLANTED['shadow mode'],
       ...PLANTED['no tag'],
       ...PLANTED['no SSM agent'],
-      ...PLANTED['termination hook'],
     };
     const found = namesIn({
       ...all,
@@ -244,7 +262,6 @@ describe('an audit', () => {
         'shadow mode',
         'no tag',
         'no SSM agent',
-        'termination hook',
         'heart-beat time-out',
         'no backups',
         'merge policy',

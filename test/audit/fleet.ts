@@ -45,7 +45,7 @@ export const TARGETS = {
   // As docs/tuning.md recommends.
   check: { intervalS: 10, timeoutS: 5, failures: 3, successes: 2 },
   path: '/health',
-  deregistrationS: 30,
+  deregistrationS: 60,
   healthyCount: 1,
   healthyPercent: 0,
 };

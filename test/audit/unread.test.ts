@@ -55,7 +55,7 @@ it('finds a unit that does not run the member', () => {
   expect(auditOf({ ...WELL, ...hosts }).findings).toMatchObject([{ name: 'wrong unit' }]);
 });
 
-it('gives a command for every target group and hook that has the problem', () => {
+it('gives a command for every target group that has the problem', () => {
   const delays = { a: 300, b: 120, c: 10 };
   const { findings } = auditOf({
     ...WELL,
@@ -66,10 +66,9 @@ it('gives a command for every target group and hook that has the problem', () =>
         deregistrationS,
       })),
     ),
-    hooks: known(['logs', 'dns'].map((name) => ({ name, isTermination: true, timeoutS: 900 }))),
   });
   const named = findings
     .flatMap(({ commands }) => commands)
-    .map((command) => /(?:-arn|-hook-name) (\w+)/.exec(command)?.[1] ?? '');
-  expect(named.toSorted()).toEqual(['a', 'b', 'dns', 'logs']);
+    .map((command) => /-arn (\w+)/.exec(command)?.[1] ?? '');
+  expect(named.toSorted()).toEqual(['a', 'b']);
 });
