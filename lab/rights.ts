@@ -19,7 +19,6 @@ const UNPLAYED: Readonly<Record<string, string>> = {
     'an incident of more than five minutes; test/contract/cloud-rights.test.ts calls it',
   audit: 'once a day; test/contract/cloud-rights.test.ts plays it',
   resume: 'a controller that is gone for good; test/contract/cloud-rights.test.ts plays that',
-  'watch/See ec2:DescribeSpotInstanceRequests': 'the fleets of the lab have no spot instances',
   'carry/Keep0 s3:DeleteObject':
     'the third generation makes the first one too many; test/contract/vault.test.ts calls it',
   'invoke/Undelivered sqs:SendMessage': 'the scheduler of the lab loses no tick',

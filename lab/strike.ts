@@ -16,7 +16,7 @@ export interface Struck {
 
 /** @throws Error when the cluster is not whole, or the fault cannot be made. */
 export const strike = async (stage: Stage, { scenario, story }: Run): Promise<Struck> => {
-  const cast = castOf(stage, scenario.strikes === 'master' ? 0 : 1, scenario.victims ?? 1);
+  const cast = castOf(stage, scenario);
   story.phase(scenario.title);
   story.note(scenario.story);
   await scenario.disturb?.(stage, cast);
@@ -42,16 +42,22 @@ export const strike = async (stage: Stage, { scenario, story }: Run): Promise<St
 const aliveOf = ({ peers, victims }: Cast, { strikes }: Scenario): readonly string[] =>
   (strikes === 'none' ? [...victims, ...peers] : peers).map(({ instanceId }) => instanceId);
 
-/** @param place of the first victim among the members, oldest first; the others follow, the oldest after the youngest */
-const castOf = ({ truth, region }: Stage, place: number, count: number): Cast => {
+/** Unless the scenario chooses them, the victims follow each other by age, the oldest after the youngest. */
+const castOf = (stage: Stage, scenario: Scenario): Cast => {
+  const { truth, region } = stage;
+  const chosen = scenario.chooseVictims?.(stage);
+  const place = scenario.strikes === 'master' ? 0 : 1;
+  const count = chosen?.length ?? scenario.victims ?? 1;
   const nodes = truth.cluster().map((address): Node => {
     const instance = region.instances.all().find((each) => each.address === address);
     if (instance === undefined) throw new Error(`a member at ${address}, where no instance is`);
     return { instanceId: instance.id, address };
   });
-  const victims = [...nodes.slice(place), ...nodes.slice(0, place)].slice(0, count);
+  const victims = [...nodes.slice(place), ...nodes.slice(0, place)]
+    .filter(({ instanceId }) => chosen?.includes(instanceId) ?? true)
+    .slice(0, count);
   const [victim] = victims;
-  if (victim === undefined || nodes.length < count) {
+  if (victim === undefined || victims.length < count) {
     throw new Error('the cluster fell apart before the fault');
   }
   const peers = nodes.filter((node) => !victims.includes(node));

@@ -6,6 +6,7 @@ import type { Alarms } from './cloudwatch/alarms.ts';
 import type { Capacity } from './ec2/capacity.ts';
 import type { Ec2Status, Patience } from './ec2/ec2-status.ts';
 import type { Instances } from './ec2/instances.ts';
+import type { InterruptSpot } from './ec2/spot.ts';
 import type { Targets } from './elb/targets.ts';
 import type { OneOffs } from './eventbridge/one-off.ts';
 import type { Schedules } from './eventbridge/schedule.ts';
@@ -70,6 +71,7 @@ export interface Region {
   readonly instances: Instances;
   /** What EC2 has against instances. */
   readonly ec2Status: Ec2Status;
+  readonly interruptSpot: InterruptSpot;
   /** Room for launches. */
   readonly capacity: Capacity;
   readonly targets: Targets;

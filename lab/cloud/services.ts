@@ -3,6 +3,7 @@
 import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createAlarms } from './cloudwatch/alarms.ts';
+import { createSpotInterruption } from './ec2/spot.ts';
 import { createKnownIds } from './elb/known-ids.ts';
 import type { EmitEvent } from './eventbridge/emit.ts';
 import { createEventTargets, type EventTargets } from './eventbridge/event-targets.ts';
@@ -100,6 +101,7 @@ export const createServices = (
     faults,
     instances,
     ec2Status,
+    interruptSpot: createSpotInterruption({ ...world, sleep }),
     capacity,
     targets,
     rules: world.balancing.rules,

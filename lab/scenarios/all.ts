@@ -5,6 +5,7 @@ import type { Wanted } from '../packages.ts';
 import { BALANCERS } from './balancers.ts';
 import { BOUNDED_HARM } from './bounded-harm.ts';
 import { CUT_OFF } from './cut-off.ts';
+import { DEPARTURES } from './departures.ts';
 import { DISTURBED } from './disturbed.ts';
 import { doctorFindsMistakes } from './doctor.ts';
 import { DOORS } from './doors.ts';
@@ -32,6 +33,7 @@ export const THEMES: readonly Theme[] = [
   { title: 'A member restarts', scenarios: RESTARTS },
   { title: 'An operator removes an instance from the group', scenarios: TAKEN_OUT },
   { title: 'A host fails or is retired', scenarios: [...HOST, ec2TerminatesSuspended] },
+  { title: 'AWS takes instances away', scenarios: DEPARTURES },
   { title: 'Network partitions between members or probers', scenarios: CUT_OFF },
   { title: 'SSM fails', scenarios: SSM },
   { title: 'AWS or the controller fails as well', scenarios: DISTURBED },

@@ -83,6 +83,8 @@ export interface Scenario {
   readonly strikes: 'member' | 'master' | 'none';
   /** How many, from that one on; 1 when absent. */
   readonly victims?: number;
+  /** The victims' instance ids, where AWS chooses them. This replaces the choice by `strikes` and `victims`. */
+  readonly chooseVictims?: (stage: Stage) => readonly string[];
   /** A second side to move to; absent: there is none. */
   readonly standby?: NonNullable<WorldOptions['standby']>;
   /** What the fleets file says counts for more; the default when absent. */

@@ -38,13 +38,13 @@ export const ec2StatusHandlers = (instances: Instances, ec2Status: Ec2Status): H
     const wanted = texts(call.parameters, 'SpotInstanceRequestId');
     const item = instances
       .all()
-      .map((instance) => ({ instance, code: ec2Status.of(instance).spot }))
-      .filter(({ code }) => code !== null)
-      .map(({ instance, code }) => ({
+      .map((instance) => ({ instance, status: ec2Status.of(instance) }))
+      .filter(({ status }) => status.spot !== null)
+      .map(({ instance, status }) => ({
         spotInstanceRequestId: spotRequestId(instance.id),
         instanceId: instance.id,
         state: 'active',
-        status: { code, updateTime: new Date().toISOString() },
+        status: { code: status.spot, updateTime: new Date(status.spotSinceMs).toISOString() },
       }))
       .filter((each) => wanted.length === 0 || wanted.includes(each.spotInstanceRequestId));
     return reply(call, { spotInstanceRequestSet: { item } });

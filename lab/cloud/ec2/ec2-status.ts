@@ -47,12 +47,15 @@ export interface Status {
   readonly instance: CheckWord;
   readonly events: readonly ScheduledEvent[];
   readonly spot: string | null;
+  /** When the status code of the spot request last changed. */
+  readonly spotSinceMs: number;
 }
 
 interface Known {
   readonly findings: Findings;
   readonly impairedSinceMs: number | null;
   readonly announcedAtMs: number | null;
+  readonly spotSinceMs: number;
 }
 
 const PATIENCE: Patience = {
@@ -79,6 +82,10 @@ export const createEc2Status = (patience: Partial<Patience> = {}): Ec2Status => 
         findings: merged,
         impairedSinceMs: since(isImpaired(merged), before?.impairedSinceMs),
         announcedAtMs: since(isAnnounced(merged), before?.announcedAtMs),
+        spotSinceMs:
+          before !== undefined && before.findings.spot === merged.spot
+            ? before.spotSinceMs
+            : Date.now(),
       });
     },
     clear: (instanceId) => void known.delete(instanceId),
@@ -91,6 +98,7 @@ export const createEc2Status = (patience: Partial<Patience> = {}): Ec2Status => 
         instance: said?.instance ?? checks,
         events: found?.events ?? [],
         spot: found?.spot ?? null,
+        spotSinceMs: known.get(instance.id)?.spotSinceMs ?? 0,
       };
     },
     unhealthyBy: (instance) => {

@@ -1,0 +1,249 @@
+/**
+ * AWS takes healthy instances away, with a warning: Spot, a scale-in, an instance refresh. The members have Hazelcast's default shutdown
+ * hook, which hands nothing over, so two members that stop together lose the sessions of which they hold both copies.
+ */
+import { setTimeout as sleep } from 'node:timers/promises';
+import {
+  StartInstanceRefreshCommand,
+  UpdateAutoScalingGroupCommand,
+} from '@aws-sdk/client-auto-scaling';
+import { carryOut } from '../aws-cli.ts';
+import { findGroup } from '../cloud/autoscaling/auto-scaling.ts';
+import type { Group } from '../cloud/autoscaling/group.ts';
+import { fullestFirst } from '../cloud/autoscaling/group-choice.ts';
+import { SPOT_NOTICE_MS } from '../cloud/ec2/spot.ts';
+import { AWS_PACE } from '../cloud/pace.ts';
+import { changeUserData, GROUP } from '../cloud/world/world.ts';
+import { readUserData } from '../host/user-data.ts';
+import { forcedLogouts } from '../measure/sessions.ts';
+import type { Stage } from '../stage/stage.ts';
+import { calls, onlyActs, ordered, soon } from './evidence.ts';
+import { notPaged, paged } from './notifications.ts';
+import { at, type Played, type Scenario } from './scenario.ts';
+import { leftovers } from './sides.ts';
+
+const LOOK_EVERY_MS = 200;
+
+const until = async (holds: () => boolean): Promise<void> => {
+  while (!holds()) await sleep(LOOK_EVERY_MS);
+};
+
+const groupOf = ({ region }: Stage): Group => findGroup(region.scaling, GROUP);
+
+/** The instances that Auto Scaling will terminate first. */
+const nextToLeave = (stage: Stage, count: number): readonly string[] => {
+  const group = { ...groupOf(stage), members: new Map(groupOf(stage).members) };
+  return Array.from({ length: count }, () => {
+    const instanceId = fullestFirst(group)[0]?.instanceId ?? '';
+    group.members.delete(instanceId);
+    return instanceId;
+  });
+};
+
+const noMessage = ({ stage }: Played): readonly string[] => [
+  ...stage.region.mails.map(({ subject }) => `a message was sent: ${subject}`),
+  ...notPaged(stage),
+];
+
+/** Counts the sessions that were opened after the notice, too. */
+const nothingHarmed = (played: Played): readonly string[] => {
+  const loggedOut = forcedLogouts(played.census);
+  return [
+    ...(loggedOut === 0 ? [] : [`${loggedOut} users were logged out`]),
+    ...ordered(played, 'kill').map(({ instanceId }) => `${instanceId} was killed`),
+    ...leftovers(played.stage),
+  ];
+};
+
+const stopped = (played: Played, expected: number): readonly string[] => {
+  const { size } = new Set(ordered(played, 'stop').map(({ instanceId }) => instanceId));
+  return size === expected ? [] : [`Quorate stopped ${size} members, expected ${expected}`];
+};
+
+const ANNOUNCED = {
+  evidence: 'notice',
+  removesItself: true,
+  strikes: 'member',
+  hasPager: true,
+} as const;
+
+/** The notice, the time until Auto Scaling notices the termination, and a minute for the replacement. */
+const SPOT_CAP_MS = SPOT_NOTICE_MS + AWS_PACE.noticeMs + 60_000;
+
+const spotTwo: Scenario = {
+  ...ANNOUNCED,
+  name: 'spot-two',
+  title: 'Two of three instances get a Spot interruption notice',
+  story:
+    'EC2 will terminate two of the three instances in two minutes. If both stop together, a third of the sessions lose both copies. ' +
+    'Quorate must stop one member first, so that the remaining member has a copy of every session. No session may be lost.',
+  victims: 2,
+  cureCapMs: SPOT_CAP_MS,
+  offCapS: SPOT_CAP_MS / 1_000,
+  arrange: async ({ region }) => {
+    for (const { id } of region.instances.all()) region.ec2Status.set(id, { spot: 'fulfilled' });
+    await Promise.resolve();
+  },
+  strike: async ({ region }, { victims }) => {
+    for (const { instanceId } of victims) soon(async () => await region.interruptSpot(instanceId));
+    return await Promise.resolve(Date.now());
+  },
+  expect: nothingHarmed,
+};
+
+const SIZE_AFTER = 3;
+/** The shortest deregistration delay that `quorate audit` accepts. */
+const HANDOVER_DRAIN_S = 60;
+/** A wrong message about the departures would come within this time after them. */
+const AFTERWARDS_MS = 20_000;
+
+const scaleIn = (leaving: number, drainS: number) => {
+  const watchMs = AWS_PACE.resizeMs + drainS * 1_000 + AFTERWARDS_MS;
+  return {
+    ...ANNOUNCED,
+    size: SIZE_AFTER + leaving,
+    sizeAfter: SIZE_AFTER,
+    chooseVictims: (stage) => nextToLeave(stage, leaving),
+    mayStay: true,
+    drainS,
+    watchMs,
+    offCapS: watchMs / 1_000,
+    strike: async ({ region }) => {
+      const size = { MinSize: SIZE_AFTER, DesiredCapacity: SIZE_AFTER };
+      const command = new UpdateAutoScalingGroupCommand({ AutoScalingGroupName: GROUP, ...size });
+      return await at(region.clients.autoScaling.send(command));
+    },
+    // The last member is left to Auto Scaling.
+    expect: (played) => [
+      ...nothingHarmed(played),
+      ...noMessage(played),
+      ...stopped(played, leaving - 1),
+      ...onlyActs(played, leaving > 1 ? ['deregister', 'stop'] : []),
+    ],
+  } satisfies Partial<Scenario>;
+};
+
+const SHORT_DRAIN_S = 10;
+
+const scaleInOne: Scenario = {
+  ...scaleIn(1, SHORT_DRAIN_S),
+  name: 'scale-in-one',
+  title: 'The group scales in from four instances to three',
+  story:
+    'Auto Scaling drains and terminates one instance. Every session has a copy on another member, so Quorate must take no action and ' +
+    'send no message.',
+};
+
+const scaleInTwo: Scenario = {
+  ...scaleIn(2, HANDOVER_DRAIN_S),
+  name: 'scale-in-two',
+  title: 'The group scales in from five instances to three',
+  story:
+    'Auto Scaling drains two instances for a minute, and then terminates both at once. Quorate must stop one member early, so that ' +
+    'its backups are in sync again before the other stops. No session may be lost, and no message is needed.',
+};
+
+/** With `--production` a member needs longer than this to join, so only Quorate keeps the refresh from going on without it. */
+const WARMUP_S = 30;
+
+const startRefresh = async ({ region }: Stage): Promise<number> => {
+  const refresh = { AutoScalingGroupName: GROUP, Preferences: { InstanceWarmup: WARMUP_S } };
+  return await at(region.clients.autoScaling.send(new StartInstanceRefreshCommand(refresh)));
+};
+
+const refreshStatus = (stage: Stage): string => groupOf(stage).refreshes[0]?.status ?? 'missing';
+
+const refreshEnds = (stage: Stage, status: string): boolean =>
+  refreshStatus(stage) === status && groupOf(stage).suspended.size === 0;
+
+const refreshEnded = ({ stage }: Played, status: string): readonly string[] =>
+  refreshStatus(stage) === status ? [] : [`the refresh is ${refreshStatus(stage)}, not ${status}`];
+
+const REFRESH_CAP_MS = 240_000;
+
+const REFRESH = {
+  ...ANNOUNCED,
+  drainS: SHORT_DRAIN_S,
+  cureCapMs: REFRESH_CAP_MS,
+  offCapS: REFRESH_CAP_MS / 1_000,
+} as const;
+
+const healthyRefresh: Scenario = {
+  ...REFRESH,
+  name: 'healthy-refresh',
+  title: 'An instance refresh replaces all three instances',
+  story:
+    'An instance refresh replaces the instances one at a time, with a warm-up of 30 s. If a new member needs longer to join, Quorate ' +
+    'must suspend the refresh until it has. No session may be lost, and no message is needed.',
+  victims: 3,
+  strike: startRefresh,
+  isOver: (stage) => refreshEnds(stage, 'Successful'),
+  expect: (played) => [
+    ...nothingHarmed(played),
+    ...noMessage(played),
+    ...refreshEnded(played, 'Successful'),
+    ...onlyActs({ ...played, launched: [] }, ['suspend', 'unsuspend']),
+  ],
+};
+
+const CANCEL = /aws autoscaling cancel-instance-refresh(?:\s+(?:\\\s+)?--[\w-]+ [\w-]+)+/;
+
+const cancelCommand = ({ region }: Stage): string | undefined =>
+  region.mails.map(({ text }) => CANCEL.exec(text)?.[0]).find((found) => found !== undefined);
+
+/** A refresh that is not suspended terminates the next instance within this time after the warm-up. */
+const PAST_WARMUP_MS = 10_000;
+
+/** Releases a version whose service cannot start. The operator who is paged reverts it, and runs the command of the page. */
+const releaseBroken: Scenario['strike'] = async (stage, { victim }) => {
+  const { clients, instances } = stage.region;
+  const old = instances.all();
+  const working = readUserData(instances.require(victim.instanceId).userData ?? '');
+  await changeUserData(clients, GROUP, { ...working, MAIN_CLASS: 'quorate.lab.Missing' });
+  const startedAtMs = await startRefresh(stage);
+  await until(() => instances.all().length > old.length);
+  const launchedAtMs = Date.now();
+  soon(async () => {
+    await sleep(WARMUP_S * 1_000 + PAST_WARMUP_MS);
+    await until(() => cancelCommand(stage) !== undefined);
+    await changeUserData(clients, GROUP, working);
+    await carryOut(cancelCommand(stage) ?? '', { ...clients });
+  });
+  const broken = instances.all().at(-1)?.id ?? '';
+  return { [victim.instanceId]: startedAtMs, [broken]: launchedAtMs };
+};
+
+const oldMembersKept = ({ stage, peers }: Played): readonly string[] =>
+  peers
+    .filter(({ address }) => !stage.truth.cluster().includes(address))
+    .map(({ instanceId }) => `the old member ${instanceId} is gone`);
+
+const failingRefresh: Scenario = {
+  ...REFRESH,
+  name: 'failing-refresh',
+  title: 'An instance refresh brings members that cannot start',
+  story:
+    'The service of a new release fails at startup. EC2 reports its instances as healthy, so the refresh would replace every member ' +
+    'and lose all sessions. Quorate must suspend the refresh and page. An operator reverts the release and runs the command from the ' +
+    'page, and Quorate must lift its suspension.',
+  chooseVictims: (stage) => nextToLeave(stage, 1),
+  strike: releaseBroken,
+  isOver: (stage) => refreshEnds(stage, 'Cancelled'),
+  expect: (played) => [
+    ...nothingHarmed(played),
+    ...oldMembersKept(played),
+    ...(calls(played, { action: 'SuspendProcesses', about: /InstanceRefresh/ }).length > 0
+      ? []
+      : ['the refresh was not suspended']),
+    ...paged(played.stage, /aws autoscaling cancel-instance-refresh/),
+    ...refreshEnded(played, 'Cancelled'),
+  ],
+};
+
+export const DEPARTURES: readonly Scenario[] = [
+  spotTwo,
+  scaleInOne,
+  scaleInTwo,
+  healthyRefresh,
+  failingRefresh,
+];
