@@ -4,6 +4,9 @@ import {
   DescribeAutoScalingGroupsCommand,
   type Instance as GroupMember,
   PutLifecycleHookCommand,
+  ResumeProcessesCommand,
+  SuspendProcessesCommand,
+  TerminateInstanceInAutoScalingGroupCommand,
 } from '@aws-sdk/client-auto-scaling';
 import {
   DescribeInstancesCommand,
@@ -89,6 +92,34 @@ describe.skipIf(skipWithoutMoto)('an instance that has ended', () => {
     ).rejects.toMatchObject({ name: 'OperationNotPermitted' });
     await protect(false);
     expect(bench.hypervisor.on.has(InstanceId)).toBe(true);
+  });
+
+  it('stays in service while health checks are suspended, and is replaced on request after it has lost its tags', async () => {
+    const checks = { AutoScalingGroupName, ScalingProcesses: ['HealthCheck', 'ReplaceUnhealthy'] };
+    await aws.autoScaling.send(new SuspendProcessesCommand(checks));
+    const [first] = await members();
+    const InstanceId = first!.InstanceId!;
+    await aws.ec2.send(new TerminateInstancesCommand({ InstanceIds: [InstanceId] }));
+    const untagged = await until(async () =>
+      (await read()).instances.find(({ tagged }) => !tagged),
+    );
+    expect(untagged).toMatchObject({
+      instanceId: InstanceId,
+      lifecycle: 'InService',
+      ec2State: 'terminated',
+    });
+
+    await aws.autoScaling.send(
+      new TerminateInstanceInAutoScalingGroupCommand({
+        InstanceId,
+        ShouldDecrementDesiredCapacity: false,
+      }),
+    );
+    await until(async () => {
+      const others = (await members()).filter((each) => each.InstanceId !== InstanceId);
+      return others.length === 3 && (await areIn('InService'));
+    });
+    await aws.autoScaling.send(new ResumeProcessesCommand(checks));
   });
 
   it('loses its tags, then is forgotten, while its group waits for a hook; the inventory can be read all the while', async () => {
