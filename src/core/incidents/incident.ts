@@ -205,23 +205,23 @@ const withMemberOutcome = (tick: TickRecord, member: Affected): Affected => {
   const { nodes, learnt, state, before, observation } = tick;
   const { nowMs, inventory } = observation;
   const restart = restartOf(state, member.instanceId);
-  if (
-    restart !== undefined &&
-    restart.startedAtMs >= member.sinceMs &&
-    member.restart !== restart.phase &&
-    !isUnfinished(restart)
-  )
-    return withMemberOutcome(tick, { ...member, restart: restart.phase });
+  if (restart !== undefined && restart.startedAtMs >= member.sinceMs) {
+    const askedBy = member.askedBy ?? requesterOf(tick, restart.orderId);
+    if (askedBy !== undefined && member.askedBy === undefined)
+      return withMemberOutcome(tick, { ...member, askedBy });
+    // A member that has rejoined and is evicted again in the same incident was not remediated by its restart.
+    const isUndone = member.restart === 'failed' || evictionsOf(state).some(isSame(member));
+    const end = isUndone ? 'failed' : restart.phase;
+    if (!isUnfinished(restart) && member.restart !== end)
+      return withMemberOutcome(tick, { ...member, restart: end });
+  }
   if (member.fate === 'evicted' || member.fate === 'taken' || !inventory.ok) return member;
   const turned = (fate: string): Affected =>
     fate === member.fate ? member : { ...member, fate, fateAtMs: nowMs };
   const eviction = evictionsOf(state).find(isSame(member));
   if (eviction !== undefined && eviction.confirmedAtMs !== null) {
-    const order = state.orders.find(({ id }) => id === eviction.orderId);
-    const why = observation.orders.find(({ id }) => id === eviction.orderId)?.reason;
-    return order === undefined
-      ? turned('evicted')
-      : { ...turned('evicted'), askedBy: why === undefined ? order.by : `${order.by}: ${why}` };
+    const askedBy = requesterOf(tick, eviction.orderId);
+    return askedBy === undefined ? turned('evicted') : { ...turned('evicted'), askedBy };
   }
   const instance = instanceIn(observation, member.instanceId);
   const isGone =
@@ -234,6 +234,15 @@ const withMemberOutcome = (tick: TickRecord, member: Affected): Affected => {
   const isRetiring = state.retirement?.instanceId === member.instanceId;
   const isWorking = node !== undefined && node.suspicion === null && node.condition !== 'Starting';
   return isWorking && !isRetiring ? turned('recovered') : turned('sick');
+};
+
+const requesterOf = (
+  { state, observation }: TickRecord,
+  orderId: string | null,
+): string | undefined => {
+  const by = state.orders.find(({ id }) => id === orderId)?.by;
+  const why = observation.orders.find(({ id }) => id === orderId)?.reason;
+  return by === undefined || why === undefined ? by : `${by}: ${why}`;
 };
 
 /** In shadow mode, records when each member would have been evicted. It runs the real planner, so the two agree. */
