@@ -1,6 +1,7 @@
 /** The probable cause of each affected member's failure. A cause is named only with a measurement behind it; otherwise it is unknown. */
 import type { Affected } from '../core/stored/history.ts';
 import type { HostEvidence, Pool } from '../recording/evidence.ts';
+import { conditionOf } from '../text/affected-words.ts';
 import type { Cause, Member, MemoryUse, Timeline } from './model.ts';
 import { count, duration, plural, poolUse } from './units.ts';
 
@@ -199,7 +200,7 @@ const unknown = (facts: Facts): Finding => {
     ...(heap === null ? [] : [`heap after GC ${heap} %`]),
   ];
   const evidence = [
-    `${affected.condition}: ${affected.because}`,
+    `${conditionOf(affected)}: ${affected.because}`,
     host === null
       ? `No host evidence: ${missing}`
       : 'The host evidence shows neither exhausted memory nor stuck threads',

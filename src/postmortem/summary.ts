@@ -1,6 +1,7 @@
 /** The first screen of a report: what happened, for how long, what users lost, the probable cause, and what to change. */
 import type { Affected, Incident } from '../core/stored/history.ts';
 import type { Entry } from '../recording/read.ts';
+import { conditionOf, isOnlyRestarted } from '../text/affected-words.ts';
 import { describeData, describeImpact } from '../text/impact-words.ts';
 import { changesFor } from './advice.ts';
 import { countFigure, countSentences } from './balancer-counts.ts';
@@ -92,8 +93,12 @@ const titleOf = (timeline: Timeline, incident: Incident, causes: readonly Cause[
   const { members, failover } = incident;
   const subject = members.length === 1 ? 'A member' : `${members.length} members`;
   const [cause, ...others] = causes;
+  const isRequested =
+    members.length > 0 &&
+    members.every((each) => isOnlyRestarted(each) && each.askedBy !== undefined);
   const failure =
     CLUSTER_FAILURES.get(clusterFailureOf(timeline, incident) ?? '') ??
+    (isRequested ? `An operator requested the restart of ${subject.toLowerCase()}` : undefined) ??
     (cause && `${subject} ${FAILURES[others.length === 0 ? cause.kind : 'unknown']}`) ??
     (failover ? 'A switchover was requested' : sentence(impactsOf(incident)).slice(0, -1));
   const response = responseOf(timeline, incident);
@@ -154,13 +159,14 @@ const impactsOf = ({ impacts = [] }: Incident): string =>
 const memberSentence = (group: readonly Affected[], events: readonly TimelineEvent[]): string => {
   const [first] = group;
   if (first === undefined) return '';
-  const { condition, because, sinceMs, fateAtMs, dueAtMs, askedBy, restart } = first;
+  const { because, sinceMs, fateAtMs, dueAtMs, askedBy, restart } = first;
   const it = group.length === 1 ? 'it' : 'them';
   const kill = events.find((each) => each.name === 'kill' && each.instanceId === first.instanceId);
   const endMs = first.fate === 'evicted' ? (kill?.atMs ?? fateAtMs) : fateAtMs;
   const after = `after ${duration(endMs - sinceMs)}`;
+  const requested = askedBy ? `, as requested by ${askedBy}` : '';
   const fates = new Map([
-    ['evicted', `Quorate evicted ${it} ${after}${askedBy ? `, as requested by ${askedBy}` : ''}.`],
+    ['evicted', `Quorate evicted ${it} ${after}${requested}.`],
     ['recovered', `Recovered ${restart === undefined ? 'without action ' : ''}${after}.`],
     ['taken', `Auto Scaling, an operator or another program removed ${it} ${after}.`],
   ]);
@@ -170,11 +176,15 @@ const memberSentence = (group: readonly Affected[], events: readonly TimelineEve
       : ` In act mode Quorate would have evicted ${it} after ${duration(dueAtMs - sinceMs)}.`;
   const who = names(group.map(({ instanceId }) => instanceId));
   const fate = fates.get(first.fate) ?? 'Still unhealthy when the recording ends.';
+  const condition = conditionOf(first);
+  const began = `${who} ${condition === 'Healthy' ? 'was' : 'became'} ${condition} at ${clockTime(sinceMs)}: ${because}.`;
+  if (isOnlyRestarted(first))
+    return `${began} Quorate restarted ${it} on the same host${requested}, which took until ${clockTime(fateAtMs)}.`;
   const restarted =
     restart === undefined
       ? ''
-      : ` Quorate ${restart === 'rejoined' ? 'restarted' : 'could not restart'} ${it} on the same host.`;
-  return `${who} became ${condition} at ${clockTime(sinceMs)}: ${because}. ${fate}${restarted}${due}`;
+      : ` The restart on the same host ${restart === 'rejoined' ? 'succeeded' : 'failed'}.`;
+  return `${began} ${fate}${restarted}${due}`;
 };
 
 const failoverSentence = (

@@ -25,7 +25,8 @@ export const whatIsNext = (
   const { before, observation, stepped } = look;
   const { instanceId } = node;
   const { retirement } = before;
-  const eviction = evictionsOf(before).find((each) => each.instanceId === instanceId);
+  // A kill that the host has decided on becomes an eviction without an action.
+  const eviction = evictionsOf(before.witnessedKill ? stepped.state : before).find(isSame(node));
   // What is still done about a member that is out, such as to keep its peers from taking it back, is no news.
   const acts = eviction?.evictedAtMs == null ? actsOn(stepped.plan, instanceId) : null;
   if (acts !== null) return acts;

@@ -1,5 +1,6 @@
 /** Incidents for people: when, how long, whether users felt it; then each member, and what became of it. */
 import type { Affected, Incident } from '../../core/stored/history.ts';
+import { conditionOf, isOnlyRestarted } from '../../text/affected-words.ts';
 import { describeImpact, describeLoss } from '../../text/impact-words.ts';
 import { labelled, span, wrapped } from '../shared/layout.ts';
 import { paint, type Terminal } from '../shared/terminal.ts';
@@ -75,20 +76,20 @@ const feltWords = (feltMs: number): string =>
   feltMs < 500 ? 'no request impact' : `requests affected for ${span(feltMs)}`;
 
 const memberWords = (member: Affected): string => {
-  const { instanceId, condition, because, sinceMs, dueAtMs } = member;
+  const { instanceId, because, sinceMs, dueAtMs } = member;
   const due =
     dueAtMs === undefined
       ? ''
       : `; in act mode it would have been evicted after ${span(dueAtMs - sinceMs)}`;
-  return `${instanceId} ${condition}, ${because}${member.isRehearsal === true ? ' (rehearsal)' : ''}: ${outcomeWords(member)}${due}`;
+  return `${instanceId} ${conditionOf(member)}, ${because}${member.isRehearsal === true ? ' (rehearsal)' : ''}: ${outcomeWords(member)}${due}`;
 };
 
 const outcomeWords = (member: Affected): string => {
-  const { instanceId, restart, fate } = member;
+  const { instanceId, restart, askedBy } = member;
   if (restart === undefined) return fateWords(member);
   const words = `restart ${instanceId} ${restart === 'rejoined' ? 'succeeded' : 'failed'}`;
-  // A member that was started again did not recover by itself.
-  return fate === 'recovered' && restart === 'rejoined' ? words : `${fateWords(member)}; ${words}`;
+  if (!isOnlyRestarted(member)) return `${fateWords(member)}; ${words}`;
+  return askedBy === undefined ? words : `${words}, asked for by ${askedBy}`;
 };
 
 const fateWords = ({ fate, fateAtMs, sinceMs, askedBy }: Affected): string => {

@@ -4,7 +4,8 @@ import { mainBlock } from '../../core/alerts/alerts.ts';
 import { expectedLossOf } from '../../core/failover/copy-problems.ts';
 import { impactOf } from '../../core/incidents/impact.ts';
 import type { Pause } from '../../core/observed/commands.ts';
-import { isRestarting, isUnfinished, unfinishedRestarts } from '../../core/restart/records.ts';
+import { isSame } from '../../core/observed/identity.ts';
+import { isUnfinished, unfinishedRestarts } from '../../core/restart/records.ts';
 import { activeGroupState, evictionsOf, type State } from '../../core/state.ts';
 import type {
   Eviction,
@@ -212,7 +213,9 @@ const isIdle = (state: State): boolean =>
 const lighterLines = (state: State, nowMs: number): readonly string[] => {
   const { witnessedKill, restarts = [], aside } = state;
   const drained = aside.filter(
-    ({ isEarly, instanceId }) => isEarly === true && !isRestarting(state, instanceId),
+    (each) =>
+      each.isEarly === true &&
+      ![...evictionsOf(state), ...unfinishedRestarts(state)].some(isSame(each)),
   );
   return [
     ...optional('in flight', witnessedKill ? describeWitnessedKill(witnessedKill) : null),
