@@ -33,7 +33,7 @@ export const remediesOf = (
 export const remedyProblems = (
   name: string,
   entry: FleetEntry,
-  { tickEveryMs }: Policy,
+  { tickEveryMs, silenceToleranceMs }: Policy,
 ): readonly Unplaced[] => {
   const { restart, deregisterAfter = 'off' } = entry.policy;
   const isFast = entry.profile === 'fast';
@@ -52,6 +52,11 @@ export const remedyProblems = (
       deregisterAfter !== 'off' && namesNetworkBalancer(entry),
       ['deregisterAfter'],
       `found ${deregisterAfter} beside a Network Load Balancer, which takes minutes to register a target again; allowed: off`,
+    ],
+    [
+      (parseDuration(deregisterAfter) ?? 0) >= silenceToleranceMs,
+      ['deregisterAfter'],
+      `found ${deregisterAfter}, by when the member is evicted; allowed: less than the silence tolerance (${formatDuration(silenceToleranceMs)}), or off`,
     ],
   ];
   return rules

@@ -129,6 +129,7 @@ describe('the lighter remedies', () => {
     ],
     [`policy: { ${FRUGAL} }\n    profile: fast`, /:3: .*tickEvery: found 1m beside profile fast/],
     [`policy: { deregisterAfter: 3s }\n    ${NETWORK}`, /Network Load Balancer.*allowed: off/],
+    ['policy: { deregisterAfter: 3h }', /less than the silence tolerance \(10s\), or off/],
     ['policy: { deregisterAfter: 3 }', /found 3; allowed: a duration .*, or off/],
     ['policy: { deregisterAfter: false }', /found false; allowed: a duration .*, or off/],
     ['policy: { restart: always }', /found "always"; allowed: true or false/],

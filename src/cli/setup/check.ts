@@ -57,6 +57,9 @@ const fleetLines = (fleet: Fleet, terminal: Terminal): readonly string[] => {
     `  application  ${application === null ? 'none' : `port ${application.port}, ${application.path}${application.https === true ? ', HTTPS' : ''}`}`,
     `  tolerances   silence ${formatDuration(policy.silenceToleranceMs)}${policy.witnessedToleranceMs === undefined ? '' : ` (${formatDuration(policy.witnessedToleranceMs)} with a witness)`}, wrong answers ${formatDuration(policy.faultToleranceMs)}`,
     `  remedies     ${remedyWords(policy)}`,
+    ...(policy.restart === true && member.service === null
+      ? ['  warning      without a unit, only a container can be restarted: doctor checks that']
+      : []),
     `  grace        ${formatDuration(policy.startupGraceMs)} for startup, until five boots have been measured`,
     `  lost         ${place}, ${how} (failover: ${policy.failover})`,
     ...(routing === null ? [] : [`  led by       ${ledBy(routing)}`]),
