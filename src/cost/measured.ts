@@ -51,8 +51,8 @@ export const roundMs = (nodes: number, memoryMb: number): number => {
   return Math.ceil((cpuMs * MB_OF_A_CPU) / Math.min(memoryMb, MB_OF_A_CPU) + ROUND_WAIT_MS);
 };
 
-/** The row of a fleet, deflated. */
-export const rowBytes = (nodes: number): number => 860 + 115 * nodes;
+/** The row of a fleet with a full record of silences, deflated. */
+export const rowBytes = (nodes: number): number => 980 + 115 * nodes;
 
 /** A tick's line in the log, with the 26 bytes that CloudWatch adds. */
 export const lineBytes = (nodes: number): number => 360 + 36 * nodes;

@@ -34,7 +34,14 @@ const stateOf = (nodes: number): string => {
   const state = play([{ fromMs: T0 - 20_000, scene: { sights } }], T0).at(-1)?.state;
   let times = 0;
   const summary = { ...state?.summary, counts: COUNTS, countsRead: { atMs: T0 - 1_234 } };
-  return textOfState({ ...state, summary } as State)
+  // The record is full for a fleet whose members pause now and then.
+  const longest = [9_214, 7_530, 5_871, 3_406, 2_093, 1_048].map((lastedMs, at) => ({
+    instanceId: `i-${(at % nodes) + 1}`,
+    endedAtMs: T0 - 1,
+    lastedMs,
+  }));
+  const silences = { watchedSinceMs: T0 - 1, longest, recent: [] };
+  return textOfState({ ...state, summary, silences } as State)
     .replaceAll(/i-(\d+)/g, (_, n) => instanceId(Number(n)))
     .replaceAll(/10\.0\.0\.(\d+)/g, (_, n) => `10.77.${Number(n) % 3}.${(Number(n) * 37) % 250}`)
     .replaceAll(/uuid-(\d+)/g, (_, n) => uuid(Number(n)))
