@@ -35,6 +35,19 @@ describe('the audit of every day', () => {
     expect(await audit()).toEqual([]);
   });
 
+  it('recommends the profile fast once, 14 days after the last silence', async () => {
+    const withSilence = (daysAgo: number): void => {
+      const longest = [{ instanceId: 'i-1', endedAtMs: T0 - daysAgo * 86_400_000, lastedMs: 900 }];
+      const silences = { watchedSinceMs: 0, longest, recent: [] };
+      store.put(WELL.fleet.name, { state: { ...quorate(), silences } });
+    };
+    withSilence(13);
+    expect(await audit()).toEqual([]);
+    withSilence(14);
+    expect(await audit()).toMatchObject([{ lines: [expect.stringMatching(/^profile fast: /)] }]);
+    expect(await audit()).toEqual([]);
+  });
+
   it('tells each finding once, with what it costs and the remedy', async () => {
     answer({ ListCommandInvocations: slowHeartbeat });
     expect(await audit()).toEqual([

@@ -18,6 +18,7 @@ describe('quorate check', () => {
         '  canary       map quorate-canary, as a client of cluster api',
         '  application  port 8080, /health',
         '  tolerances   silence 10s, wrong answers 5s',
+        '  remedies     deregister after 3s, kill, restart, and replace if that fails',
         '  grace        5m for startup, until five boots have been measured',
         '  lost         rebuilt in place, on your command (failover: tell)',
         '  sessions     not carried: there is no standby',

@@ -51,7 +51,7 @@ describe('quorate init', () => {
     expect(exit).toBe(0);
     expect(out).toContain('fleets.yml is fine: 1 fleet');
     expect(readFleetsFile(join(folder, 'fleets.yml'))).toMatchObject([
-      { name: 'api', policy: { mode: 'shadow', failover: 'tell' } },
+      { name: 'api', policy: { mode: 'shadow', failover: 'tell', restart: true } },
     ]);
     expect(readFileSync(join(folder, '.gitignore'), 'utf8')).toBe(
       'node_modules/\n.quorate/\n.quorate-recordings/\n',
@@ -60,6 +60,15 @@ describe('quorate init', () => {
       devDependencies: { quorate: string };
     };
     expect(resolve(folder, devDependencies.quorate.replace('file:', ''))).toBe(process.cwd());
+  });
+
+  it('leaves the restart off for a member that nothing is known to start', async () => {
+    const folder = newFolder();
+
+    const { out, error } = await init(folder, { 'systemd unit': 'none' });
+
+    expect(readFleetsFile(join(folder, 'fleets.yml'))[0]?.policy.restart).toBeUndefined();
+    expect(`${out}${error}`).toContain('policy.restart is off');
   });
 
   it('recommends a failover that begins by itself where there is a standby', async () => {

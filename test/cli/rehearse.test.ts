@@ -47,13 +47,13 @@ const watched = async (changes: Partial<State> = {}, side: Partial<GroupState> =
 const ARGS = ['rehearse', 'hung-member', '--fleets', FLEETS, '--store'] as const;
 
 /** As the loop leaves it when the fate of the member is known. */
-const endsAs = async (where: string, fate: string): Promise<void> => {
+const endsAs = async (where: string, fate: string, more: object = {}): Promise<void> => {
   await vi.waitFor(() => expect(inputsOf('SendCommand')).toHaveLength(1), 20_000);
   const store = createFileStore(where.slice('file:'.length));
   const { state, version, lease } = await store.load('shop');
   const since = { sinceMs: NOW_MS, endedMs: null, quietSinceMs: NOW_MS + 90_000 };
   const about = { condition: 'Zombie', because: 'does not answer', sinceMs: NOW_MS };
-  const member = { instanceId: VICTIM, ...about, fate, fateAtMs: NOW_MS + 12_000 };
+  const member = { instanceId: VICTIM, ...about, fate, fateAtMs: NOW_MS + 12_000, ...more };
   const cluster = { mode: 'act', cluster: 'Degraded', because: '', feltMs: 14_000 };
   const incident = { ...since, ...cluster, members: [member] };
   if (state === null) throw new Error('a row was expected');
@@ -112,6 +112,17 @@ describe('a rehearsal', () => {
     for (const [name, value] of sent) {
       expect(String(value)).toMatch(new RegExp(parameters[name]?.allowedPattern ?? '^$'));
     }
+  });
+
+  it('says so when the member was restarted', async () => {
+    const store = await watched();
+
+    const [{ out }] = await Promise.all([
+      quorate(...ARGS, store, '--yes'),
+      endsAs(store, 'evicted', { restart: 'rejoined' }),
+    ]);
+
+    expect(out).toMatch(/and\srestarted\safter\s1m\s30s/);
   });
 
   it("quotes the lab's own assumptions", () => {

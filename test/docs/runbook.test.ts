@@ -1,6 +1,7 @@
 /** An operator can look up every name that Quorate prints: alert subjects, rules, conditions, steps and findings. */
 import { describe, expect, it } from 'vitest';
 import { RULES } from '../../src/audit/findings.ts';
+import { REMEDY_FINDINGS } from '../../src/audit/remedies.ts';
 import { ruleName } from '../../src/core/safety/names.ts';
 import { FAILOVER_PHASES } from '../../src/core/stored/failover.ts';
 import { CLUSTER_CONDITIONS, NODE_CONDITIONS, namesOf } from '../../src/core/stored/side.ts';
@@ -19,7 +20,8 @@ describe('the manual', () => {
 
   it('has a row for every audit finding', () => {
     const rows = rowNamesIn(read('docs/audit.md'));
-    expect(RULES.map(({ name }) => name).filter((name) => !rows.includes(name))).toEqual([]);
+    const names = [...RULES.map(({ name }) => name), ...Object.values(REMEDY_FINDINGS)];
+    expect(names.filter((name) => !rows.includes(name))).toEqual([]);
   });
 
   it('explains every safety rule under its name, and says what to do about it', () => {

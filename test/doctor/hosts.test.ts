@@ -2,7 +2,7 @@
 import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { DEFAULT_POLICY } from '../../src/core/policy.ts';
+import { DEFAULT_POLICY, FAST } from '../../src/core/policy.ts';
 import { evaluateHost } from '../../src/doctor/hosts.ts';
 import { createHost, createVictim, type Host, INSTANCE, type Victim } from '../adapters/victim.ts';
 import { FLEET } from '../adapters/wire-fleet.ts';
@@ -88,6 +88,33 @@ describe('the script', () => {
     ]);
   });
 });
+
+it.each([
+  [{ restart: true }, 'owner=unit\nrestart=yes', []],
+  [{}, 'owner=process\nrestart=no', []],
+  [
+    { restart: true },
+    'owner=process\nrestart=no',
+    [{ status: 'failed', fix: expect.stringContaining('restart: false') }],
+  ],
+  [
+    FAST,
+    'owner=docker\nrestart=no',
+    [{ status: 'failed', fix: expect.stringContaining('profile balanced') }],
+  ],
+  [{ restart: true }, 'owner=unit', [{ status: 'not-checked' }]],
+] as const)(
+  'the restart needs an owner that can start the member (%#)',
+  (policy, said, expected) => {
+    const reply = { instanceId: INSTANCE, status: '', sentAtMs: SENT_MS, repliedAtMs: SENT_MS };
+    const { problems } = evaluateHost(
+      { ...fleet, policy: { ...DEFAULT_POLICY, ...policy } },
+      { ...reply, output: `now=${SENT_MS}\n${said}` },
+    );
+
+    expect(problems.filter(({ id }) => id === 'restart')).toMatchObject(expected);
+  },
+);
 
 describe('the timing', () => {
   const at = (afterMs: number): string =>

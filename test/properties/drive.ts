@@ -31,6 +31,7 @@ export interface Script extends Story {
   readonly state?: State;
   /** Replaces that minute. */
   readonly calmMs?: number;
+  readonly recorder?: Deps['recorder'];
 }
 
 export interface Done {
@@ -292,7 +293,10 @@ const play = async (script: Script): Promise<Played> => {
         untilMs,
         signal,
       };
-      await watch(stage.deps(), options);
+      await watch(
+        { ...stage.deps(), ...(script.recorder && { recorder: script.recorder }) },
+        options,
+      );
       // Such an invocation ends after one tick, and the schedule starts the next one.
       if (script.ticksRarely) truth.advance(begunMs + MINUTE_MS);
     } catch (error) {

@@ -222,7 +222,7 @@ describe('what is refused before anything is written', () => {
     'an unknown kind': [
       { kind: 'terminate' },
       'wrong',
-      /^the request's kind is not evict \| replace \| failover \| move \| abort \| retire \| notify \| pause \| resume$/,
+      /^the request's kind is not evict \| replace \| restart \| failover \| move \| abort \| retire \| notify \| pause \| resume$/,
     ],
   };
 
