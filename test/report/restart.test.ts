@@ -4,6 +4,7 @@ import { eventsOf } from '../../src/adapters/aws/telemetry/report-events.ts';
 import { historyLines } from '../../src/cli/inspect/history-lines.ts';
 import { statusLines } from '../../src/cli/inspect/status-lines.ts';
 import { FAST } from '../../src/core/policy.ts';
+import { step } from '../../src/core/step.ts';
 import type { FleetEvaluation } from '../../src/loop/evaluate-once.ts';
 import type { CliWriter, TickRecord } from '../../src/loop/ports.ts';
 import { reportOf } from '../../src/postmortem/summary.ts';
@@ -39,20 +40,27 @@ const play = async (
   return ticks;
 };
 
-const lookOf = (tick: TickRecord): FleetEvaluation => {
-  const {
-    before,
-    observation: { pause, orders },
-  } = tick;
-  const row = { version: 1, state: before, lease: null, watcher: null, pause, orders };
-  return { ...tick, fleet: 'api', row };
-};
+const rowOf = ({ before, observation: { pause, orders } }: TickRecord): FleetEvaluation['row'] => ({
+  version: 1,
+  state: before,
+  lease: null,
+  watcher: null,
+  pause,
+  orders,
+});
+
+const lookOf = (tick: TickRecord): FleetEvaluation => ({
+  ...tick,
+  fleet: 'api',
+  row: rowOf(tick),
+  stepped: step(tick.policy, tick.before, tick.observation),
+});
 
 const oneLine = (lines: readonly string[]): string => lines.join(' ').replaceAll(/\s+/g, ' ');
 
 const statuses = (ticks: Ticks): string =>
   ticks
-    .map((tick) => statusOf('api', lookOf(tick).row, tick.report.atMs))
+    .map((tick) => statusOf('api', rowOf(tick), tick.report.atMs))
     .map((told) => oneLine(statusLines(told, '--fleet api', TERMINAL)))
     .join('\n');
 
