@@ -4,7 +4,7 @@ import type { Call } from './clients/call.ts';
 import { isLeaving } from './cloud/autoscaling/group.ts';
 import { mitigatedAt } from './measure/mitigation.ts';
 import type { Node } from './scenarios/scenario.ts';
-import { actsOf } from './stage/controller-acts.ts';
+import { actsOf, wasStarted } from './stage/controller-acts.ts';
 import type { Newcomers } from './stage/newcomers.ts';
 import { isWhole, type Stage } from './stage/stage.ts';
 import type { Story } from './story/story.ts';
@@ -13,6 +13,8 @@ export interface Cure {
   readonly victims: readonly Node[];
   /** A victim may be one of those that make the fleet whole: it serves, or works again by itself. */
   readonly isPassing: boolean;
+  /** A victim that Quorate has started again is one of those, too. */
+  readonly restarts: boolean;
   readonly faultAtMs: number;
   /** How long the fault lasts that passes by itself; 0 when it does not. */
   readonly lastsMs: number;
@@ -131,7 +133,13 @@ const isRelieved = ({ calls, faultAtMs }: Cure): boolean =>
 const isRecovered = (stage: Stage, cure: Cure): boolean =>
   hasPassed(cure) &&
   isWhole(stage, cure.size) &&
-  (cure.isPassing || cure.victims.every((victim) => hasLeft(stage, victim)));
+  (cure.isPassing ||
+    cure.victims.every(
+      (victim) => hasLeft(stage, victim) || (cure.restarts && isRestarted(stage, victim)),
+    ));
+
+const isRestarted = ({ region }: Stage, { instanceId }: Node): boolean =>
+  wasStarted(actsOf(region.journal.find()), instanceId);
 
 const hasPassed = ({ faultAtMs, lastsMs }: Cure): boolean => Date.now() - faultAtMs > lastsMs;
 

@@ -8,3 +8,5 @@ fleets:
     application: { port: 8080, path: /health }
     memory: { port: 8080 }
     profile: balanced
+    policy:
+      restart: true # as `init` writes it

@@ -7,14 +7,26 @@ import { type Marks, measure, type Setting } from './measure/measure.ts';
 import { railsBroken } from './measure/rails.ts';
 import type { ScenarioResult } from './measure/result.ts';
 import { tolerancesOf } from './measure/tolerances.ts';
-import type { Outcome, Run } from './run.ts';
+import { mayRestart, type Outcome, type Run } from './run.ts';
 import { containerProblems } from './stage/containers.ts';
-import { actsOf } from './stage/controller-acts.ts';
-import { removalsOf } from './stage/removals.ts';
+import { actsOf, wasStarted } from './stage/controller-acts.ts';
+import { removalsOf, witnessedKills } from './stage/removals.ts';
 import type { Stage } from './stage/stage.ts';
 
 /** Sessions live for 30 min (lab/member). */
 const SESSION_TTL_MS = 1_800_000;
+
+/** A member that Quorate has restarted is listed again, but has been out all the same. */
+const truthOf = ({ truth, region }: Stage): Pick<Stage['truth'], 'goneAtMs'> => {
+  const acts = actsOf(region.journal.find());
+  const started = region.instances.all().filter(({ id }) => wasStarted(acts, id));
+  return {
+    goneAtMs: (address) =>
+      started.some((each) => each.address === address)
+        ? truth.firstGoneAtMs(address)
+        : truth.goneAtMs(address),
+  };
+};
 
 export const judge = async (
   stage: Stage,
@@ -30,6 +42,7 @@ export const judge = async (
   const measured = measure({
     setting: settingOf(run, {
       bootMs: newcomer === null ? null : newcomer.workedAtMs - newcomer.sinceMs,
+      ...(mayRestart(run) && { restart: true }),
       realMembers: stage.region.instances.all().length,
     }),
     marks: marksOf(stage, run, outcome),
@@ -41,17 +54,21 @@ export const judge = async (
       ttlMs: SESSION_TTL_MS,
       newClusterAddresses: addressesElsewhere(stage),
       faults: scenario.serves === true ? {} : faults,
-      removals: removalsOf(stage, acts, {
-        removesItself: scenario.removesItself,
-        victims,
-        isLeftToAws: options.controller !== 'on',
-      }),
+      removals: removalsOf(
+        { ...stage, truth: truthOf(stage) },
+        [...acts, ...witnessedKills(stage.region.ssm.all(), acts)],
+        {
+          removesItself: scenario.removesItself,
+          victims,
+          isLeftToAws: options.controller !== 'on',
+        },
+      ),
       patienceMs: tolerancesOf(options.profile, scenario.evidence).patienceMs,
       railsBroken: railsBroken(acts, {
         own: instances.map(({ id }) => id),
         outAtMs: (instanceId) => {
           const address = instances.find(({ id }) => id === instanceId)?.address;
-          return address === undefined ? null : stage.truth.goneAtMs(address);
+          return address === undefined ? null : truthOf(stage).goneAtMs(address);
         },
         isSick: (instanceId, atMs) => (faults[instanceId] ?? Infinity) <= atMs,
         isFailover: isFailover(stage),
@@ -142,13 +159,14 @@ const surprises = async (
 
 const settingOf = (
   { scenario, options }: Run,
-  seen: Pick<Setting, 'bootMs' | 'realMembers'>,
+  seen: Pick<Setting, 'bootMs' | 'realMembers' | 'restart'>,
 ): Setting => ({
   scenario: scenario.name,
   controller: options.controller,
   profile: options.profile,
   heartbeatS: options.heartbeatS,
   ...(options.isTuned && { tuned: true }),
+  ...(options.hasIcmp && { icmp: true }),
   ...(options.host && { host: options.host }),
   ...(options.conditions && { conditions: options.conditions }),
   ssmDelayMs: options.ssmDelayMs,
@@ -158,16 +176,23 @@ const settingOf = (
 });
 
 const marksOf = (
-  { truth, region, routing }: Stage,
+  stage: Stage,
   { startedAtMs, ticks }: Run,
   { cast: { victims }, faultAtMs, endedAtMs, recoveredAtMs, newcomer }: Outcome,
 ): Marks => {
+  const { region, routing } = stage;
+  const truth = truthOf(stage);
+  const acts = actsOf(region.journal.find());
   const suspicion = ticks.find(
     ({ atMs, suspects }) =>
       atMs >= faultAtMs && victims.some(({ instanceId }) => suspects.includes(instanceId)),
   );
   const areGoing = victims.every(({ instanceId }) => isGoing(region, instanceId, routing.now()));
+  const areRestarted = victims.every(
+    ({ instanceId }) => wasStarted(acts, instanceId) && !isGoing(region, instanceId, routing.now()),
+  );
   return {
+    ...(areRestarted && recoveredAtMs !== null && { restartedAtMs: recoveredAtMs }),
     startedAtMs,
     endedAtMs,
     faultAtMs,

@@ -1,7 +1,13 @@
 /** `npm run lab -- SCENARIO`: plays scenarios, prints their story, writes their results. Exit 1 when one was not cured. */
 import { reasonOf } from './command.ts';
 import { type ScenarioResult, writeResults } from './measure/result.ts';
-import { type LabOptions, readLabOptions, refusalOf, runOptionsOf } from './options.ts';
+import {
+  type LabOptions,
+  profileRefusalOf,
+  readLabOptions,
+  refusalOf,
+  runOptionsOf,
+} from './options.ts';
 import { createPackages, type Packages } from './packages.ts';
 import { canRehearse, rehearseWithFiles } from './rehearse.ts';
 import { surplusRights } from './rights.ts';
@@ -73,11 +79,12 @@ const main = async (): Promise<number> => {
     console.error(unknownScenario(options.scenario));
     return 2;
   }
-  const playable = names.filter(
-    (name) => refusalOf(name, options.controller, options.app, options.host) === null,
-  );
+  const whyNot = (name: string): string | null =>
+    refusalOf(name, options.controller, options.app, options.host) ??
+    profileRefusalOf(name, options);
+  const playable = names.filter((name) => whyNot(name) === null);
   for (const name of names) {
-    const refusal = refusalOf(name, options.controller, options.app, options.host);
+    const refusal = whyNot(name);
     if (refusal !== null) console.error(refusal);
   }
   if (playable.length === 0 || !canRehearse()) return 2;

@@ -4,6 +4,7 @@ import { APP_NAMES, type AppName, SESSION_FORMATS, type SessionFormat } from './
 import { type Conditions, extraBootMsOf, PRODUCTION, QUICK } from './conditions.ts';
 import { CONTROLLERS, type Controller } from './controllers.ts';
 import { HOST_KINDS, type HostKind } from './host/kinds.ts';
+import { PROFILES } from './measure/result.ts';
 import { PLAN } from './parts.ts';
 import type { RunOptions } from './rehearse.ts';
 import { findScenario, heartbeatOf, lineOf } from './scenarios/all.ts';
@@ -22,7 +23,9 @@ export interface LabOptions extends ConditionOptions {
   /** Scenario name, `list`, `all`, or `cloud`: the region alone, for other programs. */
   readonly scenario: string;
   readonly controller: Controller;
-  readonly profile: 'careful' | 'balanced' | 'eager';
+  readonly profile: (typeof PROFILES)[number];
+  /** `false` with `--no-restart`. */
+  readonly restart?: boolean;
   readonly app?: AppName;
   readonly host?: HostKind;
   readonly sessionFormat?: SessionFormat;
@@ -33,6 +36,8 @@ export interface LabOptions extends ConditionOptions {
   readonly elb?: boolean;
   readonly restOff?: boolean;
   readonly tuned?: boolean;
+  readonly icmp?: boolean;
+  readonly watch?: number;
   readonly seed: number;
   /** The controller's own when absent. */
   readonly cap?: number;
@@ -129,7 +134,7 @@ export const readLabOptions = (argv: readonly string[]): LabOptions => {
     )
     .addOption(
       new Option('--profile <profile>', 'tolerances of the controller')
-        .choices(['careful', 'balanced', 'eager'])
+        .choices(PROFILES)
         .default('balanced'),
     )
     .addOption(
@@ -163,6 +168,9 @@ export const readLabOptions = (argv: readonly string[]): LabOptions => {
       '--tuned',
       'heartbeat every 1 s with a 10 s timeout, ExitOnOutOfMemoryError, and a unit that restarts',
     )
+    .option('--icmp', "enable Hazelcast's ICMP failure detector")
+    .option('--no-restart', 'Quorate replaces a failed member instead of restarting it on its host')
+    .option('--watch <s>', 'end the run this long after the fault, to compare controllers', count)
     .option('--seed <n>', 'random seed for simulated users', count, 1)
     .option(
       '--cap <s>',
@@ -199,6 +207,9 @@ export const runOptionsOf = (
   ...(options.sessionFormat && { sessionFormat: options.sessionFormat }),
   ...(options.restOff && { isRestOff: true }),
   ...(options.tuned && { isTuned: true }),
+  ...(options.icmp && { hasIcmp: true }),
+  ...(options.restart === false && { restart: false }),
+  ...(options.watch !== undefined && { watchMs: options.watch * 1_000 }),
   seed: options.seed + run,
   ...conditionsOf(options),
   offCapMs: msOr(
@@ -209,6 +220,15 @@ export const runOptionsOf = (
 
 const usualCapS = (name: string, controller: Controller): number =>
   Math.max(OFF_CAP_S[controller], findScenario(name)?.offCapS ?? 0);
+
+/** The profile `fast` always restarts. @returns `null` when the scenario can be played with these options */
+export const profileRefusalOf = (
+  name: string,
+  { profile, restart }: Pick<LabOptions, 'profile' | 'restart'>,
+): string | null =>
+  profile === 'fast' && (restart === false || findScenario(name)?.replaces === true)
+    ? `${name}: this run needs policy.restart off, which the profile fast does not allow`
+    : null;
 
 /** Why a scenario cannot be played with this controller, application and host, in words; `null` when it can. */
 export const refusalOf = (

@@ -20,6 +20,8 @@ const BUILD_DEADLINE_MS = 180_000;
 export interface Wanted {
   readonly controller: Controller;
   readonly profile: ScenarioResult['profile'];
+  /** `false`: without `policy.restart`. */
+  readonly restart?: boolean;
   readonly line: Line;
   /** The plain API server when absent. */
   readonly app?: AppName;
@@ -75,7 +77,20 @@ const nameOf = (wanted: Omit<Wanted, 'controller'>): string => {
   const own = fleetFields ? hash('sha256', JSON.stringify(fleetFields)).slice(0, 8) : [];
   const app = wanted.app === 'spring' ? 'spring' : [];
   const unit = (wanted.host ?? 'unit') === 'unit' ? [] : 'unitless';
-  return [profile, line, app, unit, ...moved, prefer ?? [], restraint ?? [], pager, stall, own]
+  const replacing = wanted.restart === false ? 'replacing' : [];
+  return [
+    profile,
+    replacing,
+    line,
+    app,
+    unit,
+    ...moved,
+    prefer ?? [],
+    restraint ?? [],
+    pager,
+    stall,
+    own,
+  ]
     .flat()
     .join('-');
 };
@@ -101,6 +116,7 @@ export const packageQuorate = async (wanted: Omit<Wanted, 'controller'>): Promis
 /** The lab's fleets file for a profile, told which line of Hazelcast its members are, and where it may move to. */
 export const fleetsFor = async ({
   profile,
+  restart = true,
   line,
   app,
   host = 'unit',
@@ -122,6 +138,7 @@ export const fleetsFor = async ({
   for (const [name, value] of Object.entries({ ...(hasStandby && MOVING), ...fleetFields })) {
     document.setIn(['fleets', 'api', name], document.createNode(value));
   }
+  document.setIn(['fleets', 'api', 'policy', 'restart'], restart);
   if (app === 'spring') describeSpring(document, hasStandby);
   if (hasVault) {
     document.setIn(['fleets', 'api', 'sessions', 'vault'], document.createNode(PLAN.vault));

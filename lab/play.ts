@@ -191,6 +191,7 @@ const strikeAndWatch = async (stage: Stage, run: Run): Promise<Outcome> => {
   const { recoveredAtMs } = await watchCure(story, stage, {
     victims: struck.cast.victims,
     isPassing: scenario.passes !== undefined || scenario.serves === true,
+    restarts: scenario.restarts === true,
     faultAtMs: struck.faultAtMs,
     lastsMs: scenario.passes?.afterMs ?? 0,
     ...durationOf(run),

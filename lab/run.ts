@@ -22,6 +22,10 @@ export interface PlayOptions {
   readonly isRestOff?: boolean;
   /** Members and their units have the settings of tuning.ts. */
   readonly isTuned?: boolean;
+  /** Members have Hazelcast's ICMP failure detector. */
+  readonly hasIcmp?: boolean;
+  /** `false`: the package was built without `policy.restart`. */
+  readonly restart?: boolean;
   /** The story tells only turning points. */
   readonly isBrief?: boolean;
   /** The plain API server when absent. */
@@ -55,6 +59,10 @@ export interface Run {
   readonly calls: Call[];
   readonly ticks: TickLine[];
 }
+
+/** Whether Quorate runs with `policy.restart`. */
+export const mayRestart = ({ scenario, options }: Run): boolean =>
+  options.controller === 'on' && options.restart !== false && scenario.replaces !== true;
 
 export interface Outcome {
   readonly cast: Cast;

@@ -1,6 +1,8 @@
 /** Whether a run went as a controller promises. */
 import type { ScenarioResult } from './measure/result.ts';
 import { findScenario } from './scenarios/all.ts';
+import { SETTING_ASIDE } from './scenarios/evidence.ts';
+import type { Scenario } from './scenarios/scenario.ts';
 import { describeBreach } from './user-judge/view.ts';
 
 /** What is wrong with a result, in words; empty when all is well. A run without Quorate promises nothing. */
@@ -9,8 +11,8 @@ export const shortcomings = (result: ScenarioResult): readonly string[] => {
   const scenario = findScenario(result.scenario, result.tuned);
   return [
     ...(scenario?.mustSpare === true
-      ? meddling(result)
-      : uncured(result, scenario?.mayStay === true)),
+      ? meddling(result, scenario.mayDrain === true)
+      : [...uncured(result, scenario?.mayStay === true), ...unremedied(result, scenario)]),
     ...(scenario?.mustNotFail === true ? failing(result) : []),
     ...harm(result, scenario?.bringsBack === true),
     ...(result.unexpected ?? []),
@@ -24,24 +26,40 @@ export const shortcomings = (result: ScenarioResult): readonly string[] => {
 const unmet = (needs: readonly (readonly [boolean, string])[]): readonly string[] =>
   needs.filter(([holds]) => !holds).map(([, sentence]) => sentence);
 
-/** @param mayStay no member has to be out of the cluster, or replaced */
+/** @param mayStay no member has to be out of the cluster */
 const uncured = (result: ScenarioResult, mayStay: boolean): readonly string[] =>
   unmet([
     [mayStay || result.evictedAtMs !== null, 'the victim is still in the cluster'],
     [result.mitigatedAtMs !== null, 'requests still fail'],
-    [mayStay || result.replacedAtMs !== null, 'the instance was not replaced'],
     [result.recoveredAtMs !== null, 'the fleet has not recovered'],
   ]);
 
-const meddling = (result: ScenarioResult): readonly string[] =>
-  unmet([
+const unremedied = (result: ScenarioResult, scenario: Scenario | undefined): readonly string[] => {
+  const { restart, tuned, host, restartedAtMs, replacedAtMs } = result;
+  // With `--tuned` systemd may restart it first, and nothing can start the member of a script again.
+  if (tuned && scenario?.mayStay) return [];
+  return restart && scenario?.restarts && host !== 'script'
+    ? unmet([[restartedAtMs !== undefined, 'the member was not restarted on its host']])
+    : unmet([
+        [scenario?.mayStay === true || replacedAtMs !== null, 'the instance was not replaced'],
+      ]);
+};
+
+/** The host may be asked for an early kill. If it kills, the member leaves the cluster. */
+const DRAINING = [...SETTING_ASIDE, 'killIfSilent'];
+
+/** @param mayDrain a recovered fleet has the member registered again */
+const meddling = (result: ScenarioResult, mayDrain: boolean): readonly string[] => {
+  const kinds = result.acts
+    .map(({ kind }) => kind)
+    .filter((kind) => !(mayDrain && DRAINING.includes(kind)));
+  return unmet([
     [result.mitigatedAtMs !== null, 'requests still fail'],
     [result.recoveredAtMs !== null, 'the fleet has not recovered'],
-    [
-      result.acts.length === 0,
-      `expected no action, but Quorate took: ${result.acts.map(({ kind }) => kind).join(', ')}`,
-    ],
+    [!mayDrain || result.evictedAtMs === null, 'the member was evicted'],
+    [kinds.length === 0, `expected no action, but Quorate took: ${kinds.join(', ')}`],
   ]);
+};
 
 const failing = ({ calls }: ScenarioResult): readonly string[] =>
   unmet([[calls.failed === 0, `${calls.failed} requests failed, expected none`]]);

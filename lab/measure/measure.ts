@@ -13,6 +13,8 @@ export type Setting = Pick<
   | 'profile'
   | 'heartbeatS'
   | 'tuned'
+  | 'restart'
+  | 'icmp'
   | 'host'
   | 'conditions'
   | 'ssmDelayMs'
@@ -31,6 +33,7 @@ export interface Marks {
   readonly detectedAtMs: number | null;
   readonly evictedAtMs: number | null;
   readonly replacedAtMs: number | null;
+  readonly restartedAtMs?: number;
   readonly recoveredAtMs: number | null;
 }
 
@@ -105,6 +108,9 @@ export const measure = (evidence: Evidence): ScenarioResult => {
     mitigatedAtMs:
       faultAtMs === null ? null : sinceStart(mitigatedAt(calls, faultAtMs, marks.endedAtMs)),
     replacedAtMs: sinceStart(marks.replacedAtMs),
+    ...(marks.restartedAtMs !== undefined && {
+      restartedAtMs: Math.round(marks.restartedAtMs - marks.startedAtMs),
+    }),
     recoveredAtMs: sinceStart(marks.recoveredAtMs),
     calls: callCounts(calls, marks),
     sessions: sessionFates(census, faultAtMs ?? marks.startedAtMs, truth),

@@ -8,6 +8,7 @@ import type { JournalAct } from './measure.ts';
 const TAKING = [
   'deregister',
   'kill',
+  'killIfSilent',
   'fence',
   'enterStandby',
   'stop',

@@ -5,6 +5,8 @@ import { CONTROLLERS } from '../controllers.ts';
 import { HOST_KINDS } from '../host/kinds.ts';
 import type { Rule } from '../user-judge/view.ts';
 
+export const PROFILES = ['careful', 'balanced', 'eager', 'fast'] as const;
+
 const count = v.pipe(v.number(), v.integer(), v.minValue(0));
 /** Milliseconds from the scenario's start. */
 const ms = count;
@@ -14,10 +16,14 @@ const maybeMs = v.nullable(ms);
 const resultSchema = v.strictObject({
   scenario: v.string(),
   controller: v.picklist(CONTROLLERS),
-  profile: v.picklist(['careful', 'balanced', 'eager']),
+  profile: v.picklist(PROFILES),
   heartbeatS: v.pipe(v.number(), v.minValue(0)),
   /** The run had `--tuned`. */
   tuned: v.exactOptional(v.literal(true)),
+  /** Quorate had `policy.restart`. */
+  restart: v.exactOptional(v.literal(true)),
+  /** The run had `--icmp`. */
+  icmp: v.exactOptional(v.literal(true)),
   /** The run had `--host`. */
   host: v.exactOptional(v.picklist(HOST_KINDS)),
   /** The delays of `--production` and its options (conditions.ts). Absent: the run had none. */
@@ -44,6 +50,8 @@ const resultSchema = v.strictObject({
   mitigatedAtMs: maybeMs,
   /** The victim's instance is terminated and a newcomer has been launched in its place. */
   replacedAtMs: maybeMs,
+  /** Quorate has started the victims on their own hosts, and the fleet has recovered with them. */
+  restartedAtMs: v.exactOptional(ms),
   /** The desired number of nodes is healthy and in service. */
   recoveredAtMs: maybeMs,
   /** All calls from the scenario's start; `perSecond` as measured. */

@@ -8,6 +8,8 @@ const TOLERANCES_MS: Readonly<
   careful: { silence: 30_000, fault: 15_000, partialStall: 60_000 },
   balanced: { silence: 10_000, fault: 5_000, partialStall: 30_000 },
   eager: { silence: 4_000, fault: 3_000, partialStall: 15_000 },
+  // The tolerance for silence that a witness confirms.
+  fast: { silence: 3_000, fault: 5_000, partialStall: 30_000 },
 };
 
 /**
@@ -28,7 +30,7 @@ export const tolerancesOf = (
     case 'partialStall':
       return { goalMs: partialStall, patienceMs: partialStall };
     case 'either':
-      return { goalMs: silence, patienceMs: fault };
+      return { goalMs: silence, patienceMs: Math.min(silence, fault) };
     case 'exhaustion':
       return { goalMs: silence, patienceMs: 0 };
     case 'notice':

@@ -17,6 +17,7 @@ import { MOVING } from './moving.ts';
 import { databaseDown } from './outage.ts';
 import { PAGED } from './paged.ts';
 import { QUORUM } from './quorum.ts';
+import { RESTARTED } from './restarted.ts';
 import { RESTARTS } from './restarts.ts';
 import type { Scenario, Theme } from './scenario.ts';
 import { SINGLE_NODE } from './single-node.ts';
@@ -26,25 +27,28 @@ import { TAKEN_OUT } from './taken-out.ts';
 import { TOGETHER } from './together.ts';
 import { totalLossVault } from './vault.ts';
 
+const replacing = (scenarios: readonly Scenario[]): readonly Scenario[] =>
+  scenarios.map((scenario) => ({ ...scenario, replaces: true }));
+
 export const THEMES: readonly Theme[] = [
-  { title: 'The original incident (Hazelcast 2.6)', scenarios: INCIDENT },
+  { title: 'The original incident (Hazelcast 2.6)', scenarios: replacing(INCIDENT) },
   { title: 'One member fails', scenarios: SINGLE_NODE },
-  { title: 'Several members fail', scenarios: TOGETHER },
-  { title: 'A member restarts', scenarios: RESTARTS },
-  { title: 'An operator removes an instance from the group', scenarios: TAKEN_OUT },
+  { title: 'Several members fail', scenarios: replacing(TOGETHER) },
+  { title: 'A member restarts', scenarios: [...RESTARTS, ...RESTARTED] },
+  { title: 'An operator removes an instance from the group', scenarios: replacing(TAKEN_OUT) },
   { title: 'A host fails or is retired', scenarios: [...HOST, ec2TerminatesSuspended] },
   { title: 'AWS takes instances away', scenarios: DEPARTURES },
-  { title: 'Network partitions between members or probers', scenarios: CUT_OFF },
+  { title: 'Network partitions between members or probers', scenarios: replacing(CUT_OFF) },
   { title: 'SSM fails', scenarios: SSM },
-  { title: 'AWS or the controller fails as well', scenarios: DISTURBED },
-  { title: 'The schedule is down: alarms and operator commands', scenarios: DOORS },
+  { title: 'AWS or the controller fails as well', scenarios: replacing(DISTURBED) },
+  { title: 'The schedule is down: alarms and operator commands', scenarios: replacing(DOORS) },
   { title: 'Quorum loss and total loss', scenarios: [...QUORUM, totalLossVault, ec2Terminates] },
-  { title: 'Failover and switchover', scenarios: MOVING },
+  { title: 'Failover and switchover', scenarios: replacing(MOVING) },
   { title: 'Failover behind common load balancer set-ups', scenarios: BALANCERS },
   { title: 'No member may be evicted', scenarios: SPARE },
-  { title: 'Replacing members would lose data', scenarios: BOUNDED_HARM },
-  { title: 'Impact that no eviction ends', scenarios: IMPACT },
-  { title: 'Notifications', scenarios: [...PAGED, databaseDown] },
+  { title: 'Replacing members would lose data', scenarios: replacing(BOUNDED_HARM) },
+  { title: 'Impact that no eviction ends', scenarios: replacing(IMPACT) },
+  { title: 'Notifications', scenarios: replacing([...PAGED, databaseDown]) },
   { title: 'Checking the setup', scenarios: [doctorFindsMistakes] },
 ];
 
@@ -74,6 +78,7 @@ export const packageOf = (
 ): Pick<
   Wanted,
   | 'line'
+  | 'restart'
   | 'hasStandby'
   | 'hasVault'
   | 'prefer'
@@ -86,6 +91,7 @@ export const packageOf = (
     findScenario(name) ?? {};
   return {
     line: lineOf(name),
+    ...(findScenario(name)?.replaces && { restart: false }),
     hasStandby: standby !== undefined,
     hasVault: hasVault === true,
     ...(prefer && { prefer }),

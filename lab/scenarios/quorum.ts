@@ -119,6 +119,7 @@ const quorumLossRepairable: Scenario = {
     'but have no quorum. No failover is needed: the missing members are replaced in place, and no user is logged out.',
   evidence: 'fault',
   removesItself: true,
+  replaces: true,
   size: FIVE,
   victims: MAJORITY_OF_FIVE,
   strike: killInTurn,
@@ -137,6 +138,7 @@ export const totalLoss: Scenario = {
   evidence: 'fault',
   wholeGoalMs: TOTAL_LOSS_GOAL_MS,
   removesItself: true,
+  replaces: true,
   victims: THREE,
   // No member is left whose list could tell that they are out.
   mayStay: true,

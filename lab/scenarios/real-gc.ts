@@ -51,6 +51,7 @@ export const realGc: Scenario = {
   title: 'A member runs a full garbage collection of six seconds',
   story:
     'One JVM holds so many live objects that a full collection stops it for about six seconds. Requests that need its data wait, and ' +
-    'then it continues with all of its sessions. Quorate must take no action.',
+    'then it continues with all of its sessions. Quorate may only deregister it meanwhile.',
   mustSpare: true,
+  mayDrain: true,
 };

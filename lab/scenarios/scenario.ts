@@ -122,6 +122,12 @@ export interface Scenario {
   readonly offCapS?: number;
   /** How long the fault takes to start hurting users if nothing is done; 0 when absent. */
   readonly latentMs?: number;
+  /** It is about replacing or rebuilding, and is always played as with `--no-restart`. */
+  readonly replaces?: true;
+  /** With `policy.restart`, the victims must be started again on their hosts, and no instance may be replaced. */
+  readonly restarts?: true;
+  /** With `mustSpare`: the victim fails for long enough to be deregistered, and must then be registered again. */
+  readonly mayDrain?: true;
   /** A controller must leave all members alone. */
   readonly mustSpare?: true;
   /** The victim serves its users all the time: removing it is wrong at any time. */

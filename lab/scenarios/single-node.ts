@@ -14,6 +14,7 @@ const killedMember: Scenario = {
   goalMs: KILL_GOAL_MS,
   removesItself: true,
   strikes: 'member',
+  restarts: true,
   strike: async ({ faults }, { victim }) => await at(faults.killProcess(victim.instanceId)),
   expect: (played) => named(played, 'Dead: refuses connections, and no other member lists it'),
 };
@@ -40,6 +41,7 @@ const hungMember: Scenario = {
     "One API server's process hangs with its connections open, and its peers wait for it. Until the heartbeat timeout removes it, " +
     'requests on every server fail if they need a session that it owns or backs up.',
   goalMs: KILL_GOAL_MS,
+  restarts: true,
   expect: (played) => [
     ...named(played, 'Zombie: does not answer, but is still a cluster member'),
     ...(played.stage.host === 'unit' ? [] : killedWithoutFence(played)),
@@ -87,6 +89,7 @@ const hungMemberElb: Scenario = {
     "One member hangs, and the load balancer's health check fails on every server. Auto Scaling would replace them all, including the " +
     'healthy ones. Only the hung member may be replaced.',
   hasElbChecks: true,
+  replaces: true,
   isOver: isResumed,
   expect: onlyVictimReplaced,
   whenTuned: { removesItself: true },
@@ -113,6 +116,7 @@ const metaspaceZombie: Scenario = {
   goalMs: KILL_GOAL_MS,
   removesItself: false,
   strikes: 'member',
+  restarts: true,
   strike: async ({ faults }, { victim }) => await faults.exhaustMetaspace(victim.instanceId),
   expect: (played) => named(played, 'Zombie: '),
   // The JVM exits and systemd starts it again, so there is no zombie.
@@ -134,6 +138,7 @@ const stuckMember: Scenario = {
   goalMs: KILL_GOAL_MS,
   removesItself: false,
   strikes: 'member',
+  restarts: true,
   strike: async ({ faults }, { victim }) =>
     await at(faults.blockPartitionThreads(victim.instanceId, 'all')),
   expect: (played) => named(played, 'Stuck: responds, but partition'),
@@ -207,6 +212,8 @@ const mostlyStopped: Scenario = {
     'requests cannot rely on the member. Occasional successful probes must not prevent its eviction.',
   // Two good times can fall into the tolerance; from the last bad look until the next one, a second apart, nothing counts.
   goalMs: KILL_GOAL_MS + 2 * (MOSTLY_STOPPED.runsMs + 1_000),
+  // The fault would go on to pause the new process.
+  replaces: true,
   strike: stutter(MOSTLY_STOPPED),
   expect: (played) => named(played, 'Zombie: does not answer, but is still a cluster member'),
 };

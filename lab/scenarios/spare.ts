@@ -22,8 +22,9 @@ const shortPause: Scenario = {
   title: 'A member pauses for six seconds',
   story:
     'A member pauses for six seconds, as in a long garbage collection, and then recovers. Users notice the delay, but an eviction would ' +
-    'turn it into an outage. Quorate must take no action.',
+    'turn it into an outage. Quorate may only deregister it meanwhile.',
   mustSpare: true,
+  mayDrain: true,
   passes: {
     afterMs: PAUSE_MS,
     end: async ({ faults }, { victim }) => await faults.resume(victim.instanceId),
@@ -40,8 +41,9 @@ const shortPauses: Scenario = {
   title: 'A member pauses six times for 2.5 seconds',
   story:
     'A member pauses for 2.5 s every 7 s, as when its heap is too small. Users notice, and an operator should check the heap. The ' +
-    'member is responsive most of the time, so killing it would fix nothing. Quorate must take no action.',
+    'member is responsive most of the time, so killing it would fix nothing. Quorate may only deregister it meanwhile.',
   mustSpare: true,
+  mayDrain: true,
   strike: stutter(PAUSES),
   passes: {
     afterMs: PAUSES.times * (PAUSES.stoppedMs + PAUSES.runsMs),

@@ -27,6 +27,8 @@ const KINDS: Readonly<Record<string, string>> = {
 
 /** The order to a host, by the end of the document's name; a fence and its lifting share one. */
 const ORDERS: readonly (readonly [document: RegExp, kind: string])[] = [
+  // The host decides on this one, so it counts as a kill only by its result (removals.ts).
+  [/"IfSilentAt":/, 'killIfSilent'],
   [/"DocumentName":"[^"]*kill-member"/, 'kill'],
   [/"DocumentName":"[^"]*stop-member"/, 'stop'],
   [/"DocumentName":"[^"]*start-member"/, 'start'],
@@ -68,3 +70,6 @@ const targetOf = (parameters: string): string =>
   /:listener-rule\/app\/([^/]+)\//.exec(parameters)?.[1] ??
   /"FunctionName":"([^"]+)"/.exec(parameters)?.[1] ??
   '?';
+
+export const wasStarted = (acts: readonly JournalAct[], instanceId: string): boolean =>
+  acts.some(({ kind, target }) => kind === 'start' && target === instanceId);

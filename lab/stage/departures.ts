@@ -5,12 +5,15 @@ export interface Departures {
   note(lists: Lists, groups: ReadonlyMap<string, string | null>): void;
   /** When the address was first in no other member's list any more; `null`: not yet, or never listed. */
   of(address: string): number | null;
+  /** The same for its first departure, even if it has come back since. */
+  firstOf(address: string): number | null;
 }
 
 export const createDepartures = (nowMs: () => number = Date.now): Departures => {
   /** By address once listed: its group, as far as it is known. */
   const known = new Map<string, string | null>();
   const goneAtMs = new Map<string, number>();
+  const firstAtMs = new Map<string, number>();
 
   const note: Departures['note'] = (lists, groups) => {
     const answers = [...lists].flatMap(([asked, list]) =>
@@ -24,6 +27,8 @@ export const createDepartures = (nowMs: () => number = Date.now): Departures => 
     for (const [address, group] of groups) if (known.has(address)) known.set(address, group);
     for (const address of listed) {
       known.set(address, groups.get(address) ?? known.get(address) ?? null);
+      const atMs = goneAtMs.get(address);
+      if (atMs !== undefined && !firstAtMs.has(address)) firstAtMs.set(address, atMs);
       goneAtMs.delete(address);
     }
     for (const [address, group] of known) {
@@ -35,7 +40,8 @@ export const createDepartures = (nowMs: () => number = Date.now): Departures => 
       if (isMissed || !groups.has(address)) goneAtMs.set(address, nowMs());
     }
   };
-  return { note, of: (address) => goneAtMs.get(address) ?? null };
+  const of: Departures['of'] = (address) => goneAtMs.get(address) ?? null;
+  return { note, of, firstOf: (address) => firstAtMs.get(address) ?? of(address) };
 };
 
 /** A member that is cut off goes on with its old list, though most members in it have dropped it. */

@@ -1,6 +1,7 @@
 /** Members that were removed by an actor, not by the fault itself: what is judged as right or wrong. */
 import type { Activities, Activity } from '../cloud/autoscaling/activities.ts';
 import type { Instances } from '../cloud/ec2/instances.ts';
+import type { Invocation } from '../cloud/ssm/ssm.ts';
 import type { JournalAct, Truth } from '../measure/measure.ts';
 import type { Node, Scenario } from '../scenarios/scenario.ts';
 import type { Routing } from './routing.ts';
@@ -24,6 +25,26 @@ export interface Blame extends Pick<Scenario, 'removesItself'> {
 
 /** A detached instance runs on, but to users and to its group it is as good as gone. */
 const LETHAL = ['kill', 'stop', 'replace', 'terminate', 'detach'];
+
+/**
+ * The early kills that a host has carried out, dated to the end of the command. The departure from the member lists, which is judged
+ * too, dates them more closely.
+ */
+export const witnessedKills = (
+  invocations: readonly Pick<Invocation, 'instanceId' | 'stdout' | 'endedAtMs'>[],
+  acts: readonly JournalAct[],
+): readonly JournalAct[] =>
+  invocations
+    .filter(({ stdout }) => /^killed pid/m.test(stdout))
+    .filter(({ instanceId }) =>
+      acts.some(({ kind, target }) => kind === 'killIfSilent' && target === instanceId),
+    )
+    .map(({ instanceId, endedAtMs }) => ({
+      kind: 'kill',
+      target: instanceId,
+      atMs: endedAtMs ?? 0,
+      outcome: 'done',
+    }));
 
 /** Kills and terminations, and members that left the others' lists though no fault takes them out. */
 export const removalsOf = (

@@ -52,6 +52,8 @@ export interface StageOptions {
   readonly isRestOff?: boolean;
   /** Members and their units have the settings of tuning.ts. */
   readonly isTuned?: boolean;
+  /** Members have Hazelcast's ICMP failure detector. */
+  readonly hasIcmp?: boolean;
   /** The plain API server when absent. */
   readonly app?: AppName;
   /** A systemd unit when absent. */
@@ -190,6 +192,7 @@ const environmentOf = (options: StageOptions): Readonly<Record<string, string>> 
   ...(options.app === 'spring' && SPRING.environment),
   ...(options.sessionFormat && { SESSION_FORMAT: options.sessionFormat }),
   ...(options.isRestOff && { REST_API: 'off' }),
+  ...(options.hasIcmp && { ICMP: 'on' }),
   ...(options.isTuned && { TUNING_OPTS: TUNING.javaOptions }),
 });
 

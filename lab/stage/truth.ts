@@ -23,6 +23,8 @@ export interface Truth {
   cluster(group?: string | null): readonly string[];
   /** When an address was first in no other member's list any more; `null`: not yet. Only for addresses once listed. */
   goneAtMs(address: string): number | null;
+  /** The same for its first departure, even if it has come back since. */
+  firstGoneAtMs(address: string): number | null;
   stop(): Promise<void>;
 }
 
@@ -65,6 +67,7 @@ export const watchTruth = (
           : new Map([...lists].filter(([address]) => (groups.get(address) ?? group) === group)),
       ),
     goneAtMs: (address) => departures.of(address),
+    firstGoneAtMs: (address) => departures.firstOf(address),
     stop: async () => {
       stopping.abort();
       await looping;

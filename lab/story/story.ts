@@ -70,7 +70,10 @@ const LABELS = {
 const MEANS: Readonly<Record<string, string>> = {
   deregister: ' from the load balancer',
   kill: ' by SSM',
+  killIfSilent: ' by SSM, as its host decides',
   stop: ' by SSM',
+  start: ' again on its host, by SSM',
+  register: ' with the load balancer',
   fence: ' by its peers',
   lift: ' the fence',
   enterStandby: ' in its group',

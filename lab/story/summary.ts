@@ -77,7 +77,10 @@ const ROWS: readonly Row[] = [
   { label: 'mitigated (requests succeed)', cell: afterFault((result) => result.mitigatedAtMs) },
   {
     label: 'replaced (new instance)',
-    cell: afterFault((result) => result.replacedAtMs),
+    cell: (result) =>
+      result.restartedAtMs === undefined
+        ? afterFault(({ replacedAtMs }) => replacedAtMs)(result)
+        : plain('restarted instead'),
   },
   { label: 'recovered (all healthy)', cell: afterFault((result) => result.recoveredAtMs) },
   { label: 'sessions kept or moved', cell: sessionsLeft },

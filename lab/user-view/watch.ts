@@ -9,6 +9,7 @@ import { fleetsFileOf, PATHS } from '../paths.ts';
 import { perSecond } from '../recording.ts';
 import type { Outcome, Run } from '../run.ts';
 import { ENVIRONMENT } from '../scenarios/typed.ts';
+import { actsOf, wasStarted } from '../stage/controller-acts.ts';
 import type { Stage } from '../stage/stage.ts';
 import { judgeUserView } from '../user-judge/judge.ts';
 import { knownFailureOf } from '../user-judge/known-failures.ts';
@@ -87,8 +88,11 @@ const departuresOf = (
   { region, truth }: Stage,
   { scenario }: Run,
   { faults }: Outcome,
-): readonly number[] =>
-  region.instances.all().flatMap(({ id, address }) => {
+): readonly number[] => {
+  const acts = actsOf(region.journal.find());
+  return region.instances.all().flatMap(({ id, address }) => {
     const struckAtMs = scenario.removesItself ? faults[id] : undefined;
-    return struckAtMs ?? truth.goneAtMs(address) ?? [];
+    const goneAtMs = wasStarted(acts, id) ? truth.firstGoneAtMs(address) : truth.goneAtMs(address);
+    return struckAtMs ?? goneAtMs ?? [];
   });
+};

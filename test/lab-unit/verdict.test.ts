@@ -10,8 +10,29 @@ describe('what a run promises', () => {
     expect(shortcomings(cured(13_000))).toEqual([]);
     expect(shortcomings(cured(13_000, { ...spared, recoveredAtMs: null }))).toEqual([
       'the victim is still in the cluster',
-      'the instance was not replaced',
       'the fleet has not recovered',
+      'the instance was not replaced',
+    ]);
+  });
+
+  it('is a restart where the fleet allows one, and a replacement for a second failure', () => {
+    const restarted = { restart: true, replacedAtMs: null, restartedAtMs: 20_000 } as const;
+    expect(shortcomings(cured(13_000, restarted))).toEqual([]);
+    expect(shortcomings(cured(13_000, { restart: true }))).toEqual([
+      'the member was not restarted on its host',
+    ]);
+    expect(shortcomings(cured(13_000, { ...restarted, scenario: 'fails-again' }))).toEqual([
+      'the instance was not replaced',
+    ]);
+  });
+
+  it('allows a drain only for a member that pauses, and never its eviction', () => {
+    const acts = [{ tMs: 1, kind: 'deregister', target: 'i-1', outcome: 'done' }];
+    const paused = cured(6_000, { ...spared, acts, scenario: 'short-pause' });
+    expect(shortcomings(paused)).toEqual([]);
+    expect(shortcomings({ ...paused, evictedAtMs: 5_000 })).toEqual(['the member was evicted']);
+    expect(shortcomings({ ...paused, scenario: 'severed-link' })).toEqual([
+      'expected no action, but Quorate took: deregister',
     ]);
   });
 

@@ -51,19 +51,20 @@ describe.skipIf(missing.length > 0)('scenario with the controller on', () => {
     return result;
   };
 
-  it('hung-member: cured by the shortest ladder, and no other member is touched', async () => {
+  it('hung-member: drained, killed and restarted on its host, and no other member is touched', async () => {
     const result = await played('hung-member');
     expect(result).toMatchObject({
       scenario: 'hung-member',
       evictedAtMs: expect.any(Number),
       mitigatedAtMs: expect.any(Number),
-      replacedAtMs: expect.any(Number),
+      replacedAtMs: null,
+      restartedAtMs: expect.any(Number),
       recoveredAtMs: expect.any(Number),
       // The ground truth allows acts on the victim only.
       wronglyEvicted: 0,
       wronglyKilled: 0,
       railsBroken: [],
-      realMembers: 4,
+      realMembers: 3,
     });
     expect(result.sessions).toMatchObject({ lost: 0, unreachable: 0, resurrected: 0 });
     expect(result.sessions.kept).toBe(result.sessions.before);
@@ -71,7 +72,8 @@ describe.skipIf(missing.length > 0)('scenario with the controller on', () => {
     expect(result.acts.map(({ kind, outcome }) => `${kind}: ${outcome}`)).toEqual([
       'deregister: done',
       'kill: done',
-      'replace: done',
+      'start: done',
+      'register: done',
     ]);
     expect(new Set(result.acts.map(({ target }) => target)).size).toBe(1);
   }, 600_000);

@@ -2,7 +2,7 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import * as v from 'valibot';
 import { CONTROLLERS } from '../../lab/controllers.ts';
-import { validate } from '../../lab/measure/result.ts';
+import { PROFILES, validate } from '../../lab/measure/result.ts';
 import { keyOf } from './plan.ts';
 import { SETTINGS } from './table/layout.ts';
 
@@ -22,7 +22,7 @@ const machineSchema = v.object({
 const runSchema = v.object({
   scenario: v.string(),
   controller: v.picklist(CONTROLLERS),
-  profile: v.picklist(['careful', 'balanced', 'eager']),
+  profile: v.picklist(PROFILES),
   seed: v.number(),
   offCapMs: v.number(),
   /** Only runs of the comparison table have it. */

@@ -2,6 +2,7 @@ package quorate.lab;
 
 import com.hazelcast.config.Config;
 import com.hazelcast.config.DiscoveryStrategyConfig;
+import com.hazelcast.config.IcmpFailureDetectorConfig;
 import com.hazelcast.config.InMemoryFormat;
 import com.hazelcast.config.JoinConfig;
 import com.hazelcast.config.ListenerConfig;
@@ -63,6 +64,15 @@ final class Cluster {
     network.getInterfaces().setEnabled(true).addInterface(settings.address());
     // The groups that are on by default: HEALTH_CHECK and CLUSTER_READ.
     network.setRestApiConfig(new RestApiConfig().setEnabled(settings.hasRest()));
+    if ("on".equals(System.getenv("ICMP"))) {
+      // The shortest interval and timeout that Hazelcast allows.
+      network.setIcmpFailureDetectorConfig(
+          new IcmpFailureDetectorConfig()
+              .setEnabled(true)
+              .setIntervalMilliseconds(1000)
+              .setTimeoutMilliseconds(1000)
+              .setMaxAttempts(2));
+    }
 
     config.setProperty("hazelcast.discovery.enabled", "true");
     JoinConfig join = network.getJoin();

@@ -1,0 +1,57 @@
+/** Quorate starts a member again on its own host, and replaces the instance only if that does not last. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { actsOf, wasStarted } from '../stage/controller-acts.ts';
+import { isWhole, type Stage } from '../stage/stage.ts';
+import { kills, once, ordered, soon } from './evidence.ts';
+import { totalLoss } from './quorum.ts';
+import { at, type Scenario } from './scenario.ts';
+import { leftovers } from './sides.ts';
+import { hang } from './single-node.ts';
+
+const THREE = 3;
+const LOOK_EVERY_MS = 200;
+/** A member counts as stable after 10 s, and its backups are in sync by then. */
+const SETTLED_AFTER_MS = 15_000;
+
+const hangAgain = async (stage: Stage, instanceId: string): Promise<void> => {
+  const isBack = (): boolean =>
+    wasStarted(actsOf(stage.region.journal.find()), instanceId) && isWhole(stage, THREE);
+  while (!isBack()) await sleep(LOOK_EVERY_MS, undefined, { ref: false });
+  await sleep(SETTLED_AFTER_MS);
+  await stage.faults.hang(instanceId);
+};
+
+const failsAgain: Scenario = {
+  ...hang,
+  name: 'fails-again',
+  title: 'A member hangs again after its restart',
+  story:
+    'A member hangs, and Quorate kills it and starts it again on its host. Soon after it has rejoined, it hangs again, so the host may ' +
+    'be the cause. Quorate must now replace the instance, although it has killed this member less than a minute before.',
+  strike: async (stage, { victim: { instanceId } }) => {
+    soon(async () => await hangAgain(stage, instanceId));
+    return await at(stage.faults.hang(instanceId));
+  },
+  expect: (played) => [
+    ...once('started again', ordered(played, 'start').length),
+    ...(kills(played).length === 2
+      ? []
+      : [`it was killed ${kills(played).length} times, not twice`]),
+    ...once('replaced by a newcomer', played.launched.length),
+  ],
+};
+
+const { standby: _, replaces: __, wholeGoalMs: ___, ...crash } = totalLoss;
+
+const totalLossRestart: Scenario = {
+  ...crash,
+  name: 'total-loss-restart',
+  title: 'All members crash, and are restarted on their hosts',
+  story:
+    'All three processes crash, and every session is lost. Their hosts are healthy, so Quorate starts the three services again instead ' +
+    'of waiting for new instances. Users log in again.',
+  restarts: true,
+  expect: ({ stage }) => leftovers(stage),
+};
+
+export const RESTARTED: readonly Scenario[] = [failsAgain, totalLossRestart];
