@@ -299,7 +299,12 @@ export const WORDS: Readonly<
     return {
       title: `${verb(told, 'evicting', 'would evict')} ${who}`,
       section: 'progress-messages',
-      why: [...ids.map((id) => howIs(told, id)), ...ordered.map(({ by }) => `${by} requested it`)],
+      why: [
+        ...evictions.map(({ instanceId: id, because }) =>
+          because === undefined ? howIs(told, id) : `${id} ${because}`,
+        ),
+        ...ordered.map(({ by }) => `${by} requested it`),
+      ],
       users: harmBy(told, ids, planned),
       quorate: `is removing it from the cluster and ${state.summary?.restarting ? 'restarting it on its host' : 'replacing its instance'}`,
     };

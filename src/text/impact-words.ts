@@ -47,11 +47,11 @@ export const describeOutage = (summary: Summary | undefined): string | null => {
   const { failing, isRecurring } = outage ?? {};
   if (failing === undefined || atMs - failing.atMs >= GAP_MS || !impacts.some(isOutage))
     return null;
+  const isNow = failing.atMs === atMs;
   // A finer figure would claim more than the estimate knows.
-  const percent = Math.max(5, 5 * Math.round(failing.share * 20));
-  const share = percent === 100 ? 'all' : `about ${percent} % of`;
-  if (failing.atMs === atMs)
-    return `${share} requests fail or hang${isRecurring ? ', on and off' : ''}`;
+  const percent = Math.max(5, 5 * Math.round((isNow ? failing.share : failing.peak) * 20));
+  const share = percent === 100 ? 'all' : `${isNow ? 'about' : 'up to'} ${percent} % of`;
+  if (isNow) return `${share} requests fail or hang${isRecurring ? ', on and off' : ''}`;
   const ago = seconds(Math.max(1_000, Math.round((atMs - failing.atMs) / 1_000) * 1_000));
   return `${share} requests failed ${isRecurring ? 'on and off, last' : 'until'} ${ago} ago`;
 };

@@ -91,7 +91,7 @@ describe('an instance refresh', () => {
   it('waits without a message for a member that boots for longer than its warm-up', async () => {
     const troubles = [{ at: at(), what: 'refresh', everyMs: 60_000 } as const];
     const played = await drive({ ...scriptOf('a healthy refresh'), troubles });
-    expect(kinds(played)).toEqual(Array.from({ length: 3 }, () => ['suspend', 'unsuspend']).flat());
+    expect(kinds(played)).toEqual(['suspend', 'unsuspend', 'suspend', 'unsuspend']);
     expect([played.messages, played.users.lostShare, played.state?.refreshHold]).toEqual([
       [],
       0,

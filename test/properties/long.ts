@@ -44,7 +44,7 @@ const claim = <Story>(
 const restarting = (stories: typeof healed): typeof healed =>
   fc
     .tuple(stories, fc.constantFrom({ restart: true } as const, FAST))
-    .filter(([[base]]) => base.ticksRarely !== true)
+    .filter(([[base]]) => !base.ticksRarely)
     .map(([[base, troubles], policy]) => [
       { ...base, policy: { ...base.policy, ...policy } },
       troubles,

@@ -54,9 +54,9 @@ const holdOf = (
     ? waiting.length > 0 || staying.filter(isListed).length < desired
     : waiting.some(({ launchedAtMs }) => observation.nowMs >= launchedAtMs + warmupMs - LEAD_MS);
   // Without a readable cluster no member is ever listed, and without an old instance nothing is left to protect.
-  const isUseful = isHolding(known)
-    ? staying.some(({ launchedAtMs }) => launchedAtMs < startedAtMs)
-    : facts.cluster.majority.length > 0;
+  const isUseful =
+    staying.some(({ launchedAtMs }) => launchedAtMs < startedAtMs) &&
+    (isHolding(known) || facts.cluster.majority.length > 0);
   if (!isAdvancing || !isNeeded || !isUseful) return known && { ...known, status: 'over' };
   const failed = waiting
     .map(({ instanceId }) => instanceId)

@@ -51,7 +51,7 @@ export const mayDrainEarly = (tick: Tick, node: Member): boolean => {
 
 /** Moving a member's requests to peers that are suspect or slow would deepen an overload. */
 export const areOthersHealthy = (
-  { state, nodes }: Pick<Tick, 'state' | 'nodes'>,
+  { state, nodes, observation }: Tick,
   { instanceId }: Pick<Member, 'instanceId'>,
 ): boolean =>
   nodes
@@ -62,6 +62,7 @@ export const areOthersHealthy = (
       const memory = activeGroupState(state).nodes[each.instanceId];
       return (
         each.facts.isHealthy &&
+        observation.nowMs >= (each.facts.countsForQuorumAtMs ?? Infinity) &&
         memory !== undefined &&
         memory.late === undefined &&
         !hasRecentFailures(memory)

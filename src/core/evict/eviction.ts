@@ -78,15 +78,23 @@ export const beginEvictionAfterKill = (
   }: Pick<WitnessedKill, 'fence' | 'failingSinceMs' | 'commandId'> & { readonly detail: string },
 ): Planned => {
   const { nowMs } = tick.observation;
+  const isOut = tick.state.aside.find(isSame(node))?.isOut === true;
   const rung = { startedAtMs: nowMs, deadlineMs: nowMs + tick.policy.killDeadlineMs };
   const eviction: Eviction = {
     ...recordOf(tick, node, { begunBy: 'tolerance', orderId: null }),
     fence,
     failingSinceMs,
     condition: 'Zombie',
+    because: 'did not answer, and its host confirmed that and killed it',
     confirmedAtMs: nowMs,
     rungs: [
-      { ...rung, rung: 'deregister', outcome: 'unknown', detail: '', commandId: null },
+      {
+        ...rung,
+        rung: 'deregister',
+        outcome: isOut ? 'done' : 'unknown',
+        detail: '',
+        commandId: null,
+      },
       { ...rung, rung: 'kill', outcome: 'done', detail, commandId },
     ],
   };

@@ -43,6 +43,8 @@ export const incidentAfter = (
   // A new incident also counts the time within the tolerance, because requests were already affected then.
   const tickMs = Math.min(nowMs - activeGroupState(before).lastTickMs, policy.blindGapMs);
   const moreMs = known === null ? nowMs - sinceMs : tickMs;
+  // The outage may be over before the incident opens, as after a kill that the host decided on.
+  const earlierMs = Math.max(0, (outage?.seenAtMs ?? 0) - sinceMs);
   // A draining instance keeps the cluster `Degraded` for minutes, and must not prolong the incident.
   const isCalm =
     cluster.condition === 'Quorate' ||
@@ -64,7 +66,7 @@ export const incidentAfter = (
     endedMs: isOver ? quietSinceMs : null,
     quietSinceMs,
     mode: policy.mode,
-    feltMs: (known?.feltMs ?? 0) + (isFeltNow ? moreMs : 0),
+    feltMs: (known?.feltMs ?? (isFeltNow ? 0 : earlierMs)) + (isFeltNow ? moreMs : 0),
     members: withShadowEvictionTimes(tick, affected).slice(0, MEMBERS_MAX),
     ...failoverIn(tick, known),
     ...(kinds.length > 0 && { impacts: kinds }),
@@ -183,7 +185,11 @@ const affectedIn = (tick: TickRecord, known: readonly Affected[]): readonly Affe
     .filter((node) => !known.some(isSame(node)))
     .map(({ instanceId, condition, because, suspicion }): Affected => {
       const sinceMs = suspicion?.sinceMs ?? nowMs;
-      const about = { instanceId, condition, because: because.slice(0, TEXT_MAX) };
+      const killed = evictionsOf(state).find(isSame({ instanceId }));
+      const about =
+        killed?.because === undefined
+          ? { instanceId, condition, because: because.slice(0, TEXT_MAX) }
+          : { instanceId, condition: killed.condition, because: killed.because };
       return { ...about, sinceMs, fate: 'sick', fateAtMs: sinceMs };
     });
   const marked = (member: Affected): Affected =>

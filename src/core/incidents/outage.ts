@@ -50,6 +50,7 @@ export const outageAfter = (
   // An outage that has paged must not make the next one page at once.
   const earlier = same === undefined && known?.pageAtMs !== undefined ? [] : known?.affected;
   const affected = withTime(earlier ?? [], nowMs, Math.round(weight * passedMs));
+  const rounded = Math.ceil(share * 100) / 100;
   const totalMs = affected.reduce((sum, { ms }) => sum + ms, 0);
   const isRecurring = same?.isRecurring ?? (same !== undefined && !wasFailing && breakMs > WAVE_MS);
   return {
@@ -59,7 +60,9 @@ export const outageAfter = (
     ...same,
     ...(isRecurring && { isRecurring }),
     seenAtMs: nowMs,
-    ...(share > 0 && { failing: { atMs: nowMs, share: Math.ceil(share * 100) / 100 } }),
+    ...(share > 0 && {
+      failing: { atMs: nowMs, share: rounded, peak: Math.max(rounded, same?.failing?.peak ?? 0) },
+    }),
     affected,
   };
 };

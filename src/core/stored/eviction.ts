@@ -95,6 +95,8 @@ export const Eviction = v.looseObject({
   symptom: v.exactOptional(v.string()),
   /** The next eviction no longer waits for this one (evict/finishing.ts). At most one eviction lacks this (I1). */
   isFinishing: OptionalTrue,
+  /** Why the victim was killed, if its host did that before the eviction began (evict/witnessed.ts). */
+  because: v.exactOptional(v.string()),
   /** An operator has commanded a restart, and not a replacement. */
   isRestart: OptionalTrue,
   /** Somebody else had already deregistered the victim. */

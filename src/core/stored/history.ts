@@ -40,8 +40,8 @@ const Outage = v.looseObject({
   sinceMs: Ms,
   /** The last tick in which users were affected. */
   seenAtMs: Ms,
-  /** The last tick in which requests failed, and their estimated share from 0 to 1. Absent: only data is at stake. */
-  failing: v.exactOptional(v.looseObject({ atMs: Ms, share: v.number() })),
+  /** The last tick in which requests failed, their estimated share from 0 to 1, and the highest share so far. Absent: only data is at stake. */
+  failing: v.exactOptional(v.looseObject({ atMs: Ms, share: v.number(), peak: v.number() })),
   /** The time in which users were affected, in slices of 10 s. */
   affected: v.array(v.looseObject({ fromMs: Ms, ms: v.number() })),
   /** When the notification and the page became due. Absent: not yet. */
