@@ -1,6 +1,13 @@
 /** As a team has it: Quorate installed into an empty folder, and deployed from there into a region with real members. */
 import { type ChildProcess, spawn } from 'node:child_process';
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -149,12 +156,10 @@ describe.skipIf(missingTools().length > 0)('Quorate in a repository of its own',
     expect(await serving()).toEqual(before);
 
     process.kill(victim, 'SIGSTOP');
-    const replaced = async () => {
-      const now = await serving();
-      return [now.length, now.filter((id) => before.includes(id)).length];
-    };
-    await expect.poll(replaced, CURED).toEqual([3, 2]);
+    await expect.poll(() => existsSync(`/proc/${victim}`), CURED).toBe(false);
+    // `init` turns the restart on, so the same instances serve again.
     await expect.poll(isFine, CURED).toBe(0);
+    expect(await serving()).toEqual(before);
     expect((await quorate('report')).output).toContain('The process was suspended');
     expect(await quorate('replay', 'latest')).toEqual(fine);
   };
@@ -181,7 +186,7 @@ describe.skipIf(missingTools().length > 0)('Quorate in a repository of its own',
 
       if (isThorough) await cures(isFine);
 
-      // Refused until the instance that was replaced has ended.
+      // Refused until the restart has ended.
       const removed = async () => (await quorate('remove', '--state', '--yes')).exitCode;
       await expect.poll(removed, CURED).toBe(0);
       expect((await quorate('status')).exitCode).toBe(3);
