@@ -74,7 +74,7 @@ describe.skipIf(!isThorough || missingTools().length > 0)('members without a uni
       expect(await quorate('doctor')).toContain(`the member runs as ${owner}`);
 
       const [instanceId = ''] = /\bi-[0-9a-f]{8,}/.exec(await quorate('status', '--json')) ?? [];
-      await quorate('replace', instanceId, '--yes');
+      await quorate('replace', instanceId, '--yes', '--reason', 'test');
       await expect
         .poll(async () => await commandsTo(instanceId), SOON)
         .toEqual([expect.stringMatching(/stop-member: stopped pid \d+ in [\d.]+ s, fence \d+$/)]);
