@@ -240,7 +240,7 @@ const planMember = (given: Tick): Planned => {
   // A spare would come too late, and a replacement's own stop must not coincide with one of the handover.
   const isHandingOver =
     (handover !== null || unfinishedRestarts(state).length > 0) &&
-    state.retirement?.phase !== 'stop';
+    !['stop', 'undo'].includes(state.retirement?.phase ?? '');
   const planned = isHandingOver ? idlePlan(tick, state) : planReplacement(tick);
   const left = nodes.filter(({ isLeftToPeople }) => isLeftToPeople === true);
   return planned.plan.kind === 'watch' && left.length > 0

@@ -108,6 +108,7 @@ describe('credentials of another account', () => {
     ['remove', '--yes'],
     ['replace', NODE, '--reason', 'x', '--yes'],
     ['evict', NODE, '--dry-run'],
+    ['restart', NODE, '--dry-run'],
     ['report'],
     ['replay', 'latest'],
     ['init', '--standby', '--yes'],

@@ -126,7 +126,9 @@ describe('an order', () => {
 });
 
 it('an instance that AWS will take is replaced although another such one is kept', () => {
-  const impairments = [{ kind: 'scheduledEvent', code: 'instance-retirement', atMs: T0 }] as const;
+  const impairments = [
+    { kind: 'scheduledEvent', code: 'instance-retirement', atMs: T0 + 86_400_000 },
+  ] as const;
   const base = scene([], 5);
   const instances = base.instances?.map((each) =>
     ['i-4', 'i-5'].includes(each.instanceId) ? { ...each, impairments } : each,

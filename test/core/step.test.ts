@@ -100,7 +100,7 @@ describe('conditions', () => {
     'a member that is leaving the group is not judged': {
       scene: {
         ...withVictim(w.hung),
-        instances: [w.instance(1), w.instance(2), w.instance(3, { lifecycle: 'Terminating:Wait' })],
+        instances: [w.instance(1), w.instance(2), w.instance(3, { lifecycle: 'Detaching' })],
       },
       condition: 'Unknown',
     },

@@ -35,7 +35,7 @@ describe('the manual', () => {
   });
 
   it('indexes every alert whose subject is a fixed text', () => {
-    const subjects = [...read('src/report/message.ts').matchAll(/title: '([^']+)'/g)];
+    const subjects = [...read('src/report/topic-words.ts').matchAll(/title: '([^']+)'/g)];
     const indexed = [...sectionOf(RUNBOOK, 'Find your alert').matchAll(/`([^`]+)`/g)];
     const missing = subjects
       .map(([, subject = '']) => subject)

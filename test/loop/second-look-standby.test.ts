@@ -17,7 +17,8 @@ const retiring = play(
 describe('at the last moment', () => {
   it.each<[string, Partial<Instance>, State, string | null]>([
     ['one in service', {}, w.quorate(), null],
-    ['one that leaves', { lifecycle: 'Terminating:Wait' }, retiring, 'it is leaving the group'],
+    ['one that leaves', { lifecycle: 'Detaching' }, retiring, 'it is leaving the group'],
+    ['one that waits in a hook', { lifecycle: 'Terminating:Wait' }, w.quorate(), null],
     ['one that drains first', { lifecycle: 'Terminating' }, w.quorate(), null],
     ['one that stands by for us', { lifecycle: 'Standby' }, retiring, null],
     [

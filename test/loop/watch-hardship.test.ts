@@ -84,7 +84,7 @@ describe('watch', () => {
     const { clock, fleet, start, hangs } = setUp();
     fleet.store.beforeSave = ({ state }) => {
       if (inFlightOf(state) === null) return;
-      const leaving = w.instance(3, { lifecycle: 'Terminating:Wait' });
+      const leaving = w.instance(3, { lifecycle: 'Detaching' });
       fleet.scene = { ...HUNG, instances: [w.instance(1), w.instance(2), leaving] };
     };
     await clock.run(Promise.all([start(), hangs()]));

@@ -50,7 +50,7 @@ describe('the template', () => {
       'AWS::SNS::TopicPolicy': 2,
       'AWS::SQS::Queue': 1,
       'AWS::SQS::QueuePolicy': 1,
-      'AWS::SSM::Document': 7,
+      'AWS::SSM::Document': 8,
       // One a fleet, and one for each function that is seldom called.
       'AWS::Scheduler::Schedule': 9,
       // Mails.

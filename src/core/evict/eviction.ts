@@ -236,9 +236,12 @@ const isKilledAndOut = (eviction: Eviction, { listed, command }: EvictionContext
   listed === false &&
   (evictionStepOf(eviction, 'kill')?.outcome === 'done' || command?.status === 'succeeded');
 
-/** Forcing the termination would cut the team's hook short. */
+/** Somebody else began the termination, and forcing it would cut their hook short. */
 const isLeftToHook = (eviction: Eviction, context: EvictionContext): boolean =>
-  context.instance !== null && isHeldByHook(context.instance) && isKilledAndOut(eviction, context);
+  context.instance !== null &&
+  isHeldByHook(context.instance) &&
+  evictionStepOf(eviction, 'replace') === undefined &&
+  isKilledAndOut(eviction, context);
 
 /** The eviction ends first, so that an earlier version that takes over does not replace the member after it has rejoined. */
 const asRestart = (tick: Tick, eviction: Eviction, node: Member): State => {

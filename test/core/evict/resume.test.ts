@@ -91,7 +91,7 @@ describe('an eviction that was committed and perhaps not begun', () => {
       ...withVictim(w.hung),
       instances: [1, 2]
         .map((n) => w.instance(n))
-        .concat(w.instance(3, { lifecycle: 'Terminating:Wait' })),
+        .concat(w.instance(3, { lifecycle: 'Detaching' })),
     };
     const { plan, state } = next(committed(), T0 + 13_000, leaving);
     expect(plan.kind).toBe('watch');

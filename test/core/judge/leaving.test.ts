@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { actsOf, hung, instance, play, quorate, T0, works } from '../world.ts';
 
-it.each(['EnteringStandby', 'Terminating:Wait', 'ReplacingRootVolume', 'ReplacingRootVolume:Wait'])(
+it.each(['EnteringStandby', 'Detaching', 'ReplacingRootVolume', 'ReplacingRootVolume:Wait'])(
   'a silent member is left alone while it is %s',
   (lifecycle) => {
     const scene = {

@@ -113,7 +113,8 @@ const readAll = async (
     // By Auto Scaling's own tag, so that it needs no list of ids and runs beside the reading of the group.
     describeInstances(ec2, { Name: `tag:${GROUP_TAG}`, Values: [fleet.group] }, signal),
     readRefreshes(autoScaling, fleet, within(EXTRA_DEADLINE_MS, signal)),
-    autoScaling.config.region(),
+    // Without a region the calls above fail, and say what to set.
+    autoScaling.config.region().catch(() => ''),
   ]);
   const ids = group.members.map((member) => member.instanceId);
   const listed = ids.flatMap((id) => described.get(id) ?? []);
