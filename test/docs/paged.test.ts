@@ -41,7 +41,7 @@ describe('the messages', () => {
     'lost majority': {
       scene: LOST,
       policy: { failover: 'tell' },
-      minutes: 17,
+      minutes: 18,
       later: { 16.7: heals },
     },
     'shadow eviction': { scene: HUNG, policy: { mode: 'shadow' }, later: { 3: heals } },
