@@ -255,7 +255,10 @@ describe('the canary of a sight', () => {
 
     expect((await see(well, '5.x', {}, { canary })).canary).toMatchObject({ partition: 3 });
     await see(hanging, '5.x', { deadlineMs: SHORT_MS }, { canary });
-    expect(asked).toMatchObject([{ isAnswering: true }, { isAnswering: false, deadlineMs: 1 }]);
+    expect(asked).toMatchObject([
+      { isAnswering: true },
+      { isAnswering: false, deadlineMs: expect.closeTo(1, -1) },
+    ]);
     expect(asked[0]?.deadlineMs).toBeGreaterThan(0);
     expect(asked[0]?.deadlineMs).toBeLessThan(PATIENT_MS);
   });

@@ -83,7 +83,12 @@ describe('a member is restarted on its host', () => {
       for (const { atMs } of acts.filter(({ act }) => act.kind !== 'ask')) {
         for (const when of ['act', 'settle'] as const) {
           const troubles = [...script.troubles, { at: atMs - 200, what: 'die', when } as const];
-          const played = await drive({ ...script, troubles, untilMs: T0 + 420_000 });
+          const played = await drive({
+            ...script,
+            troubles,
+            untilMs: T0 + 420_000,
+            quietFromMs: T0 + 120_000,
+          });
           expect(failuresOf(played).filter(({ rule }) => rule === 'harm')).toEqual([]);
           expect([
             played.reports.at(-1)?.cluster.core.length,
