@@ -31,7 +31,7 @@ export const KNOWN_FAILURES: readonly KnownFailure[] = [
   {
     id: 'unprobed-start',
     cause:
-      'A tick adds nothing to the outage clock if it has no finding for a member, or if no member has served since the watch began.',
+      'A tick adds nothing to the outage clock if it has no finding for a member, as when the inventory is outdated.',
     rules: ['no-message'],
     stories: /^EC2 ends all three$|^late replies of other partitions/,
     detail: /came [1-3] s late/,

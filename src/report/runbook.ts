@@ -3,7 +3,7 @@ export const FIRST_STEPS = {
   'split-brain':
     'restore the network between the members. Do not restart members: that discards their data',
   'quorum-lost':
-    'preview the failover with --dry-run. Do not restart healthy members: they hold the remaining sessions',
+    'check the expected loss before you rebuild or fail over. Do not restart healthy members: they hold the remaining sessions',
   'stalled-cluster':
     'check what the members share, such as a database behind a MapStore. Do not restart members',
   'unhealthy-member':

@@ -352,6 +352,7 @@ export const WORDS: Readonly<
       return {
         ...about,
         title: IMPACT_WORDS.requests,
+        ...(impactOf(state.summary, 'quorum') && { section: 'quorum-lost' as const }),
         ...(sick.length > 0 && {
           users: harmBy(
             told,
