@@ -84,6 +84,8 @@ describe('a cluster that was rebuilt in place and booted slowly', () => {
     expect(state).toMatchObject({ failover: null, sides: { blue: { cluster: 'Quorate' } } });
     expect(world.serving()).toHaveLength(3);
     expect(world.groups.blue.suspended).toContain('ReplaceUnhealthy');
+    // Otherwise the schedule would resume it.
+    expect(state?.still?.untilMs).toBeGreaterThan(world.nowMs);
     expect(
       reports.flatMap(({ outcome }) => (outcome?.kind === 'acted' ? outcome.outcomes : [])),
     ).toContainEqual(expect.objectContaining({ kind: 'markHealthy', outcome: 'failed' }));
