@@ -1,5 +1,6 @@
 /** The events of one tick: what changed since the previous tick, and what Quorate did. */
 import * as v from 'valibot';
+import { describeBlock, ruleName } from '../core/safety/names.ts';
 import type { Block, Tick, Verdict } from '../recording/format.ts';
 import type { TimelineEvent } from './model.ts';
 import { sentence } from './units.ts';
@@ -38,8 +39,8 @@ const ACTIONS = new Map([
 ]);
 
 const NOTIFICATIONS = new Map([
-  ['begun', 'Sent a notification: the incident has started.'],
-  ['person', 'Paged: manual action is required.'],
+  ['begun', 'Sent a notification.'],
+  ['person', 'Sent a page.'],
   ['reminder', 'Sent a reminder.'],
   ['over', 'Sent the closing notification.'],
 ]);
@@ -81,7 +82,7 @@ const blockEvent = (atMs: number, { rail, instanceId, reason }: Block): Timeline
   type: 'block',
   name: rail,
   instanceId,
-  text: sentence(`Blocked by safety rule ${rail}: ${reason}`),
+  text: sentence(`Blocked by ${describeBlock({ rail, reason })}`),
 });
 
 /** A member that fails probes within its tolerance is still `Healthy` to the controller. Reports call it suspect. */
@@ -111,7 +112,7 @@ const outcomeEvents = ({ atMs, plan, outcome }: Tick): readonly TimelineEvent[] 
   if (outcome === null || plan['kind'] !== 'act') return [];
   if (outcome.outcomes === undefined) {
     const { rail = 'final check', reason = outcome.kind } = outcome;
-    const text = sentence(`Action cancelled (${rail}): ${reason}`);
+    const text = sentence(`Action cancelled by ${ruleName(rail)}: ${reason}`);
     return [{ atMs, type: 'block', name: rail, instanceId: null, text }];
   }
   const isConditional = [plan['acts']].flat().some((act) => v.is(ConditionalKill, act));

@@ -39,14 +39,22 @@ const evidenceBlocks = (record: IncidentReport['evidence'][number]): readonly st
 };
 
 export const renderMarkdown = (report: IncidentReport): string => {
-  const { summary, fleet, origin, events, evidence } = report;
+  const { summary, fleet, origin, account, region, events, evidence } = report;
   const { title, status, startedAtMs, figures, causes, changes, caveats } = summary;
+  const facts = [
+    ['Fleet', fleet],
+    ['Account', account],
+    ['Region', region],
+    ['Start', dateTime(startedAtMs)],
+    ['Status', status],
+    ...figures.map(({ label, value }) => [label, value]),
+  ].filter((fact): fact is [string, string] => fact[1] !== null);
   const blocks = [
     `# Post-mortem: ${text(title)}`,
     'Draft written by Quorate from its recording. Review it, and complete the last section.',
     table(
-      ['Fleet', 'Start', 'Status', ...figures.map(({ label }) => label)],
-      [[fleet, dateTime(startedAtMs), status, ...figures.map(({ value }) => value)]],
+      facts.map(([label]) => label),
+      [facts.map(([, value]) => value)],
     ),
     ...[...(origin === null ? [] : [origin]), ...caveats].map((note) => `> ${text(note)}`),
     '## What happened',

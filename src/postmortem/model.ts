@@ -52,7 +52,15 @@ export interface Member {
 
 export interface TimelineEvent {
   readonly atMs: number;
-  readonly type: 'cluster' | 'member' | 'action' | 'block' | 'failover' | 'notification' | 'gap';
+  readonly type:
+    | 'incident'
+    | 'cluster'
+    | 'member'
+    | 'action'
+    | 'block'
+    | 'failover'
+    | 'notification'
+    | 'gap';
   /** The condition, action kind, safety rule or phase. */
   readonly name: string;
   readonly instanceId: string | null;
@@ -66,6 +74,9 @@ export interface Timeline extends Period {
   /** The version of Quorate that made the recording. */
   readonly recordedBy: string | null;
   readonly origin: string | null;
+  /** The deployment's AWS account and region; `null` where the recording does not name them. */
+  readonly account: string | null;
+  readonly region: string | null;
   readonly mode: string | null;
   readonly incident: Incident | null;
   readonly moments: readonly Moment[];

@@ -8,8 +8,8 @@ import { countFigure, countSentences } from './balancer-counts.ts';
 import { causesOf } from './causes.ts';
 import { isRuleBlock, KILL_IF_SILENT } from './events.ts';
 import type { Cause, Figure, IncidentReport, Summary, Timeline, TimelineEvent } from './model.ts';
-import { timelineOf } from './timeline.ts';
-import { clockTime, count, duration, names, plural, sentence } from './units.ts';
+import { endOf, timelineOf } from './timeline.ts';
+import { clockTime, count, duration, names, offset, plural, sentence } from './units.ts';
 
 /** @throws RecordingRefused */
 export const reportOf = async (entries: AsyncIterable<Entry>): Promise<IncidentReport> => {
@@ -59,10 +59,6 @@ const openStatusOf = ({ moments }: Timeline, { members }: Incident): Summary['st
   const isEveryoneOut = members.length > 0 && members.every(({ fate }) => fate !== 'sick');
   return isServing && isEveryoneOut ? 'mitigated' : 'unresolved';
 };
-
-/** An incident stays open for five quiet minutes, in case a member fails again. Users have it behind them when those start. */
-export const endOf = ({ endedMs, quietSinceMs }: Incident): number | null =>
-  endedMs ?? quietSinceMs;
 
 const CLUSTER_FAILURES = new Map([
   ['Down', 'The whole cluster was down'],
@@ -142,7 +138,7 @@ const happenedIn = (timeline: Timeline, incident: Incident): readonly string[] =
     during.find(({ type, name }) => type === 'cluster' && name === failure)?.text ??
     sentence(`Cluster is ${incident.cluster}: ${incident.because}`);
   return [
-    ...[...groups.values()].map((group) => memberSentence(group, during)),
+    ...[...groups.values()].map((group) => memberSentence(group, during, sinceMs)),
     ...(failure === undefined ? [] : [clusterSentence]),
     ...(failover === undefined ? [] : [failoverSentence(failover, during, sinceMs)]),
     ...firstOfEachRule.slice(0, 2).map(({ text }) => text),
@@ -156,30 +152,53 @@ const happenedIn = (timeline: Timeline, incident: Incident): readonly string[] =
 const impactsOf = ({ impacts = [] }: Incident): string =>
   impacts.length === 0 ? 'requests were failing' : impacts.map(describeImpact).join(', and ');
 
-const memberSentence = (group: readonly Affected[], events: readonly TimelineEvent[]): string => {
+/** A time as the table of events shows it: in UTC, and as an offset from the start of the incident. */
+const timeOf = (atMs: number, startMs: number): string =>
+  `${clockTime(atMs)} (${offset(atMs, startMs)})`;
+
+const memberSentence = (
+  group: readonly Affected[],
+  events: readonly TimelineEvent[],
+  startMs: number,
+): string => {
   const [first] = group;
   if (first === undefined) return '';
   const { because, sinceMs, fateAtMs, dueAtMs, askedBy, restart } = first;
   const it = group.length === 1 ? 'it' : 'them';
-  const kill = events.find((each) => each.name === 'kill' && each.instanceId === first.instanceId);
+  const own = events.filter(({ instanceId }) => instanceId === first.instanceId);
+  const kill = own.find(({ name }) => name === 'kill');
   const endMs = first.fate === 'evicted' ? (kill?.atMs ?? fateAtMs) : fateAtMs;
-  const after = `after ${duration(endMs - sinceMs)}`;
+  const at = `at ${timeOf(endMs, startMs)}`;
   const requested = askedBy ? `, as requested by ${askedBy}` : '';
   const fates = new Map([
-    ['evicted', `Quorate evicted ${it} ${after}${requested}.`],
-    ['recovered', `Recovered ${restart === undefined ? 'without action ' : ''}${after}.`],
-    ['taken', `Auto Scaling, an operator or another program removed ${it} ${after}.`],
+    ['evicted', `Quorate evicted ${it} ${at}${requested}.`],
+    ['recovered', `Recovered ${restart === undefined ? 'without action ' : ''}${at}.`],
+    ['taken', `Auto Scaling, an operator or another program removed ${it} ${at}.`],
   ]);
   const due =
     dueAtMs === undefined
       ? ''
-      : ` In act mode Quorate would have evicted ${it} after ${duration(dueAtMs - sinceMs)}.`;
+      : ` In act mode Quorate would have evicted ${it} at ${timeOf(dueAtMs, startMs)}.`;
   const who = names(group.map(({ instanceId }) => instanceId));
   const fate = fates.get(first.fate) ?? 'Still unhealthy when the recording ends.';
   const condition = conditionOf(first);
-  const began = `${who} ${condition === 'Healthy' ? 'was' : 'became'} ${condition} at ${clockTime(sinceMs)}: ${because}.`;
+  // The history dates a member's failure from its first failed probe. Its condition changes only when the tolerance ends.
+  const change = events.find(
+    ({ type, name, instanceId, atMs }) =>
+      type === 'member' &&
+      name === condition &&
+      atMs >= sinceMs &&
+      (instanceId ?? first.instanceId) === first.instanceId,
+  );
+  const state =
+    condition === 'Healthy'
+      ? `was Healthy at ${timeOf(sinceMs, startMs)}`
+      : change === undefined
+        ? `failed from ${timeOf(sinceMs, startMs)} and became ${condition}`
+        : `became ${condition} at ${timeOf(change.atMs, startMs)}`;
+  const began = `${who} ${state}: ${because}.`;
   if (isOnlyRestarted(first))
-    return `${began} Quorate restarted ${it} on the same host${requested}, which took until ${clockTime(fateAtMs)}.`;
+    return `${began} Quorate restarted ${it} on the same host${requested}, which took until ${timeOf(fateAtMs, startMs)}.`;
   const restarted =
     restart === undefined
       ? ''
@@ -197,7 +216,7 @@ const failoverSentence = (
   if (end === 'done') {
     return switched === undefined
       ? `${what} completed.`
-      : `${what} switched traffic after ${duration(switched.atMs - sinceMs)}.`;
+      : `${what} switched traffic at ${timeOf(switched.atMs, sinceMs)}.`;
   }
   return end === 'under way' ? `${what} is under way.` : sentence(`${what} was undone: ${end}`);
 };
@@ -211,13 +230,23 @@ const requestTotals = ({ requests }: Timeline): { total: number; failed: number 
 /** Below this, a single slow tick explains the time (the same threshold as in `quorate history`). */
 const FELT_MIN_MS = 500;
 
+/** The probers date the start, and users may have felt the fault before them. */
+const earlyFailures = ({ requests, incident }: Timeline): string => {
+  const first = requests?.seconds.find(({ failed }) => failed > 0);
+  return incident === null || first === undefined || first.atMs + 1_000 > incident.sinceMs
+    ? ''
+    : `, the first at ${timeOf(first.atMs, incident.sinceMs)}`;
+};
+
 const impactOf = (timeline: Timeline): readonly string[] => {
   const { incident, moments, requests, replication } = timeline;
   const totals = requestTotals(timeline);
   const worst = moments.toSorted((a, b) => b.failingChecks - a.failingChecks)[0];
   const lines: string[] = [];
   if (totals !== null) {
-    lines.push(`${count(totals.failed)} of ${plural(totals.total, 'request')} failed.`);
+    lines.push(
+      `${count(totals.failed)} of ${plural(totals.total, 'request')} failed${earlyFailures(timeline)}.`,
+    );
   } else if (incident !== null && incident.feltMs >= FELT_MIN_MS) {
     lines.push(`Requests failed or waited for up to ${duration(incident.feltMs)}.`);
   } else if (incident !== null) lines.push('The probes saw no effect on requests.');

@@ -60,16 +60,24 @@ export const timelineOf = async (entries: AsyncIterable<Entry>): Promise<Timelin
     ({ fromMs, toMs }) => toMs > period.fromMs && fromMs < period.toMs,
   );
   const mode = header?.policy?.['mode'];
+  const incident = scope?.incident ?? draft.incident;
   return {
     fleet: header?.fleet ?? '',
     recordedBy: header?.quorate ?? null,
     origin: scope?.origin ?? null,
+    account: scope?.account ?? null,
+    region: scope?.region ?? null,
     mode: typeof mode === 'string' ? mode : null,
     ...period,
-    incident: scope?.incident ?? draft.incident,
+    incident,
     moments: draft.moments,
     members: [...draft.lanes.values()],
-    events: [...draft.events, ...gaps.map(gapEvent)]
+    events: [
+      ...startEvents(incident),
+      ...draft.events,
+      ...recoveryEvents(incident, draft.moments),
+      ...gaps.map(gapEvent),
+    ]
       .filter(({ atMs }) => atMs >= period.fromMs && atMs <= period.toMs)
       .toSorted((a, b) => a.atMs - b.atMs),
     gaps: gaps.toSorted((a, b) => a.fromMs - b.fromMs),
@@ -156,6 +164,34 @@ const edgeGaps = (moments: readonly Moment[], { fromMs, toMs }: Period): readonl
   return edges
     .filter((edge) => edge.toMs - edge.fromMs > LATE_MS)
     .map((edge) => ({ ...edge, reason: 'not recorded' }));
+};
+
+/** An incident stays open for five quiet minutes, in case a member fails again. Users have it behind them when those start. */
+export const endOf = ({ endedMs, quietSinceMs }: Incident): number | null =>
+  endedMs ?? quietSinceMs;
+
+const incidentEvent = (atMs: number, name: string, text: string): TimelineEvent => ({
+  atMs,
+  type: 'incident',
+  name,
+  instanceId: null,
+  text,
+});
+
+const startEvents = (incident: Incident | null): readonly TimelineEvent[] =>
+  incident === null ? [] : [incidentEvent(incident.sinceMs, 'start', 'The incident starts.')];
+
+const recoveryEvents = (
+  incident: Incident | null,
+  moments: readonly Moment[],
+): readonly TimelineEvent[] => {
+  const atMs = incident && endOf(incident);
+  if (atMs === null) return [];
+  const text =
+    moments.findLast(({ fromMs }) => fromMs <= atMs)?.cluster === 'Degraded'
+      ? 'Recovered. The cluster stays Degraded until the old instance has left the group.'
+      : 'Recovered.';
+  return [incidentEvent(atMs, 'recovered', text)];
 };
 
 const gapEvent = ({ fromMs, toMs, reason }: Gap): TimelineEvent => ({

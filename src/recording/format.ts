@@ -127,6 +127,9 @@ export const Scope = v.object({
   incident: v.optional(RecordedIncident),
   /** Where the recording comes from, when that is not a production fleet. */
   origin: v.optional(v.string()),
+  /** The deployment that the recording was read from. */
+  account: v.optional(v.string()),
+  region: v.optional(v.string()),
 });
 export type Scope = v.InferOutput<typeof Scope>;
 

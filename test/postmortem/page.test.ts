@@ -71,7 +71,7 @@ describe.skipIf(executablePath === undefined)('the report page (needs Chromium)'
   it.each([
     ['eviction', EVICTION, 4, 'Why Quorate acted'],
     ['failover', FAILOVER, 6, 'Why Quorate acted'],
-    ['blocked', BLOCKED, 3, 'Blocked by safety rule'],
+    ['blocked', BLOCKED, 3, 'Blocked by '],
     ['fifty-members', { ...EVICTION, size: 50, untilMs: T0 + 58_000 }, 50, 'Why Quorate acted'],
   ])(
     'of %s answers on the first screen, fits a phone, and requests nothing',
@@ -104,6 +104,16 @@ describe.skipIf(executablePath === undefined)('the report page (needs Chromium)'
     expect(await inspector()).toContain('Kill the member process');
     await page.locator('#next').press('Enter');
     expect(await inspector()).not.toContain('Kill the member process');
+  });
+
+  it('labels the y axis of every plot, and ends the incident lane as the badge says', async () => {
+    await open('eviction', eviction);
+    const scales = await page.locator('.plot .scale').allTextContents();
+    expect(scales).toHaveLength(await page.locator('.plot').count());
+    expect(scales[0]).toBe('30');
+    expect(await page.locator('.incident .bar').last().textContent()).toBe(
+      await page.locator('header .badge').textContent(),
+    );
   });
 
   it('shows a gap as a gap when it is selected', async () => {

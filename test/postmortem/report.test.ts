@@ -3,6 +3,7 @@ import { beforeAll, describe, expect, it } from 'vitest';
 import { renderMarkdown } from '../../src/postmortem/markdown.ts';
 import type { IncidentReport } from '../../src/postmortem/model.ts';
 import { reportOf } from '../../src/postmortem/summary.ts';
+import { clockTime, offset } from '../../src/postmortem/units.ts';
 import { EVIDENCE_MARK, parseEvidence } from '../../src/recording/evidence.ts';
 import { readRecording } from '../../src/recording/read.ts';
 import {
@@ -61,6 +62,29 @@ describe('the summary', () => {
     );
   });
 
+  it('gives the times that the events have', async () => {
+    const { summary, events } = await reportFrom(eviction.bytes);
+    const atMs = (name: string): number => events.find((each) => each.name === name)!.atMs;
+    const shown = (name: string): string =>
+      `${clockTime(atMs(name))} (${offset(atMs(name), summary.startedAtMs)})`;
+
+    expect(atMs('start')).toBe(summary.startedAtMs);
+    expect(atMs('Zombie')).toBeGreaterThan(summary.startedAtMs);
+    expect(summary.happened[0]).toContain(`became Zombie at ${shown('Zombie')}`);
+    expect(summary.happened[0]).toContain(`evicted it at ${shown('kill')}`);
+    expect(atMs('recovered') - atMs('start')).toBe(summary.durationMs);
+  });
+
+  it('names the account and the region only where the recording has them', async () => {
+    const unplaced = await reportFrom(eviction.bytes);
+    const { fromMs, toMs } = unplaced;
+    const scope = { type: 'scope', fromMs, toMs, account: '123456789012', region: 'eu-west-1' };
+    const placed = await reportFrom(packed([...linesIn(eviction.bytes), scope]));
+
+    expect(renderMarkdown(unplaced)).toContain('| Fleet | Start |');
+    expect(renderMarkdown(placed)).toContain('| api | 123456789012 | eu-west-1 |');
+  });
+
   it('of a failover has lanes for both groups', async () => {
     const { summary, members } = await reportFrom((await record(FAILOVER)).bytes);
     expect(summary.title).toBe(
@@ -73,13 +97,13 @@ describe('the summary', () => {
     const { summary } = await reportFrom((await record(BLOCKED)).bytes);
     expect(summary).toMatchObject({ status: 'unresolved', durationMs: null });
     expect(summary.causes).toMatchObject([{ kind: 'unknown' }]);
-    expect(summary.happened.join()).toMatch(/Blocked by safety rule I\d+/);
+    expect(summary.happened.join()).toMatch(/Blocked by [a-z -]+ \(I\d+\): /);
   });
 
   it('of shadow mode says what act mode would have done', async () => {
     const { bytes } = await record({ ...EVICTION, policy: { mode: 'shadow' } });
     const { summary } = await reportFrom(bytes);
-    expect(summary.happened.join()).toContain('In act mode Quorate would have evicted it after');
+    expect(summary.happened.join()).toContain('In act mode Quorate would have evicted it at');
   });
 
   it.each([

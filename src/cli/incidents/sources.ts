@@ -8,7 +8,7 @@ import type { Incident } from '../../core/stored/history.ts';
 import { StoreUnavailable } from '../../loop/errors.ts';
 import type { StateStore } from '../../loop/ports.ts';
 import { countsIn } from '../../postmortem/balancer-counts.ts';
-import { endOf } from '../../postmortem/summary.ts';
+import { endOf } from '../../postmortem/timeline.ts';
 import { type Counts, type Scope, textOf } from '../../recording/format.ts';
 import {
   RecordingRefused,
@@ -96,7 +96,14 @@ const scopeOf = async (options: SourceOptions, fleet: string, nowMs: number): Pr
   if (scope.toMs - scope.fromMs > RETENTION_DAYS * DAY_MS) {
     throw new WrongUsage(`recordings expire after ${RETENTION_DAYS} days: choose a later --from`);
   }
-  return { type: 'scope', ...scope, incident };
+  const { account, region } = options.target ?? {};
+  return {
+    type: 'scope',
+    ...scope,
+    incident,
+    account: account ?? undefined,
+    region: region ?? undefined,
+  };
 };
 
 const findIncident = async (

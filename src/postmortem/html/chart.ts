@@ -1,6 +1,7 @@
 /** The timeline: rows that share one time axis. Positions are percentages, so the chart fits any width and needs no script. */
 import { scaleLinear, scaleUtc } from 'd3-scale';
 import { MINUTE_MS } from '../../core/incidents/balancer-counts.ts';
+import { ruleName } from '../../core/safety/names.ts';
 import type { Period } from '../../recording/segments.ts';
 import type { IncidentReport, Member, MemoryUse, TimelineEvent } from '../model.ts';
 import { extend } from '../timeline.ts';
@@ -40,7 +41,7 @@ export const chartOf = (report: IncidentReport): Markup => {
   )}<i class="cursor" id="cursor" hidden></i></div>
 ${section('Users', [...countRows(report, x), ...userRows(report, x)])}
 ${section('Quorate', [...actionRows(report, x), ...blockRows(report, x)])}
-${section('Cluster and members', memberRows(report, x))}
+${section('Cluster and members', [...incidentRows(report, x), ...memberRows(report, x)])}
 ${section('Memory', memoryRows(report, x))}
 </div>`;
 };
@@ -66,8 +67,11 @@ const bars = (spans: readonly Span[], x: Position): readonly Markup[] => {
     });
 };
 
-const plot = (description: string, paths: readonly Markup[]): Markup =>
-  html`<svg viewBox="0 0 100 100" preserveAspectRatio="none" role="img" aria-label="${description}">${paths}</svg>`;
+/** @param scale the labels of the y axis, evenly spaced from the top down */
+const plot = (description: string, scale: readonly string[], paths: readonly Markup[]): Markup =>
+  html`<div class="scale" aria-hidden="true">${scale.map((label) => html`<span>${label}</span>`)}</div><svg viewBox="0 0 100 100" preserveAspectRatio="none" role="img" aria-label="${description}">${paths}</svg>`;
+
+const countScale = (max: number): readonly string[] => [count(Math.max(1, max)), '0'];
 
 const columns = (
   kind: string,
@@ -111,8 +115,14 @@ const userRows = ({ requests, moments }: IncidentReport, x: Position): readonly 
       });
       return columns(field, values, max, x);
     };
-    const name = html`Failed requests<small>of up to ${count(max)} a second</small>`;
-    rows.push(row('plot', name, plot('Requests per second', [series('total'), series('failed')])));
+    const name = html`Failed requests<small>per second</small>`;
+    rows.push(
+      row(
+        'plot',
+        name,
+        plot('Requests per second', countScale(max), [series('total'), series('failed')]),
+      ),
+    );
   }
   if (moments.length > 0) {
     const max = maxOf(moments.map(({ members }) => members));
@@ -120,9 +130,11 @@ const userRows = ({ requests, moments }: IncidentReport, x: Position): readonly 
       const values = moments.map(({ fromMs, toMs, [field]: value }) => ({ fromMs, toMs, value }));
       return columns(kind, values, max, x);
     };
-    const name = html`Failing app checks<small>of up to ${max} members</small>`;
+    const name = html`Failing app checks<small>members</small>`;
     const paths = [series('total', 'members'), series('failed', 'failingChecks')];
-    rows.push(row('plot', name, plot('Members that fail their application check', paths)));
+    rows.push(
+      row('plot', name, plot('Members that fail their application check', countScale(max), paths)),
+    );
   }
   return rows;
 };
@@ -170,7 +182,7 @@ const blockRows = ({ events, moments }: IncidentReport, x: Position): readonly M
       .filter((moment) => moment.blocks.some(({ rail }) => rail === rule))
       .map(({ fromMs, toMs }): Span => ({ fromMs, toMs, label: 'blocked', tone: 'warn' }));
     const track = [...bars(spans, x), ...own.map((event) => marker(event, x))];
-    return row('lane', `blocked: ${rule}`, track);
+    return row('lane rule', ruleName(rule), track);
   });
 };
 
@@ -180,6 +192,21 @@ const isEventful = ({ statuses }: Member): boolean =>
 
 const isAffected = ({ incident }: IncidentReport, { instanceId }: Member): boolean =>
   incident?.members.some((each) => each.instanceId === instanceId) ?? false;
+
+/** The summary's start, duration and status on the time axis. */
+const incidentRows = (
+  { incident, summary, toMs }: IncidentReport,
+  x: Position,
+): readonly Markup[] => {
+  if (incident === null) return [];
+  const { startedAtMs, durationMs } = summary;
+  const endMs = durationMs === null ? toMs : startedAtMs + durationMs;
+  const spans: readonly Span[] = [
+    { fromMs: startedAtMs, toMs: endMs, label: 'Open', tone: 'warn' },
+    { fromMs: endMs, toMs, label: 'Recovered', tone: 'good' },
+  ];
+  return [row('lane incident', 'incident', bars(spans, x))];
+};
 
 const memberRows = (report: IncidentReport, x: Position): readonly Markup[] => {
   const { members, moments } = report;
@@ -220,8 +247,10 @@ const memoryRows = (report: IncidentReport, x: Position): readonly Markup[] =>
         return path === '' ? [] : [html`<path class="${kind}" d="${path}"/>`];
       });
     const peak = maxOf(report.members.flatMap(({ memory }) => memory.map((use) => use[pool] ?? 0)));
-    const name = html`${title}<small>peak ${peak} % of the limit</small>`;
-    return lines.length === 0 ? [] : [row('plot memory', name, plot(`${title} by member`, lines))];
+    const name = html`${title}<small>peak ${peak} %</small>`;
+    return lines.length === 0
+      ? []
+      : [row('plot memory', name, plot(`${title} by member`, ['100 %', '50 %', '0 %'], lines))];
   });
 
 /** The line breaks wherever the member gave no reading. */

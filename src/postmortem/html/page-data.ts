@@ -1,4 +1,5 @@
 /** The data that assets/report/page.js needs to show a selected moment. Texts repeat from tick to tick, so each is stored once. */
+import { describeBlock } from '../../core/safety/names.ts';
 import { printable } from '../../text/printable.ts';
 import type { IncidentReport } from '../model.ts';
 import { Markup } from './markup.ts';
@@ -24,7 +25,7 @@ export const pageDataOf = (report: IncidentReport): Markup => {
       id(cluster),
       id(toneOf(cluster)),
       clausesOf(sentence).map(id),
-      blocks.map(({ rail, reason }) => id(`Blocked by safety rule ${rail}: ${reason}`)),
+      blocks.map((block) => id(`Blocked by ${describeBlock(block)}`)),
     ]),
     events: events.map(({ atMs, type, instanceId, text }) => [
       atMs,

@@ -52,12 +52,12 @@ const STATUS: Readonly<Record<Summary['status'], readonly [Tone, string]>> = {
   'no incident': ['neutral', 'No incident recorded'],
 };
 
-const header = ({ summary, fleet, mode, origin }: IncidentReport): Markup => {
+const header = ({ summary, fleet, mode, origin, account, region }: IncidentReport): Markup => {
   const [tone, status] = STATUS[summary.status];
   return html`<header>
 <p class="eyebrow"><b>Quorate</b> incident report</p>
 <h1>${summary.title}</h1>
-<p class="meta"><span class="badge ${tone}">${status}</span><span>Fleet <b>${fleet}</b></span><span>${dateTime(summary.startedAtMs)}</span>${mode !== null && html`<span>${mode} mode</span>`}${origin !== null && html`<span>${origin}</span>`}</p>
+<p class="meta"><span class="badge ${tone}">${status}</span><span>Fleet <b>${fleet}</b></span>${account !== null && html`<span>Account <b>${account}</b></span>`}${region !== null && html`<span>Region <b>${region}</b></span>`}<span>${dateTime(summary.startedAtMs)}</span>${mode !== null && html`<span>${mode} mode</span>`}${origin !== null && html`<span>${origin}</span>`}</p>
 ${summary.caveats.map((caveat) => html`<p class="caveat" role="note">${caveat}</p>`)}
 <dl class="figures">${summary.figures.map(
     ({ label, value, note }) =>
