@@ -3,7 +3,7 @@ import type { Argument, Command, Option } from 'commander';
 import { createProgram } from '../../src/cli/program.ts';
 import { code, escaped, page, table } from './markdown.ts';
 
-const INTRODUCTION = `Run every command as \`npx quorate COMMAND\` in the folder that holds your \`fleets.yml\`, or below it.
+const INTRODUCTION = `Run every command as \`npx quorate COMMAND [arguments] [options]\` in the folder that holds your \`fleets.yml\`, or below it.
 Commands that Quorate prints add \`--no-install\`: elsewhere, npx would fetch a package of that name that is not ours.
 Credentials and profiles work as for the AWS CLI; region and stage come from the fleets file.
 [IAM and security](security.md#policies-for-operators) has the permissions that each command needs.
@@ -41,21 +41,34 @@ const optionRows = ({ options }: Command): readonly (readonly string[])[] =>
 
 const sentence = (text: string): string => `${text.charAt(0).toUpperCase()}${text.slice(1)}.`;
 
-const commandBlocks = (command: Command, parent: string): readonly string[] => {
-  const name = `${parent} ${command.name()}`;
+type Row = readonly string[];
+
+/** An option that this many commands describe in the same words is described once. */
+const SHARED_BY = 3;
+
+/** A flag that has two such descriptions stays with its commands, or the reader could not tell which one applies. */
+const sharedRows = (commands: readonly Command[]): readonly Row[] => {
+  const frequent = [...Map.groupBy(commands.flatMap(optionRows), String).values()].flatMap(
+    (rows) => (rows.length >= SHARED_BY ? rows.slice(0, 1) : []),
+  );
+  return frequent.filter(([flag]) => frequent.filter(([other]) => other === flag).length === 1);
+};
+
+const commandBlocks = (command: Command, shared: readonly Row[]): readonly string[] => {
+  const name = `quorate ${command.name()}`;
   const { registeredArguments } = command;
+  const isShared = (row: Row): boolean => shared.some((each) => String(each) === String(row));
+  const options = optionRows(command);
+  const flags = options.filter(isShared).map(([flag]) => flag);
+  const items = [
+    ...registeredArguments.map((argument) => [code(termOf(argument)), describe(argument)]),
+    ...options.filter((row) => !isShared(row)),
+  ].map(([term, text = '']) => `- ${term}: ${escaped(text)}`);
+  if (flags.length > 0) items.push(`- [Shared](#shared-options): ${flags.join(', ')}`);
   return [
     `### ${name}`,
     escaped(sentence(command.description())),
-    `\`\`\`\nnpx ${[name, ...registeredArguments.map(termOf), '[options]'].join(' ')}\n\`\`\``,
-    table(
-      ['Argument or option', 'Description'],
-      [
-        ...registeredArguments.map((argument) => [code(termOf(argument)), describe(argument)]),
-        ...optionRows(command),
-      ],
-    ),
-    ...command.commands.flatMap((child) => commandBlocks(child, name)),
+    ...(items.length === 0 ? [] : [items.join('\n')]),
   ];
 };
 
@@ -79,6 +92,7 @@ export const cliReference = (): string => {
     }),
   );
   const link = (command: Command): string => `[${command.name()}](#quorate-${command.name()})`;
+  const shared = sharedRows(program.commands);
   return page('CLI reference', 'src/cli', [
     INTRODUCTION,
     table(
@@ -87,11 +101,13 @@ export const cliReference = (): string => {
     ),
     '## Global options',
     table(['Option', 'Description'], optionRows(program)),
+    '## Shared options',
+    table(['Option', 'Description'], shared),
     '## Exit codes',
     table(['Code', 'Meaning'], EXIT_CODES),
     ...groups.flatMap(({ title, commands }) => [
       `## ${title}`,
-      ...commands.flatMap((command) => commandBlocks(command, 'quorate')),
+      ...commands.flatMap((command) => commandBlocks(command, shared)),
     ]),
   ]);
 };
