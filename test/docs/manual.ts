@@ -5,6 +5,7 @@ export const PAGES: readonly string[] = [
   'README.md',
   'CONTRIBUTING.md',
   'CHANGELOG.md',
+  'SECURITY.md',
   ...globSync('lab/*.md'),
   ...globSync('docs/**/*.md'),
 ];

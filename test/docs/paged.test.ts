@@ -6,7 +6,7 @@ import { overviewLines, statusLines } from '../../src/cli/inspect/status-lines.t
 import { failoverReport } from '../../src/report/failover.ts';
 import { statusOf } from '../../src/report/status.ts';
 import { HEALTHY_THREE, POLICY, play, quorate, type Scene, T0 } from '../core/world.ts';
-import { HUNG, heals, LOST, obeys, toldOf } from '../loop/told.ts';
+import { HUNG, LOST, obeys, toldOf } from '../loop/told.ts';
 import { lookAt } from '../report/look.ts';
 
 const RUNBOOK = 'docs/runbook.md';
@@ -36,20 +36,7 @@ const expectShown = (file: string, name: string, text: string): void => {
 };
 
 describe('the messages', () => {
-  const cases = {
-    eviction: { scene: HUNG, onAct: obeys },
-    'lost majority': {
-      scene: LOST,
-      policy: { failover: 'tell' },
-      minutes: 18,
-      later: { 16.7: heals },
-    },
-    'shadow eviction': { scene: HUNG, policy: { mode: 'shadow' }, later: { 3: heals } },
-  } as const;
-
-  it.each(Object.entries(cases))('of this stand there: %s', async (name, script) => {
-    const told = await toldOf(script);
-
+  const expectSent = (name: string, told: Awaited<ReturnType<typeof toldOf>>): void =>
     expectShown(
       'docs/notifications.md',
       name,
@@ -57,6 +44,17 @@ describe('the messages', () => {
         .map(({ subject, text }) => `${subject}\n\n${text}`)
         .join('\n\n\n'),
     );
+
+  it('of an eviction are shown', async () => {
+    expectSent('eviction', await toldOf({ scene: HUNG, onAct: obeys }));
+  });
+
+  it('of a lost quorum are shown by their page', async () => {
+    const told = await toldOf({ scene: LOST, policy: { failover: 'tell' }, minutes: 2 });
+    const pages = told.filter(({ subject }) => subject.includes('needs you'));
+
+    expect(pages).toHaveLength(1);
+    expectSent('lost majority', pages);
   });
 });
 

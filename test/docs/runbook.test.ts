@@ -1,5 +1,6 @@
 /** An operator can look up every name that Quorate prints: alert subjects, rules, conditions, steps and findings. */
 import { describe, expect, it } from 'vitest';
+import { KNOWN_FAILURES } from '../../lab/user-judge/known-failures.ts';
 import { RULES } from '../../src/audit/findings.ts';
 import { REMEDY_FINDINGS } from '../../src/audit/remedies.ts';
 import { ruleName } from '../../src/core/safety/names.ts';
@@ -16,6 +17,11 @@ describe('the manual', () => {
     ['failover step', sectionOf('docs/failover.md', 'Failover steps'), FAILOVER_PHASES],
   ])('has a row for every %s, and no other', (_, section, names) => {
     expect(rowNamesIn(section).toSorted()).toEqual([...names].toSorted());
+  });
+
+  it("states each of the judge's known failures as a limit, and no other", () => {
+    const stated = [...read('docs/notifications.md').matchAll(/<!--limit:([\w-]+)-->/g)];
+    expect(stated.map(([, id]) => id)).toEqual(KNOWN_FAILURES.map(({ id }) => id));
   });
 
   it('has a row for every audit finding', () => {

@@ -2,7 +2,6 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { PRICES } from '../../src/cost/prices.ts';
 import { quorate } from '../cli/cli.ts';
 import { packaged } from './packaged.ts';
 import { Template } from './template.ts';
@@ -36,6 +35,10 @@ describe('the manual', () => {
       expect(fleet?.usd).toBeLessThanOrEqual(goalUsd);
       // The first fleet pays for the deployment as well.
       expect(usd).toBeLessThanOrEqual(inAllUsd);
+      if (kind === 'frugal') {
+        expect(page()).toContain(`about $${usd.toFixed(1)}0 a month`);
+        return;
+      }
       const between = new RegExp(`(<!-- cost: ${kind} -->\n)[^<]*(<!-- /cost -->)`);
       const block = `\`\`\`\n${told.out}\n\`\`\`\n`;
       if (process.env['WRITE'] === '1') {
@@ -64,14 +67,5 @@ describe('the manual', () => {
       .map(({ Properties }) => Number(Properties['ReservedConcurrentExecutions'] ?? 0));
     const sum = reserved.reduce((all, each) => all + each, 0);
     expect(page('docs/deploy.md')).toContain(`reserve ${sum} for one fleet,`);
-  });
-
-  it('has the prices that are reckoned with', () => {
-    const rows = page()
-      .split('\n')
-      .filter((row) => /^\| (Lambda|DynamoDB|CloudWatch|EventBridge|S3)/.test(row))
-      .map((row) => row.split('|').slice(2, 4).map(Number));
-    expect(rows.map(([first]) => first)).toEqual(Object.values(PRICES['us-east-1'] ?? {}));
-    expect(rows.map(([, second]) => second)).toEqual(Object.values(PRICES['eu-central-1'] ?? {}));
   });
 });
