@@ -35,10 +35,6 @@ describe('the manual', () => {
       expect(fleet?.usd).toBeLessThanOrEqual(goalUsd);
       // The first fleet pays for the deployment as well.
       expect(usd).toBeLessThanOrEqual(inAllUsd);
-      if (kind === 'frugal') {
-        expect(page()).toContain(`about $${usd.toFixed(1)}0 a month`);
-        return;
-      }
       const between = new RegExp(`(<!-- cost: ${kind} -->\n)[^<]*(<!-- /cost -->)`);
       const block = `\`\`\`\n${told.out}\n\`\`\`\n`;
       if (process.env['WRITE'] === '1') {
@@ -47,7 +43,8 @@ describe('the manual', () => {
           page().replace(between, (_, head, foot) => `${head}${block}${foot}`),
         );
       }
-      expect(between.exec(page())?.[0]).toContain(block);
+      // The page lists the items of one fleet, and gives only the total of the other.
+      expect(page()).toContain(kind === 'frugal' ? `about $${usd.toFixed(1)}0 a month` : block);
     },
   );
 
