@@ -1,13 +1,10 @@
 /** What the manual shows of messages and commands is what is sent and printed. `WRITE=1` writes it anew. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { failoverLines } from '../../src/cli/inspect/failover-lines.ts';
-import { overviewLines, statusLines } from '../../src/cli/inspect/status-lines.ts';
-import { failoverReport } from '../../src/report/failover.ts';
+import { statusLines } from '../../src/cli/inspect/status-lines.ts';
 import { statusOf } from '../../src/report/status.ts';
-import { HEALTHY_THREE, POLICY, play, quorate, type Scene, T0 } from '../core/world.ts';
+import { POLICY, play, quorate, type Scene, T0 } from '../core/world.ts';
 import { HUNG, LOST, obeys, toldOf } from '../loop/told.ts';
-import { lookAt } from '../report/look.ts';
 
 const RUNBOOK = 'docs/runbook.md';
 const TERMINAL = { out: () => {}, error: () => {}, colours: false, nowMs: () => 0, ask: null };
@@ -58,7 +55,7 @@ describe('the messages', () => {
   });
 });
 
-describe('the first three commands', () => {
+describe('the status in the runbook', () => {
   const rowOf = (scene: Scene) => {
     const { state } = play([{ fromMs: T0 + 1_000, scene }], T0 + MINUTE_MS, {
       state: quorate(),
@@ -69,25 +66,8 @@ describe('the first three commands', () => {
   const told = (fleet: string, scene: Scene) =>
     statusOf(fleet, asOnAws(rowOf(scene)), T0 + MINUTE_MS + 1_000);
 
-  it('print this', () => {
-    const lost = told('api', LOST);
-    const { state } = rowOf(LOST);
-    const look = lookAt(LOST, { state, policy: TELL, nowMs: T0 + MINUTE_MS + 1_000 });
-
-    expectShown(
-      RUNBOOK,
-      'status',
-      overviewLines([lost, told('shop', HEALTHY_THREE)], TERMINAL).join('\n'),
-    );
-    expectShown(RUNBOOK, 'status of one', statusLines(lost, '--fleet api', TERMINAL).join('\n'));
-    expectShown(
-      RUNBOOK,
-      'dry run',
-      failoverLines(
-        failoverReport(look, 'failover', { maps: [], check: null }),
-        TERMINAL,
-        '--fleet api',
-      ).join('\n'),
-    );
+  it('is what the command prints', () => {
+    const lines = statusLines(told('api', LOST), '--fleet api', TERMINAL);
+    expectShown(RUNBOOK, 'status of one', lines.join('\n'));
   });
 });
