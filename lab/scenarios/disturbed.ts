@@ -28,9 +28,13 @@ const oneOfEach = (played: Played): readonly string[] => [
   ...once('replaced by a newcomer', played.launched.length),
 ];
 
+/** For faults that are aimed at the eviction's own deregistration, which an early drain would use up. */
+const WITHOUT_EARLY_DRAIN = { policy: { deregisterAfter: 'off' } };
+
 const lostReplies: Scenario = {
   ...hang,
   name: 'lost-replies',
+  fleetFields: WITHOUT_EARLY_DRAIN,
   title: 'A member hangs, and the first AWS responses are lost',
   story:
     'A member hangs. AWS executes each API call (deregister, kill, replace), but the first response is lost. The outcome is unknown, so ' +
@@ -51,6 +55,7 @@ const lostReplies: Scenario = {
 const throttledLadder: Scenario = {
   ...hang,
   name: 'throttled-ladder',
+  fleetFields: WITHOUT_EARLY_DRAIN,
   title: 'A member hangs while AWS throttles',
   story:
     'A member hangs in an account that exceeds its API request rate. AWS throttles the first two attempts of every eviction call, and ' +
@@ -112,6 +117,7 @@ const WAKE_AFTER_DEATH_MS = 2_000;
 const controllerDies: Scenario = {
   ...hang,
   name: 'controller-dies',
+  fleetFields: WITHOUT_EARLY_DRAIN,
   title: 'A member hangs, and the controller crashes twice during the eviction',
   story:
     'A member hangs. The controller crashes after it records its decision and before its first action. The next one crashes after it ' +
