@@ -45,12 +45,17 @@ const noMessage = ({ stage }: Played): readonly string[] => [
   ...notPaged(stage),
 ];
 
-/** Counts the sessions that were opened after the notice, too. */
-const nothingHarmed = (played: Played): readonly string[] => {
+/**
+ * Counts the sessions that were opened after the notice, too.
+ * @param broken an instance whose member never started, and which Quorate may evict
+ */
+const nothingHarmed = (played: Played, broken?: string): readonly string[] => {
   const loggedOut = forcedLogouts(played.census);
   return [
     ...(loggedOut === 0 ? [] : [`${loggedOut} users were logged out`]),
-    ...ordered(played, 'kill').map(({ instanceId }) => `${instanceId} was killed`),
+    ...ordered(played, 'kill')
+      .filter(({ instanceId }) => instanceId !== broken)
+      .map(({ instanceId }) => `${instanceId} was killed`),
     ...leftovers(played.stage),
   ];
 };
@@ -225,12 +230,12 @@ const failingRefresh: Scenario = {
   story:
     'The service of a new release fails at startup. EC2 reports its instances as healthy, so the refresh would replace every member ' +
     'and lose all sessions. Quorate must suspend the refresh and page. An operator reverts the release and runs the command from the ' +
-    'page, and Quorate must lift its suspension.',
+    'page. Quorate must then lift its suspension, and replace the failed instance.',
   chooseVictims: (stage) => nextToLeave(stage, 1),
   strike: releaseBroken,
   isOver: (stage) => refreshEnds(stage, 'Cancelled'),
   expect: (played) => [
-    ...nothingHarmed(played),
+    ...nothingHarmed(played, played.launched[0]),
     ...oldMembersKept(played),
     ...(calls(played, { action: 'SuspendProcesses', about: /InstanceRefresh/ }).length > 0
       ? []
