@@ -47,7 +47,13 @@ export const failingShareOf = (situation: Situation, inventory: Inventory): numb
   const targets = routedTargets(situation, inventory);
   if (targets.length === 0) return 1;
   const members = new Map(situation.nodes.map((node) => [node.address, node.instanceId]));
-  const waiting = new Map([...members].map(([at, id]) => [at, ownerShare(situation, id)]));
+  // No request waits for a member that every target has dropped.
+  const owners = new Set(targets.flatMap(({ instanceId }) => ownersOf(situation, instanceId)));
+  const waiting = new Map(
+    [...members]
+      .filter(([at]) => owners.has(at))
+      .map(([at, id]) => [at, ownerShare(situation, id)]),
+  );
   const unserved = unservedIn(observation.rounds)?.share ?? 0;
   const applications = failingApplications(observation.rounds);
   const isOneWaiting =
