@@ -89,9 +89,7 @@ describe('an eviction that was committed and perhaps not begun', () => {
   it('ends without an act when its instance is being taken out by others', () => {
     const leaving = {
       ...withVictim(w.hung),
-      instances: [1, 2]
-        .map((n) => w.instance(n))
-        .concat(w.instance(3, { lifecycle: 'Detaching' })),
+      instances: [1, 2].map((n) => w.instance(n)).concat(w.instance(3, { lifecycle: 'Detaching' })),
     };
     const { plan, state } = next(committed(), T0 + 13_000, leaving);
     expect(plan.kind).toBe('watch');
