@@ -46,7 +46,7 @@ describe.skipIf(skipWithoutMoto)('people', () => {
       'api needs you: i-3 is unhealthy and still affects requests (shadow mode)',
       'api: recovered (shadow mode)',
     ]);
-    expect(bench.mails[0]?.text.split('\n')[1]).toMatch(/^Users: /);
+    expect(bench.mails[0]?.text.split('\n')[0]).toMatch(/^Users: /);
     expect(bench.mails[0]?.text).toMatch(
       /\nDeployment: account 123456789012, region eu-central-1, stage test$/,
     );
