@@ -1,5 +1,6 @@
 /** A member goes bad, and its host does what it is told. */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { actsOf } from '../stage/controller-acts.ts';
 import type { Stage } from '../stage/stage.ts';
 import { kills, named, once, ordered } from './evidence.ts';
 import { at, type Cast, KILL_GOAL_MS, type Played, type Scenario } from './scenario.ts';
@@ -33,6 +34,11 @@ const killedWithoutFence = (played: Played): readonly string[] => [
   ...(ordered(played, 'fence').length === 0 ? [] : ['the peers were asked to fence the victim']),
 ];
 
+const isKilledEarly = ({ stage }: Played): boolean => {
+  const kinds = actsOf(stage.region.journal.find()).map(({ kind }) => kind);
+  return kinds.includes('killIfSilent') && !kinds.includes('kill');
+};
+
 const hungMember: Scenario = {
   ...hang,
   name: 'hung-member',
@@ -43,7 +49,10 @@ const hungMember: Scenario = {
   goalMs: KILL_GOAL_MS,
   restarts: true,
   expect: (played) => [
-    ...named(played, 'Zombie: does not answer, but is still a cluster member'),
+    // With the profile `fast`, its host kills it before the usual tolerance would make it a zombie.
+    ...(isKilledEarly(played)
+      ? killedWithoutFence(played)
+      : named(played, 'Zombie: does not answer, but is still a cluster member')),
     ...(played.stage.host === 'unit' ? [] : killedWithoutFence(played)),
   ],
   // Its peers drop it first. It must still be killed, or it could wake up and merge stale sessions into the cluster.
