@@ -34,7 +34,7 @@ export const describeDeparture = ({ handover, refreshHold }: State): string | nu
 export const refreshCommands = ({ group, region }: RefreshHold): readonly [string, string] => {
   const where = `--auto-scaling-group-name ${shellWord(group)} --region ${region}`;
   return [
-    `aws autoscaling cancel-instance-refresh ${where} (keeps the old members)`,
-    `aws autoscaling resume-processes --scaling-processes ${REFRESH_PROCESS} ${where} (lets it go on, and may lose sessions)`,
+    `aws autoscaling cancel-instance-refresh ${where}  # keeps the old members`,
+    `aws autoscaling resume-processes --scaling-processes ${REFRESH_PROCESS} ${where}  # lets it go on, and may lose sessions`,
   ];
 };

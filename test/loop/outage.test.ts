@@ -114,6 +114,31 @@ describe('the outage clock', () => {
   });
 });
 
+it('a terminated member that stays listed for seconds is fenced without a message, if its departure was announced', async () => {
+  const peers = { 1: works(1, 2, 3), 2: works(1, 2, 3) };
+  const leaving = instance(3, { lifecycle: 'Terminating', target: 'draining' });
+  const ghost = withUnserved(
+    { sights: peers, inventory: { desired: 3, departed: ['i-3'] } },
+    { share: 0.33, cause: 'outsideOwner', names: ['10.0.0.3'] },
+  );
+  const reports = await reportsOf({
+    scene: {
+      ...HEALTHY_THREE,
+      instances: [instance(1), instance(2), leaving],
+      inventory: { desired: 3 },
+    },
+    later: atS([[60, ghost]]),
+    onAct: (fleet) => (act) => {
+      if (act.kind === 'fence') fleet.scene = cluster(works, 1, 2);
+    },
+    minutes: 3,
+  });
+
+  expect(reports.some(({ inFlight }) => inFlight?.condition === 'Ghost')).toBe(true);
+  expect(reports.map(({ sentence }) => sentence).join()).not.toContain('outside the group');
+  expect(toldIn(reports)).toEqual([]);
+});
+
 describe('members that leave', () => {
   const FIVE = [1, 2, 3, 4, 5];
   const without = (sight: typeof works, ...gone: number[]): Scene => {

@@ -311,6 +311,11 @@ const underWay = (state: State, isShadow: boolean): Concern | null => {
       ({ instanceId, condition }) =>
         condition !== 'Dead' || activeGroupState(state).nodes[instanceId]?.hasWorked !== false,
     )
+    // A host may be off before its peers have dropped its member. Fencing that address is part of an ordinary departure.
+    .filter(
+      ({ instanceId, condition }) =>
+        condition !== 'Ghost' || state.summary?.draining?.includes(instanceId) !== true,
+    )
     .map(({ instanceId }) => instanceId);
   if (victims.length > 0)
     return { topic: 'eviction', key: 'eviction', needsPerson: false, victims };

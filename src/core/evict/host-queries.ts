@@ -24,7 +24,7 @@ import type { HostRecord } from '../stored/host-record.ts';
 
 /** The shortest interval between two queries. A query is repeated because the JVM's memory may have filled since. */
 const QUERY_INTERVAL_MIN_MS = 4_000;
-/** A restart that has failed is found within this time. */
+/** A restart, or the boot that a refresh waits for, that has failed is found within this time. */
 const QUERY_INTERVAL_RESTART_MS = 8_000;
 /** The longest interval between two queries about a failing member. */
 const QUERY_INTERVAL_MAX_MS = 60_000;
@@ -88,7 +88,9 @@ const isDue = (tick: Situation, node: Member): boolean => {
   if (tick.policy.restart === true && outage.port === 'closed' && askedAtMs < outage.sinceMs)
     return true;
   if (outage.port === 'closed' && nowMs < countsFromMs) return false;
-  if (isRestarting(tick.state, node.instanceId)) return ageMs >= QUERY_INTERVAL_RESTART_MS;
+  const isAwaited = isAwaitedByRefresh(tick.state, node.instanceId) && report?.service !== 'failed';
+  if (isAwaited || isRestarting(tick.state, node.instanceId))
+    return ageMs >= QUERY_INTERVAL_RESTART_MS;
   if (askedAtMs < countsFromMs && nowMs >= countsFromMs) return true;
   // Exponential backoff after the tolerance: the wait is as long as the member had been failing at the last query.
   const isTolerated = nowMs < (node.suspicion?.ripeAtMs ?? 0);

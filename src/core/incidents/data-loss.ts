@@ -189,10 +189,10 @@ const UNWATCHED_MS = 15_000;
 /** Where nothing says otherwise, members that leave this far apart are not taken for one loss: re-replication takes 7 to 20 s a GB. */
 const NEW_BACKUPS_MS = 60_000;
 
-const ownerlessData = ({ before, observation }: Tick): Estimate | null =>
-  unservedIn(observation.rounds)?.cause === 'noOwner' &&
-  before.summary?.unserved?.cause === 'noOwner' &&
-  before.incident?.loss?.extent !== 'all'
+const ownerlessData = (tick: Tick): Estimate | null =>
+  unservedIn(tick)?.cause === 'noOwner' &&
+  tick.before.summary?.unserved?.cause === 'noOwner' &&
+  tick.before.incident?.loss?.extent !== 'all'
     ? { extent: 'all', detail: 'the cluster has no member left that stores data' }
     : null;
 

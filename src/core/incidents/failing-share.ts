@@ -12,7 +12,6 @@ import {
   type Finding,
   failingApplications,
   passedSelfTest,
-  type Round,
   type UnservedData,
 } from '../observed/probes.ts';
 import { isLeaving } from '../observed/standing.ts';
@@ -29,11 +28,16 @@ const REROUTE_MS = 15_000;
 const mean = (values: readonly number[]): number =>
   values.reduce((sum, each) => sum + each, 0) / Math.max(1, values.length);
 
-/** The largest amount of data that a prober found unserved. */
-export const unservedIn = (rounds: readonly Round[]): UnservedData | undefined =>
-  rounds
+/** The largest amount of data that a prober found unserved. To a prober, a ghost looks like a member outside the group. */
+export const unservedIn = ({ observation, nodes }: Situation): UnservedData | undefined =>
+  observation.rounds
     .filter(passedSelfTest)
     .flatMap(({ unserved }) => unserved ?? [])
+    .filter(
+      ({ cause, names }) =>
+        cause !== 'outsideOwner' ||
+        names.some((name) => nodes.every(({ address }) => address !== name)),
+    )
     .toSorted((a, b) => b.share - a.share)[0];
 
 export const failingShareOf = (situation: Situation, inventory: Inventory): number => {
@@ -54,7 +58,7 @@ export const failingShareOf = (situation: Situation, inventory: Inventory): numb
       .filter(([at]) => owners.has(at))
       .map(([at, id]) => [at, ownerShare(situation, id)]),
   );
-  const unserved = unservedIn(observation.rounds)?.share ?? 0;
+  const unserved = unservedIn(situation)?.share ?? 0;
   const applications = failingApplications(observation.rounds);
   const isOneWaiting =
     [...waiting.values(), unserved].filter((share) => share > 0).length === 1 ||

@@ -14,7 +14,7 @@ import { instanceIn, type Observation } from '../observation.ts';
 import { type Address, type InstanceId, oppositeGroup } from '../observed/identity.ts';
 import type { Instance, Inventory } from '../observed/inventory.ts';
 import { failingApplications } from '../observed/probes.ts';
-import { isLeaving } from '../observed/standing.ts';
+import { isDraining, isLeaving } from '../observed/standing.ts';
 import { unfinishedRestarts } from '../restart/records.ts';
 import { suspensionsOf } from '../reversible/suspension-records.ts';
 import { activeGroupState, type State } from '../state.ts';
@@ -95,11 +95,19 @@ export const impactSummaryOf = (situation: Situation, before: State): Partial<Su
     ({ kind, sinceMs }) => kind === 'unrouted' && sinceMs === nowMs,
   );
   const dueAtMs = routingDueAtMs(situation, due, isNewlyUnrouted);
-  const unserved = unservedIn(observation.rounds);
+  const draining = idsOf(situation.nodes).filter((id) => {
+    const instance = instanceIn(observation, id);
+    return (
+      (instance !== undefined && isDraining(instance)) ||
+      before.summary?.draining?.includes(id) === true
+    );
+  });
+  const unserved = unservedIn(situation);
   return {
     ...(impacts.length > 0 && { impacts }),
     ...(outage && { outage }),
     ...(unserved && { unserved: { cause: unserved.cause, names: unserved.names.slice(0, 3) } }),
+    ...(draining.length > 0 && { draining }),
     ...(cluster.isStalled === true && { isStalled: true }),
     ...(isScaledToZero(observation) && { isScaledToZero: true }),
     ...(dueAtMs !== undefined && { routingDueAtMs: dueAtMs }),
