@@ -95,13 +95,15 @@ export const impactSummaryOf = (situation: Situation, before: State): Partial<Su
     ({ kind, sinceMs }) => kind === 'unrouted' && sinceMs === nowMs,
   );
   const dueAtMs = routingDueAtMs(situation, due, isNewlyUnrouted);
-  const draining = idsOf(situation.nodes).filter((id) => {
-    const instance = instanceIn(observation, id);
-    return (
-      (instance !== undefined && isDraining(instance)) ||
-      before.summary?.draining?.includes(id) === true
-    );
-  });
+  const draining = [...new Set(idsOf([...situation.nodes, ...situation.state.evictions]))].filter(
+    (id) => {
+      const instance = instanceIn(observation, id);
+      return (
+        (instance !== undefined && isDraining(instance)) ||
+        before.summary?.draining?.includes(id) === true
+      );
+    },
+  );
   const unserved = unservedIn(situation);
   return {
     ...(impacts.length > 0 && { impacts }),

@@ -119,7 +119,7 @@ export const Summary = v.looseObject({
   countsRead: v.exactOptional(v.looseObject({ atMs: Ms, error: v.exactOptional(v.string()) })),
   /** The members whose eviction is expected to end in a restart. Absent: none. */
   restarting: v.exactOptional(v.array(InstanceId)),
-  /** The members whose termination Auto Scaling had announced, for as long as they are diagnosed. Absent: none. */
+  /** The members whose termination Auto Scaling had announced, for as long as they are diagnosed or evicted. Absent: none. */
   draining: v.exactOptional(v.array(InstanceId)),
   /** `ClusterDiagnosis.isStalled`. */
   isStalled: v.exactOptional(v.literal(true)),
