@@ -127,11 +127,11 @@ it('a terminated member that stays listed for seconds is fenced without a messag
       instances: [instance(1), instance(2), leaving],
       inventory: { desired: 3 },
     },
-    later: atS([[42, ghost]]),
+    later: atS([[80, ghost]]),
     onAct: (fleet) => (act) => {
       if (act.kind === 'fence') fleet.scene = cluster(works, 1, 2);
     },
-    minutes: 1,
+    minutes: 2,
   });
 
   expect(reports.some(({ inFlight }) => inFlight?.condition === 'Ghost')).toBe(true);
