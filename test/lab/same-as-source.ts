@@ -88,17 +88,19 @@ export const sameAsSourceCases = (installedIn: string): void => {
   });
 
   it('audit reads the grace period and the lifecycle hook', async () => {
-    const findingsWith = async (bootMs: number): Promise<Record<string, string>> => {
+    const auditWith = async (bootMs: number): Promise<AuditReport> => {
       const { answer } = await answerOf(INSTALLED, ['audit', ...(await optionsFor(bootMs))]);
-      return Object.fromEntries(
-        (answer as AuditReport).findings.map(({ name, read }) => [name, read]),
-      );
+      return answer as AuditReport;
     };
+    const gracePeriodIn = ({ findings }: AuditReport) =>
+      findings.find(({ name }) => name === 'short grace period');
 
-    const [quickBoot, slowBoot] = await Promise.all([findingsWith(60_000), findingsWith(400_000)]);
+    const [quickBoot, slowBoot] = await Promise.all([auditWith(60_000), auditWith(400_000)]);
 
-    expect(quickBoot).not.toHaveProperty('short grace period');
-    expect(quickBoot['termination hook']).toMatch(/\b3,?600 s/);
-    expect(slowBoot['short grace period']).toContain('HealthCheckGracePeriod is 300 s');
+    expect(gracePeriodIn(quickBoot)).toBeUndefined();
+    expect(gracePeriodIn(slowBoot)?.read).toContain('HealthCheckGracePeriod is 300 s');
+    // The hook is no finding, but it delays what Auto Scaling does on its own.
+    const seconds = quickBoot.cases.flatMap(({ aloneS, wholeS }) => [aloneS ?? 0, wholeS ?? 0]);
+    expect(Math.max(...seconds)).toBeGreaterThan(3_600);
   });
 };
