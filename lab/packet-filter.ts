@@ -2,11 +2,14 @@
 import { mustRun, reasonOf } from './command.ts';
 import type { Allowed, Doors } from './parts.ts';
 
-/** A filter that lets everything through, and says so, where this machine has none. */
-export const createPacketFilter = async (): Promise<(doors: Doors) => Promise<void>> => {
+/**
+ * A filter that lets everything through, and says so, where this machine has none.
+ * @param admitsPing stands for a rule that admits ICMP, because the lab's security groups know only TCP
+ */
+export const createPacketFilter = async (admitsPing = false): Promise<(doors: Doors) => Promise<void>> => {
   try {
     await enforce({ secured: [], out: [], in: [] });
-    return enforce;
+    return async (doors) => await enforce(doors, admitsPing);
   } catch (error) {
     console.log(`security groups let everything through: no packet filter (${reasonOf(error)})`);
     return async () => {};
@@ -14,8 +17,9 @@ export const createPacketFilter = async (): Promise<(doors: Doors) => Promise<vo
 };
 
 /** In one step: no packet meets half of the rules. Connections that are there stay, as on AWS. */
-const enforce = async (doors: Doors): Promise<void> => {
-  await mustRun('nft', ['-f', '-'], { input: rulesetOf(doors) });
+const enforce = async (doors: Doors, admitsPing = false): Promise<void> => {
+  const ping = admitsPing ? 'insert rule inet security forward icmp type echo-request accept\n' : '';
+  await mustRun('nft', ['-f', '-'], { input: rulesetOf(doors) + ping });
 };
 
 const TABLE = 'table inet security';

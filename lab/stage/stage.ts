@@ -133,7 +133,7 @@ export const openStage = async (options: StageOptions): Promise<Stage> => {
   const region = await startRegion({
     hypervisor,
     balancer,
-    enforce: await createPacketFilter(),
+    enforce: await createPacketFilter(options.hasIcmp),
     python: join(PATHS.venv, 'bin/python'),
     logFolder: options.logs,
     ssmDelayMs: { dispatch: ssmDelayMs, report: ssmDelayMs },
