@@ -1,4 +1,5 @@
 /** Renders docs/benchmarks.md from a report. Pure. */
+import { DRAIN_SECTION } from './drain-section.ts';
 import { failureSection, otherRunsSection } from './other-runs.ts';
 import { recorderSection } from './recorder/section.ts';
 import type { Report } from './report.ts';
@@ -29,6 +30,7 @@ export const pageOf = (report: Report): string => {
     PREFACE,
     tableSection(report),
     METHOD,
+    DRAIN_SECTION,
     otherRunsSection(report),
     failureSection(report),
     startupSection(report),
