@@ -6,7 +6,7 @@ The comparison above was measured without the early drain and the restart. No ru
 
 Failed requests in the 25 s after the fault: \`npm run lab -- SCENARIO --tuned --elb --watch 25\`, with \`--controller aws-only\` for tuning alone, or with \`--profile\`.
 
-| Scenario | Tuning alone | Profile | With Quorate | Ratio | Goal | Met |
+| Scenario | Tuned | Profile | With Quorate | Ratio | Goal | Met |
 | --- | --- | --- | --- | --- | --- | --- |
 | \`hung-member\` | 287 | \`fast\` | 67 | 0.23 | 0.33 | yes |
 | \`hung-member --production\` | 515 | \`fast\` | 177 | 0.34 | 0.7 | yes |
