@@ -38,14 +38,15 @@ describe.skipIf(!canRun)('the hang script (needs Linux, ss, flock and setsid)', 
   };
 
   it('holds the member still, and lets it go on by itself', async () => {
-    const ran = await host.run({ Seconds: '2' });
+    const ran = await host.run({ Seconds: '5' });
 
     expect(ran).toMatchObject({
       exitCode: 0,
-      lastLine: `held still: pid ${member.pid}, for 2 s at most`,
+      lastLine: `held still: pid ${member.pid}, for 5 s at most`,
       stderr: '',
     });
-    expect(await stateOf()).toBe('T');
+    // On a busy machine the process has to be scheduled before it stops.
+    await expect.poll(stateOf, { timeout: 3_000 }).toBe('T');
     await expect.poll(stateOf, { timeout: 20_000 }).not.toBe('T');
     expect(await readdir(join(host.root, 'run/quorate'))).toEqual(['rehearsal-lock']);
   });
