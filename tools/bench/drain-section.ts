@@ -17,6 +17,7 @@ Failed requests in the 25 s after the fault: \`npm run lab -- SCENARIO --tuned -
 | \`npm run lab --\` | Measured | Goal | Met |
 | --- | --- | --- | --- |
 | \`real-gc --profile fast\` | The host spared the member in a collection of 6.8 s | No kill | yes |
+| \`short-pauses --profile fast\` | The host spared the member in six pauses of 2.5 s | No kill | yes |
 | \`hung-member --heartbeat 60 --elb --production\` | Three members serve after 39.7 s | 40 s | barely |
 | \`total-loss-restart --heartbeat 60 --elb --production\` | Requests succeed after 31.3 s | The application's start (15 s) + 12 s | **no** |
 | \`host-vanishes --controller aws-only --tuned --elb --watch 25 --icmp\` | The peers drop the member after 2.7 s instead of 10.7 s; 213 failed requests instead of 366 | | |
@@ -25,4 +26,4 @@ Failed requests in the 25 s after the fault: \`npm run lab -- SCENARIO --tuned -
 - **The hang with \`--production\`** broke a rule of the users' judge: the first message came 2 s late.
 - **With the ICMP detector**, requests still failed for 11.9 s, until the load balancer's health check had failed.
 - **The health check** is every 5 s with a threshold of 2 in all runs. No other was measured.
-- **Not measured:** a pause of 2 s with \`fast\`.`.split('\n');
+- **With \`balanced\` and a heartbeat timeout of 10 s**, the vanished host was registered again for 10 s at the moment its peers dropped it. Its target stayed unhealthy. It had not been evicted when the run ended.`.split('\n');
