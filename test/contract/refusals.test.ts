@@ -33,7 +33,6 @@ const QUESTIONS = [
 /** Rights that nothing here needs, and why. */
 const NOT_HERE = {
   'query/See ec2:DescribeSpotInstanceRequests': 'no instance here is a spot instance',
-  'query/See elasticloadbalancing:DescribeTargetGroupAttributes': 'no instance here is terminating',
   'invoke/Undelivered sqs:SendMessage': 'the scheduler of the lab loses no tick',
   'people/Forward sns:Publish':
     "the lab delivers events to a topic without checking the rule's role",
@@ -220,8 +219,10 @@ describe.skipIf(skipWithoutMoto)('on the packaged functions', () => {
   it('nothing was tried without a right to it, and no right was for nothing', () => {
     const { journal, rights } = fleet.bench;
     // doctor.test.ts judges the permissions of doctor, and the lab's scenarios those of the loop beyond an eviction.
+    // A query needs this one only while an instance is terminating, which here is a matter of timing.
+    const byTiming = 'query/See elasticloadbalancing:DescribeTargetGroupAttributes';
     const judged = (names: readonly string[]) =>
-      names.filter((name) => !/^(watch|lead|doctor|stack)\//.test(name));
+      names.filter((name) => !/^(watch|lead|doctor|stack)\//.test(name) && name !== byTiming);
     const granted = judged(rights.granted());
 
     expect(journal.find().filter(({ code }) => isDenial(code))).toEqual([]);
