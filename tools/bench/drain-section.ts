@@ -26,4 +26,6 @@ Failed requests in the 25 s after the fault: \`npm run lab -- SCENARIO --tuned -
 - **The hang with \`--production\`** broke a rule of the users' judge: the first message came 2 s late.
 - **With the ICMP detector**, requests still failed for 11.9 s, until the load balancer's health check had failed.
 - **The health check** is every 5 s with a threshold of 2 in all runs. No other was measured.
-- **With \`balanced\` and a heartbeat timeout of 10 s**, the vanished host was registered again for 10 s at the moment its peers dropped it. Its target stayed unhealthy. It had not been evicted when the run ended.`.split('\n');
+- **With \`balanced\` and a heartbeat timeout of 10 s**, the vanished host was registered again for 10 s at the moment its peers dropped it. Its target stayed unhealthy. It had not been evicted when the run ended.`.split(
+  '\n',
+);
