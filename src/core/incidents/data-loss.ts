@@ -39,7 +39,7 @@ const BACKUPS = 1;
 const HOLDERS_MAX = 16;
 /** Members that leave within a calm tick of each other cannot have waited for new backups. */
 const TOGETHER_MS = 3_000;
-/** A member that was silent for this long before it left did not stop in good order. */
+/** A member that was silent for this long before it left did not stop gracefully. */
 const SILENT_MS = 5_000;
 
 export const dataAccountOf = (tick: Tick): DataAccount => {

@@ -81,7 +81,7 @@ export const failingShareOf = (situation: Situation, inventory: Inventory): numb
   );
 };
 
-/** A load balancer without a healthy target sends requests to all of them. Without its word, clients avoid what has stopped. */
+/** A load balancer without a healthy target sends requests to all of them. Where target health is unknown, clients are assumed to avoid stopped members. */
 const routedTargets = (situation: Situation, { instances }: Inventory): readonly Instance[] => {
   const { aside, evictions } = situation.state;
   const isOut = ({ instanceId }: Instance): boolean =>

@@ -47,7 +47,7 @@ export const createPortionReads = (cause: Portion['cause'], nowMs: () => number)
   };
   const read = async (line: Line, map: string, partition: number): Promise<void> => {
     const sentAtMs = nowMs();
-    // Silence says nothing about a map: the partition's owner is to blame for it.
+    // A timeout says nothing about the map: it indicates a fault of the partition's owner.
     if (!isOfMap) silentSinceMs ??= sentAtMs;
     waiting.add(partition);
     const service = await line.serviceOf(map, partition);
