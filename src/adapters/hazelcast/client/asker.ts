@@ -43,6 +43,11 @@ export const createAsker = (lines: Lines): Asker => ({
     const owned = await line.partitionsOf(owner);
     const partition = owned.find((each) => each === wanted) ?? owned[turn % owned.length];
     if (partition === undefined) return { absent: 'noPartition' };
-    return { partition, ended: line.read(partition) };
+    const read = async (): Promise<Outcome> => {
+      const outcome = await line.read(partition);
+      // When the cluster drops a silent owner, its backup answers the waiting read. That says nothing about the owner.
+      return (await line.partitionsOf(owner)).includes(partition) ? outcome : { outcome: 'lost' };
+    };
+    return { partition, ended: read() };
   },
 });

@@ -44,7 +44,7 @@ export type Outcome =
   /** The member said something: a value, or an error other than that it is out of memory. */
   | { readonly outcome: 'replied'; readonly tookMs: number }
   | { readonly outcome: 'outOfMemory'; readonly detail: string }
-  /** The connection went before an answer came. */
+  /** The connection closed, or the partition changed its owner, before an answer came. */
   | { readonly outcome: 'lost' };
 
 /** What a member says of itself when it is asked. */
