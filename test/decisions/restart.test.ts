@@ -101,6 +101,14 @@ describe('a member is restarted on its host', () => {
   );
 });
 
+it.each(['restart: two crash', 'restart: all crash'])(
+  '%s: no other remedy is announced while the restarts run',
+  async (name) => {
+    const said = (await play(name)).reports.map(({ sentence }) => sentence);
+    expect(said.filter((each) => /is needed|Fail over/.test(each))).toEqual([]);
+  },
+);
+
 it('restarted members do not supply the quorum that kills the only survivor', async () => {
   expect(kinds(await play('restart: two crash, and the survivor pauses'))).not.toContain('kill');
 });

@@ -27,7 +27,7 @@ import { isSame, oppositeGroup } from '../observed/identity.ts';
 import { type Instance, isInOwnStandby, type TargetState } from '../observed/inventory.ts';
 import { standingOf } from '../observed/standing.ts';
 import { mayFormOwnCluster } from '../restart/begin.ts';
-import { isRestarting } from '../restart/records.ts';
+import { isRestarting, unfinishedRestarts } from '../restart/records.ts';
 import { lastCopyRisk } from '../safety/last-copy.ts';
 import { untagged } from '../safety/ownership.ts';
 import { failedRemedy } from '../safety/remedy.ts';
@@ -59,14 +59,15 @@ export const planQuorumLoss = (tick: Tick): Planned | null => {
   const fromMs =
     way.path === 'repair' ? lostAtMs : Math.max(lostAtMs, servedAtMs + policy.silenceToleranceMs);
   const confirmedAtMs = fromMs + policy.confirmMs;
-  if (observation.nowMs < confirmedAtMs) {
-    return blockedPlan(tick, state, [awaitingConfirmationBlock(way, confirmedAtMs)]);
-  }
+  // While Quorate's own restarts can restore quorum, it neither announces nor suggests another path.
+  const restarts = unfinishedRestarts(state).length > 0 ? blocksWhileRestarting(tick) : [];
+  const wait = (block: SafetyBlock): Planned =>
+    blockedPlan(tick, state, restarts.length > 0 ? restarts : [block]);
+  if (observation.nowMs < confirmedAtMs) return wait(awaitingConfirmationBlock(way, confirmedAtMs));
   // A deadlocked member may pass the load balancer's check for ever. Minutes of agreement between the probers replace that source.
-  if (tick.cluster.isStalled !== true && !isConfirmedByAws(tick))
-    return blockedPlan(tick, state, [UNCONFIRMED_BLOCK]);
+  if (tick.cluster.isStalled !== true && !isConfirmedByAws(tick)) return wait(UNCONFIRMED_BLOCK);
   const zone = onlyZoneSeen(state, observation);
-  if (zone !== null) return blockedPlan(tick, state, [isolatedZoneBlock(zone)]);
+  if (zone !== null) return wait(isolatedZoneBlock(zone));
   if (way.path === 'repair') return null;
   const holds = [
     ...tick.holds,
