@@ -92,8 +92,8 @@ const isDue = (tick: Tick, node: Member): boolean => {
   );
 };
 
-/** SSM reports a result within this time. */
-const REPORT_MS = 5_000;
+/** SSM usually reports in 1.5 s, but may be throttled. A kill that is reported later than this is not counted for the rate limit. */
+const REPORT_MS = 30_000;
 
 /** The host's answer turns the record into an eviction whose kill is done, or ends it. */
 const follow = (tick: Tick, known: WitnessedKill): Planned | null => {
