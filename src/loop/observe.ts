@@ -16,7 +16,7 @@ import type { FailoverObservation, Observation } from '../core/observation.ts';
 import type { CommandResult } from '../core/observed/commands.ts';
 import type { Preview } from '../core/observed/failover.ts';
 import { type GroupColor, oppositeGroup } from '../core/observed/identity.ts';
-import type { Inventory } from '../core/observed/inventory.ts';
+import { INVENTORY_MAX_AGE_MS, type Inventory } from '../core/observed/inventory.ts';
 import type { Round } from '../core/observed/probes.ts';
 import type { Reading } from '../core/observed/reading.ts';
 import { unfinishedRestarts } from '../core/restart/records.ts';
@@ -26,8 +26,6 @@ import { GONE_AFTER_MS, type GroupState } from '../core/stored/side.ts';
 import { type ObserveContext, targetsOf } from './inventory-cache.ts';
 import type { MoveReader } from './ports.ts';
 
-/** The inventory is read this often, and again before each action. */
-const INVENTORY_MAX_AGE_MS = 15_000;
 /** While a member is suspect or an operation is in progress, AWS's data serves as evidence and must be fresh. */
 const INVENTORY_SUSPECT_AGE_MS = 3_000;
 /** While a failover waits only for the new group's targets to become healthy. */

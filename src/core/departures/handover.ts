@@ -16,11 +16,11 @@ import {
   type Tick,
 } from '../acts.ts';
 import { restartRecordOf } from '../evict/restarts.ts';
-import { backupsOf } from '../judge/backups.ts';
+import { ASSUMED_BACKUPS, backupsOf } from '../judge/backups.ts';
 import { findingsOf } from '../judge/round.ts';
 import { instanceIn } from '../observation.ts';
 import { isSame, targetOf } from '../observed/identity.ts';
-import type { Instance, Inventory } from '../observed/inventory.ts';
+import { INVENTORY_MAX_AGE_MS, type Instance, type Inventory } from '../observed/inventory.ts';
 import { departureOf, isDraining, isHeldByHook } from '../observed/standing.ts';
 import { refusalsOf } from '../safety/permit.ts';
 import { activeGroupState, type State, withGroupState } from '../state.ts';
@@ -35,10 +35,6 @@ export type HandoverProblem =
   | 'late'
   | 'stopFailed';
 
-/** Hazelcast's default: one synchronous backup. */
-const BACKUPS = 1;
-/** A calm fleet's inventory is this old at most, so a drain may have begun that long before it is seen. */
-const SEEN_LATE_MS = 15_000;
 /** Members that can report on their backups have done so after this long. */
 const ANSWER_MS = 8_000;
 /** A stop and the new backups of a small cluster take at least this long. */
@@ -56,7 +52,8 @@ const leaversOf = (tick: Tick, inventory: Inventory, sinceMs: number): readonly 
   tick.nodes
     .flatMap((node) => {
       const instance = inventory.instances.find(isSame(node));
-      const departure = instance && departureOf(instance, inventory, sinceMs - SEEN_LATE_MS);
+      const departure =
+        instance && departureOf(instance, inventory, sinceMs - INVENTORY_MAX_AGE_MS);
       return instance && departure && node.facts.isListed && node.facts.isResponsive
         ? [{ node, instance, atMs: departure.atMs ?? Number.MAX_SAFE_INTEGER }]
         : [];
@@ -76,7 +73,7 @@ export const planHandover = (tick: Tick): Planned | null => {
   const isHooked = announced.some(({ instance }) => instance.lifecycle === 'Terminating:Wait');
   const isOthers = isHooked && leavers.every(({ instance }) => isDraining(instance));
   const isEmptied = inventory.value.desired === 0 || state.failover !== null;
-  if (leavers.length <= BACKUPS || isOthers || isEmptied) return null;
+  if (leavers.length <= ASSUMED_BACKUPS || isOthers || isEmptied) return null;
   const { problem: earlier, ...record } = {
     sinceMs: nowMs,
     ...known,
@@ -116,7 +113,7 @@ const problemOf = (
   if (leavers.length >= members) return 'nobodyStays';
   const isBlocked = ({ node }: Leaver): boolean =>
     stopRefusals(tick, node).some(({ rail }) => rail === 'I5' || rail === 'I11');
-  if (leavers.filter(isBlocked).length > BACKUPS) return 'blocked';
+  if (leavers.filter(isBlocked).length > ASSUMED_BACKUPS) return 'blocked';
   if (isReadable !== true && nowMs - sinceMs >= ANSWER_MS) return 'unreadable';
   const isLate = leavers.some(({ atMs }, at) => at > 0 && atMs - nowMs < at * TURN_MIN_MS);
   return isLate ? 'late' : null;
@@ -147,7 +144,7 @@ const takeTurn = (tick: Tick, handover: Handover, leavers: readonly Leaver[]): P
     return idlePlan(tick, { ...state, handover: out, aside: records });
   }
   // The open requests get a share of the time that is left, because the data matters more.
-  const leftMs = (leavers[BACKUPS]?.atMs ?? Infinity) - turn.outSinceMs;
+  const leftMs = (leavers[ASSUMED_BACKUPS]?.atMs ?? Infinity) - turn.outSinceMs;
   const drainMs = Math.min(policy.drainMs, leftMs / (leavers.length + 1));
   if (nowMs < turn.outSinceMs + drainMs || !isInSync) return idlePlan(tick, next);
   const stop = { fence: state.fence + 1, atMs: nowMs, commandId: null };

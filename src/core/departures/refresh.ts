@@ -4,15 +4,12 @@
  */
 import type { Tick } from '../acts.ts';
 import { instanceIn } from '../observation.ts';
-import type { Instance, Inventory } from '../observed/inventory.ts';
+import { INVENTORY_MAX_AGE_MS, type Instance, type Inventory } from '../observed/inventory.ts';
 import { isLeaving } from '../observed/standing.ts';
 import { hostOf, type State } from '../state.ts';
 import type { RefreshHold } from '../stored/departures.ts';
 
 export const REFRESH_PROCESS = 'InstanceRefresh';
-
-/** A calm fleet's inventory is this old at most. */
-const LEAD_MS = 15_000;
 
 export const isHolding = (hold: RefreshHold | undefined): hold is RefreshHold =>
   hold?.status === 'asked' || hold?.status === 'held';
@@ -52,7 +49,9 @@ const holdOf = (
   // A failed instance that Auto Scaling is replacing has not joined either.
   const isNeeded = isHolding(known)
     ? waiting.length > 0 || staying.filter(isListed).length < desired
-    : waiting.some(({ launchedAtMs }) => observation.nowMs >= launchedAtMs + warmupMs - LEAD_MS);
+    : waiting.some(
+        ({ launchedAtMs }) => observation.nowMs >= launchedAtMs + warmupMs - INVENTORY_MAX_AGE_MS,
+      );
   // Without a readable cluster no member is ever listed, and without an old instance nothing is left to protect.
   const isUseful =
     staying.some(({ launchedAtMs }) => launchedAtMs < startedAtMs) &&

@@ -7,7 +7,7 @@ import type { Situation } from '../acts.ts';
 import { clusterHasQuorum } from '../diagnosis.ts';
 import { doubtAboutCopy } from '../failover/copy-problems.ts';
 import { isRestoring, reportOf } from '../failover/sessions.ts';
-import { backupsOf } from '../judge/backups.ts';
+import { ASSUMED_BACKUPS, backupsOf } from '../judge/backups.ts';
 import { findingsOf } from '../judge/round.ts';
 import { instanceIn } from '../observation.ts';
 import { isSame } from '../observed/identity.ts';
@@ -33,8 +33,6 @@ export interface DataAccount {
   readonly isUnchecked: boolean;
 }
 
-/** Hazelcast's default: one synchronous backup. */
-const BACKUPS = 1;
 /** Bounds the size of the row. Larger clusters get no estimate. */
 const HOLDERS_MAX = 16;
 /** Members that leave within a calm tick of each other cannot have waited for new backups. */
@@ -68,7 +66,8 @@ export const dataAccountOf = (tick: Tick): DataAccount => {
     loss: ownerlessData(tick) ?? (isNew ? estimate : null),
     isUnchecked:
       holders.length === 0 ||
-      gone.length > (backupsOf(activeGroupState(before)).members.length > 0 ? BACKUPS : 0) ||
+      gone.length >
+        (backupsOf(activeGroupState(before)).members.length > 0 ? ASSUMED_BACKUPS : 0) ||
       (!clusterHasQuorum(cluster) && holders.some(({ uuid }) => uuid === '')),
   };
 };
@@ -175,9 +174,9 @@ const lossAmong = (holders: readonly Holder[]): Estimate | null => {
     riskSinceMs - (seen[at - 1]?.goneAtMs ?? 0) > NEW_BACKUPS_MS;
   const last = seen.slice(Math.max(0, seen.findLastIndex(isApart)));
   const wereTogether = last.some(
-    ({ goneAtMs = 0 }, at) => goneAtMs - (last[at - BACKUPS]?.goneAtMs ?? 0) <= TOGETHER_MS,
+    ({ goneAtMs = 0 }, at) => goneAtMs - (last[at - ASSUMED_BACKUPS]?.goneAtMs ?? 0) <= TOGETHER_MS,
   );
-  if (last.length <= BACKUPS || !(wereTogether || last.some(({ isAbrupt }) => isAbrupt)))
+  if (last.length <= ASSUMED_BACKUPS || !(wereTogether || last.some(({ isAbrupt }) => isAbrupt)))
     return null;
   const all = Math.max(last.length + 1, ...last.map(({ of = 0 }) => of));
   const detail = `about ${lostPercent(last.length, all)} % with one backup, because ${last.length} of ${all} members left before backups were in sync again`;

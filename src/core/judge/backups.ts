@@ -13,6 +13,8 @@ import type { Policy } from '../policy.ts';
 import type { Backups, GroupState, MemberState, Resync } from '../stored/side.ts';
 import { findingsOf } from './round.ts';
 
+/** Hazelcast's default: one synchronous backup. The maps' own counts are not read. */
+export const ASSUMED_BACKUPS = 1;
 /** Two rounds are required, because a single round may fall between two migrations. */
 const SAFE_ROUNDS = 2;
 /**

@@ -2,6 +2,9 @@
 import type { Address, InstanceId, Target } from './identity.ts';
 import type { Reading } from './reading.ts';
 
+/** A calm fleet's inventory is read again after this long, and before each action, so a change may be seen that late. */
+export const INVENTORY_MAX_AGE_MS = 15_000;
+
 export type TargetState =
   | 'initial'
   | 'healthy'

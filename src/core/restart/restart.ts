@@ -24,6 +24,9 @@ const COMMAND_MS = 15_000;
 const START_MS = 90_000;
 const DETAIL_MAX = 160;
 
+/** The stored field is a plain string, so that a later version can add phases. */
+type Phase = 'stop' | 'start' | 'join' | 'rejoined' | 'failed';
+
 interface Progress {
   readonly restart: Restart;
   readonly act?: Act;
@@ -94,7 +97,7 @@ const isNewProcess = ({ state }: Tick, { instanceId, phase, phaseSinceMs }: Rest
   phase === 'start' &&
   (activeGroupState(state).nodes[instanceId]?.listedSinceMs ?? 0) > phaseSinceMs;
 
-const enter = ({ observation }: Tick, restart: Restart, phase: string): Progress => ({
+const enter = ({ observation }: Tick, restart: Restart, phase: Phase): Progress => ({
   restart: { ...restart, phase, phaseSinceMs: observation.nowMs, commandId: null },
 });
 
