@@ -34,7 +34,7 @@ describe('two invocations', () => {
   it('never begin a job that shall end already', async () => {
     const { clock, world, memory, invoke } = benchOf();
     memory.instruction = { endJob: 7 };
-    expect(await clock.run(invoke())).toEqual({ stoodBack: 'job 7 shall end' });
+    expect(await clock.run(invoke())).toEqual({ stoodBack: 'job 7 was asked to end' });
     expect(memory.standing).toBeNull();
     expect(world.writes).toEqual([]);
   });

@@ -32,5 +32,5 @@ export const endJob = async (
       values: { job },
     };
     await changeItem(clients.once.dynamo, { table, pk: `courier#${fleet}` }, change, signal);
-    return done(`the courier of job ${job} shall end`);
+    return done(`session replication job ${job} is asked to end`);
   });
