@@ -5,8 +5,6 @@ import type { Network, Way } from './network.ts';
 
 /** Filling Metaspace takes one to three seconds; two servers that do it at once on a busy machine took more than 30. */
 const SWITCH_DEADLINE_MS = 120_000;
-/** Sizing the live data takes up to ten collections (LiveData.java), and an early one may be longer than the wanted pause. */
-const SIZING_PAUSES = 15;
 const SWITCH_PORT = 9090;
 /** Not until the end of the answer: a server without class memory may never get there. */
 const UNTIL_NUMBER =
@@ -192,7 +190,7 @@ type Switches = Pick<
 
 const switches = (hypervisor: LabHypervisor): Switches => {
   /** Asks the API server's fault switches, which listen on the host's loop-back only. */
-  const ask = async (instanceId: string, path: string, lastsMs = 0): Promise<string> =>
+  const ask = async (instanceId: string, path: string): Promise<string> =>
     await onHost(
       hypervisor,
       instanceId,
@@ -200,10 +198,9 @@ const switches = (hypervisor: LabHypervisor): Switches => {
        printf 'POST ${path} HTTP/1.0\\r\\nContent-Length: 0\\r\\n\\r\\n' >&5
        ${UNTIL_NUMBER} <&5
        true`,
-      lastsMs,
     );
-  const flip = async (instanceId: string, path: string, lastsMs = 0): Promise<number> =>
-    numberIn(await ask(instanceId, path, lastsMs), `${instanceId}: ${path}`);
+  const flip = async (instanceId: string, path: string): Promise<number> =>
+    numberIn(await ask(instanceId, path), `${instanceId}: ${path}`);
   return {
     async exhaustMetaspace(instanceId) {
       const answer = await ask(instanceId, '/metaspace');
@@ -218,7 +215,7 @@ const switches = (hypervisor: LabHypervisor): Switches => {
     },
     heapPressure: (instanceId, percent) => flip(instanceId, `/heap?${percent}`),
     async holdLiveData(instanceId, pauseMs) {
-      await flip(instanceId, `/live-data?${pauseMs}`, SIZING_PAUSES * pauseMs);
+      await flip(instanceId, `/live-data?${pauseMs}`);
     },
     collectGarbage: (instanceId) => flip(instanceId, '/collect'),
     async database(instanceId, state) {

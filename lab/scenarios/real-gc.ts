@@ -28,13 +28,13 @@ export const fullCollection = (pauseMs: number): Omit<Scenario, 'name' | 'title'
     },
     strike: async ({ faults }, { victim }) => {
       soon(async () => {
-        measuredMs = await faults.collectGarbage(victim.instanceId);
+        // A member that is killed during the collection reports no duration.
+        measuredMs = await faults.collectGarbage(victim.instanceId).catch(() => null);
       });
       return await Promise.resolve(Date.now());
     },
     passes: { afterMs: pauseMs, end: async () => await Promise.resolve() },
     measured: () => (measuredMs === null ? {} : { gcPauseMs: measuredMs }),
-    // A member that is killed during the collection reports no duration.
     expect: () =>
       measuredMs !== null && Math.abs(measuredMs - pauseMs) > PAUSE_TOLERANCE * pauseMs
         ? [`the collection took ${measuredMs} ms instead of about ${pauseMs} ms`]

@@ -3,6 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { actsOf } from '../stage/controller-acts.ts';
 import type { Stage } from '../stage/stage.ts';
 import { kills, named, once, ordered } from './evidence.ts';
+import { fullCollection } from './real-gc.ts';
 import { at, type Cast, KILL_GOAL_MS, type Played, type Scenario } from './scenario.ts';
 
 const killedMember: Scenario = {
@@ -170,15 +171,13 @@ const LONG_GC_MS = 20_000;
 
 const longGc: Scenario = {
   ...hungMember,
+  ...fullCollection(LONG_GC_MS),
   name: 'long-gc',
   title: 'A member pauses for 20 seconds, longer than the tolerance',
   story:
     'A garbage collection pauses one JVM for 20 s, and requests fail on every server. The member would recover, but Quorate cannot know ' +
     'that and evicts it after the tolerance. No session may be lost.',
-  passes: {
-    afterMs: LONG_GC_MS,
-    end: async ({ faults }, { victim }) => await faults.resume(victim.instanceId),
-  },
+  expect: (played) => named(played, 'Zombie: does not answer, but is still a cluster member'),
 };
 
 interface Turns {

@@ -11,9 +11,7 @@ final class LiveData {
   /** 64 MB with compressed references, which is more than a core's caches hold. */
   private static final int NODES_PER_RING = 1 << 22;
 
-  private static final int FIRST_RINGS = 2;
-  private static final int ATTEMPTS = 4;
-  private static final double TOLERANCE = 0.1;
+  private static final int SAMPLE_RINGS = 2;
 
   private static final class Node {
     Node next;
@@ -23,18 +21,17 @@ final class LiveData {
   private final SplittableRandom random = new SplittableRandom(1);
 
   /**
-   * Adds or drops live data until a full collection takes about this long on this machine. Each attempt pauses the JVM.
+   * Adds live data until a full collection takes about this long on this machine. Only short collections are timed, because a long one
+   * would get the member dropped by a short heartbeat timeout. The time grows with the number of rings.
    *
-   * @return the duration of the last collection in ms
+   * @return the expected duration of the next collection in ms
    */
   synchronized long sizeFor(int pauseMs) {
-    resize(FIRST_RINGS);
-    long tookMs = settledPauseMs();
-    for (int n = 0; n < ATTEMPTS && Math.abs(tookMs - pauseMs) > TOLERANCE * pauseMs; n++) {
-      resize(Math.max(1, Math.round((float) rings.size() * pauseMs / Math.max(1, tookMs))));
-      tookMs = settledPauseMs();
-    }
-    return tookMs;
+    long emptyMs = collect();
+    resize(SAMPLE_RINGS);
+    double ringMs = Math.max(1, collect() - emptyMs) / (double) SAMPLE_RINGS;
+    resize(Math.max(1, (int) Math.round((pauseMs - emptyMs) / ringMs)));
+    return Math.round(emptyMs + rings.size() * ringMs);
   }
 
   /** Runs a full collection. Returns its duration in ms, from the JVM's own counters. */
@@ -42,12 +39,6 @@ final class LiveData {
     long beforeMs = collectionTimeMs();
     System.gc();
     return collectionTimeMs() - beforeMs;
-  }
-
-  /** The first collection after a change also moves the new objects, so only the second is like later ones. */
-  private long settledPauseMs() {
-    System.gc();
-    return collect();
   }
 
   private void resize(int count) {
