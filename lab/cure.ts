@@ -29,6 +29,8 @@ export interface Cure {
   readonly newcomers: Newcomers;
   /** Whether the controller, if there is one, has nothing left to do, and whatever else was to come has come. */
   readonly isQuiet: () => boolean;
+  /** Ends the watch at once. */
+  readonly isSettled: (nowMs: number) => boolean;
 }
 
 const LOOK_EVERY_MS = 100;
@@ -70,7 +72,7 @@ export const watchCure = async (
     }
     const calmForMs = Date.now() - (recoveredAtMs ?? Infinity);
     const isCalm = calmForMs >= CALM_AFTER_MS && Date.now() - cure.faultAtMs >= cure.watchMs;
-    if (isCalm && cure.isQuiet() && isRelieved(cure)) break;
+    if (cure.isSettled(Date.now()) || (isCalm && cure.isQuiet() && isRelieved(cure))) break;
   }
   return { recoveredAtMs };
 };

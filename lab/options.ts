@@ -38,6 +38,7 @@ export interface LabOptions extends ConditionOptions {
   readonly tuned?: boolean;
   readonly icmp?: boolean;
   readonly watch?: number;
+  readonly settle?: number;
   readonly seed: number;
   /** The controller's own when absent. */
   readonly cap?: number;
@@ -171,6 +172,7 @@ export const readLabOptions = (argv: readonly string[]): LabOptions => {
     .option('--icmp', "enable Hazelcast's ICMP failure detector")
     .option('--no-restart', 'Quorate replaces a failed member instead of restarting it on its host')
     .option('--watch <s>', 'end the run this long after the fault, to compare controllers', count)
+    .option('--settle <s>', 'with --watch: end sooner, this long after recovery', count)
     .option('--seed <n>', 'random seed for simulated users', count, 1)
     .option(
       '--cap <s>',
@@ -185,7 +187,10 @@ export const readLabOptions = (argv: readonly string[]): LabOptions => {
   for (const option of conditionOptions()) program.addOption(option);
   program.parse([...argv], { from: 'user' });
   const [scenario = ''] = program.args;
-  return { scenario, ...program.opts<Omit<LabOptions, 'scenario'>>() };
+  const options = program.opts<Omit<LabOptions, 'scenario'>>();
+  if (options.settle !== undefined && options.watch === undefined)
+    program.error('error: --settle needs --watch, which limits a run that does not recover');
+  return { scenario, ...options };
 };
 
 /** @param run counts the runs of one scenario, from 0 */
@@ -210,6 +215,7 @@ export const runOptionsOf = (
   ...(options.icmp && { hasIcmp: true }),
   ...(options.restart === false && { restart: false }),
   ...(options.watch !== undefined && { watchMs: options.watch * 1_000 }),
+  ...(options.settle !== undefined && { settleMs: options.settle * 1_000 }),
   seed: options.seed + run,
   ...conditionsOf(options),
   offCapMs: msOr(

@@ -16,6 +16,7 @@ import { PLAN } from './parts.ts';
 import { saveRecording } from './recording.ts';
 import type { Outcome, PlayOptions, Run } from './run.ts';
 import type { Scenario } from './scenarios/scenario.ts';
+import { isSettled, watchCalm } from './settled.ts';
 import { untilBackupsSeen } from './stage/backups.ts';
 import { startController } from './stage/controller.ts';
 import type { TickLine } from './stage/controller-log.ts';
@@ -188,6 +189,9 @@ const strikeAndWatch = async (stage: Stage, run: Run): Promise<Outcome> => {
   });
   const struck = await strike(stage, run);
   void letPass(stage, run, struck);
+  const size = scenario.sizeAfter ?? scenario.size ?? SIZE;
+  const isQuiet = (): boolean =>
+    !isQuorate || (isContent(stage, ticks.at(-1)) && (scenario.isOver?.(stage) ?? true));
   const { recoveredAtMs } = await watchCure(story, stage, {
     victims: struck.cast.victims,
     isPassing: scenario.passes !== undefined || scenario.serves === true,
@@ -195,11 +199,15 @@ const strikeAndWatch = async (stage: Stage, run: Run): Promise<Outcome> => {
     faultAtMs: struck.faultAtMs,
     lastsMs: scenario.passes?.afterMs ?? 0,
     ...durationOf(run),
-    size: scenario.sizeAfter ?? scenario.size ?? SIZE,
+    size,
     calls,
     newcomers,
-    isQuiet: () =>
-      !isQuorate || (isContent(stage, ticks.at(-1)) && (scenario.isOver?.(stage) ?? true)),
+    isQuiet,
+    isSettled: watchCalm(
+      () => isSettled(stage, scenario, struck.cast, size) && isQuiet(),
+      calls,
+      options.settleMs ?? Infinity,
+    ),
   });
   const endedAtMs = Date.now();
   const launched = newcomers.ids();

@@ -42,6 +42,8 @@ export interface PlayOptions {
    * log out by themselves, because a long outage would otherwise end with fewer sessions left to lose.
    */
   readonly watchMs?: number;
+  /** Ends such a run sooner, once the fleet has been settled for this long (settled.ts). */
+  readonly settleMs?: number;
   readonly logs: string;
   /** How soon EC2 and Auto Scaling act; AWS's pace where nothing else is said. */
   readonly pace?: Partial<Pace>;

@@ -84,6 +84,7 @@ const spotTwo: Scenario = {
     'Quorate must stop one member first, so that the remaining member has a copy of every session. No session may be lost.',
   victims: 2,
   cureCapMs: SPOT_CAP_MS,
+  latentMs: SPOT_NOTICE_MS,
   offCapS: SPOT_CAP_MS / 1_000,
   arrange: async ({ region }) => {
     for (const { id } of region.instances.all()) region.ec2Status.set(id, { spot: 'fulfilled' });
