@@ -19,11 +19,14 @@ interface Schema {
   readonly additionalProperties?: Schema | false;
 }
 
+/** The range of most durations. The introduction states it once. */
+const USUAL_RANGE = '1ms to 24h';
+
 const INTRODUCTION = `One fleets file defines one deployment: \`deploy\` says where Quorate runs, and \`fleets\` lists the clusters by name.
 \`npx quorate init\` writes a first file, and \`npx quorate check\` lists every error in it.
 [fleets.example.yml](../fleets.example.yml) is a commented example; [fleets.schema.json](fleets.schema.json) gives editors completion.
 
-- A duration has a unit: \`500ms\`, \`10s\`, \`5m\`, \`2h\`.
+- A duration has a unit: \`500ms\`, \`10s\`, \`5m\`, \`2h\`. Its range is ${USUAL_RANGE} unless another is shown.
 - Unknown fields are errors. A nested field that is marked *required* is required only if its block is present.
 - There is no variable substitution. \`\${...}\` and \`{{...}}\` are rejected, because the Serverless Framework or CloudFormation would expand them.
 - To share settings between fleets, use YAML anchors (\`&base\`, \`<<: *base\`). Top-level keys that start with \`x-\` may hold them.
@@ -59,7 +62,7 @@ const fieldRow = (name: string, schema: Schema, isRequired: boolean): readonly s
   const optional = fallback === undefined ? '' : code(fallback);
   return [
     code(name),
-    range ?? typeOf(schema),
+    range === undefined || range === USUAL_RANGE ? typeOf(schema) : range,
     isRequired ? '*required*' : optional,
     description.replace(STATED_DEFAULT, '') ||
       (SELF_EXPLAINING[name.split('.').at(-1) ?? ''] ?? ''),
