@@ -59,7 +59,11 @@ export const misread = (
     return expected.test(begins) ? [] : [`${one.command} does not begin with ${expected.source}`];
   }),
   ...typed.flatMap(({ command, stdout }) =>
-    stdout.split('\n').some((line) => line.length > COLUMNS)
+    // A script is pasted rather than read, and its ARNs cannot be wrapped.
+    stdout
+      .replace(/<<'EOF'$.*?^EOF$/gms, '')
+      .split('\n')
+      .some((line) => line.length > COLUMNS)
       ? [`${command} is wider than ${COLUMNS} columns`]
       : [],
   ),
