@@ -13,7 +13,7 @@ import { judge } from './judge.ts';
 import type { ScenarioResult } from './measure/result.ts';
 import { createTally } from './measure/tally.ts';
 import { PLAN } from './parts.ts';
-import { saveRecording } from './recording.ts';
+import { saveRecording, untilRecorded } from './recording.ts';
 import type { Outcome, PlayOptions, Run } from './run.ts';
 import type { Scenario } from './scenarios/scenario.ts';
 import { isSettled, watchCalm } from './settled.ts';
@@ -25,7 +25,7 @@ import { letGracePass, openStage, type Stage, untilFormed } from './stage/stage.
 import { brief } from './story/brief.ts';
 import { createStory, type Player, type Story } from './story/story.ts';
 import { letPass, strike } from './strike.ts';
-import { watchUserView } from './user-view/watch.ts';
+import { untilClosed, watchUserView } from './user-view/watch.ts';
 
 const SIZE = 3;
 const LOGIN_PATIENCE_MS = 120_000;
@@ -53,8 +53,8 @@ export const play = async (scenario: Scenario, options: PlayOptions): Promise<Sc
   const run: Run = { scenario, options, story, startedAtMs, calls: [], ticks: [] };
   const size = scenario.size ?? SIZE;
   tellOpening(story, run, size);
-  const { line, standby, drainS, countsCopies = false, hasVault = false } = scenario;
-  const { javaOptions } = scenario;
+  const { line, standby, javaOptions, countsCopies = false, hasVault = false } = scenario;
+  const { drainS } = options.toTheEnd ?? scenario;
   const hasElbChecks = scenario.hasElbChecks === true || options.hasElbChecks === true;
   const stage = await openStage({
     ...options,
@@ -209,6 +209,10 @@ const strikeAndWatch = async (stage: Stage, run: Run): Promise<Outcome> => {
       options.settleMs ?? Infinity,
     ),
   });
+  if (options.toTheEnd !== undefined) {
+    await untilClosed(stage, CURE_CAP_MS);
+    await untilRecorded(stage.region.clients.s3);
+  }
   const endedAtMs = Date.now();
   const launched = newcomers.ids();
   return { ...struck, endedAtMs, recoveredAtMs, launched, newcomer: newcomers.working() };

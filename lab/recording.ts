@@ -1,6 +1,7 @@
 /** The recording and the report of a run: what Quorate stored in its bucket, with the users' real requests appended. */
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { gzipSync } from 'node:zlib';
 import { GetObjectCommand, paginateListObjectsV2, type S3Client } from '@aws-sdk/client-s3';
 import type { Call } from './clients/call.ts';
@@ -36,6 +37,16 @@ export const saveRecording = async (
   ];
   const appendix = gzipSync(lines.map((line) => `${JSON.stringify(line)}\n`).join(''));
   await writeFile(join(options.logs, RECORDING), Buffer.concat([...segments, appendix]));
+};
+
+/** A watcher stores a segment at least once a minute. */
+const SEGMENT_WITHIN_MS = 75_000;
+
+/** Resolves once the ticks so far are stored. */
+export const untilRecorded = async (s3: S3Client): Promise<void> => {
+  const deadlineMs = Date.now() + SEGMENT_WITHIN_MS;
+  const { length } = await download(s3);
+  while ((await download(s3)).length === length && Date.now() < deadlineMs) await sleep(2_000);
 };
 
 /** S3 lists keys in order, and segment names sort by time. */

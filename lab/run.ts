@@ -44,6 +44,8 @@ export interface PlayOptions {
   readonly watchMs?: number;
   /** Ends such a run sooner, once the fleet has been settled for this long (settled.ts). */
   readonly settleMs?: number;
+  /** The run lasts until the incident is closed and recorded. The target groups drain for this long, in s. */
+  readonly toTheEnd?: { readonly drainS: number };
   readonly logs: string;
   /** How soon EC2 and Auto Scaling act; AWS's pace where nothing else is said. */
   readonly pace?: Partial<Pace>;

@@ -23,6 +23,8 @@ const record = async (scenario: string): Promise<boolean> => {
     isBrief: true,
     seed: 1,
     offCapMs: 0,
+    // The deregistration delay that docs/tuning.md recommends.
+    toTheEnd: { drainS: 60 },
   });
   const problems = shortcomings(result);
   for (const problem of problems) console.error(`${scenario} was not recorded: ${problem}`);

@@ -3,6 +3,7 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Census } from '../clients/call.ts';
+import { GROUP } from '../cloud/world/world.ts';
 import { reasonOf, run as runProgram } from '../command.ts';
 import type { ScenarioResult } from '../measure/result.ts';
 import { fleetsFileOf, PATHS } from '../paths.ts';
@@ -40,7 +41,9 @@ export const watchUserView = (
   return async (outcome, census) => {
     const statuses = await stopSampling();
     const lossesAtMs = lossMoments(census.sessions, departuresOf(stage, run, outcome));
-    if (lossesAtMs.length > 0) await untilClosed(stage);
+    // After a traffic switch the incident stays open while the old group drains, by default for 300 s.
+    const isDraining = stage.routing.now() !== GROUP && run.scenario.drainS === undefined;
+    if (lossesAtMs.length > 0 && !isDraining) await untilClosed(stage, CLOSED_WITHIN_MS);
     const view: UserView = {
       originMs: outcome.faultAtMs,
       requests: perSecond(run.calls),
@@ -76,8 +79,8 @@ const messagesOf = ({ region }: Stage): readonly SeenMessage[] =>
       text,
     }));
 
-const untilClosed = async (stage: Stage): Promise<void> => {
-  const deadlineMs = Date.now() + CLOSED_WITHIN_MS;
+export const untilClosed = async (stage: Stage, withinMs: number): Promise<void> => {
+  const deadlineMs = Date.now() + withinMs;
   const isClosed = (): boolean =>
     messagesOf(stage).findLast(({ kind }) => kind !== 'reminder')?.kind === 'closing';
   while (!isClosed() && Date.now() < deadlineMs) await sleep(LOOK_EVERY_MS);
