@@ -1,4 +1,4 @@
-/** `npm run demo:record [-- SCENARIO]`: plays the demo's scenarios in the lab, and replaces their recordings in assets/demo. */
+/** `npm run demo:record [-- SCENARIO]`: plays the demo's scenarios in the lab, and replaces their recordings and the README's picture. */
 import { copyFile, mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createPackages } from '../lab/packages.ts';
@@ -7,8 +7,10 @@ import { heartbeatOf, packageOf } from '../lab/scenarios/all.ts';
 import { shortcomings } from '../lab/verdict.ts';
 import { DEMOS } from '../src/cli/incidents/commands.ts';
 import { HOME } from '../src/deploy/home.ts';
+import { takePicture } from './demo-picture.ts';
 
 const FOLDER = join(HOME, 'assets/demo');
+const PICTURE = join(HOME, 'docs/images/incident-report.png');
 
 /** @returns whether the run went as its scenario expects. Only then does its recording replace the old one. */
 const record = async (scenario: string): Promise<boolean> => {
@@ -31,6 +33,7 @@ const record = async (scenario: string): Promise<boolean> => {
   if (problems.length > 0) return false;
   await mkdir(FOLDER, { recursive: true });
   await copyFile(recording, join(FOLDER, `${scenario}.jsonl.gz`));
+  if (scenario === DEMOS[0]) await takePicture(recording, PICTURE);
   console.log(`\nrecorded ${scenario}; its report: ${report}`);
   return true;
 };
