@@ -47,6 +47,7 @@ if (unknown === undefined) {
     const rare = [
       'installed',
       'getting-started',
+      'upgrade',
       'hosts',
       'move',
       'audit',
