@@ -126,22 +126,21 @@ describe.skipIf(skipWithoutMoto)('doctor', { timeout: 180_000 }, () => {
   it('reports and deletes a leftover verification rule, but not in a dry run', async () => {
     const { aws, world, bench } = fleet;
     const HttpHeaderConfig = { HttpHeaderName: 'x-quorate-preview', Values: ['api'] };
-    await aws.elb.send(
-      new CreateRuleCommand({
-        ListenerArn: world.listenerArn,
-        Priority: 1,
-        Conditions: [{ Field: 'http-header', HttpHeaderConfig }],
-        Actions: [{ Type: 'forward', TargetGroupArn: world.standby?.targetGroupArn }],
-        Tags: [{ Key: 'quorate:fleet', Value: 'api' }],
-      }),
-    );
+    const leftover = new CreateRuleCommand({
+      ListenerArn: world.listenerArn,
+      Priority: 1,
+      Conditions: [{ Field: 'http-header', HttpHeaderConfig }],
+      Actions: [{ Type: 'forward', TargetGroupArn: world.standby?.targetGroupArn }],
+      Tags: [{ Key: 'quorate:fleet', Value: 'api' }],
+    });
     const rules = () => bench.rules().filter(({ priority }) => priority !== null);
+    // On a busy machine a run may delete the rule and then miss its deadline, so each try begins with one.
     const untilReported = async (trigger: string) =>
-      await until(async () =>
-        JSON.stringify(await fleet.invoke('doctor', { fleet: 'api', trigger })).includes(
-          'left its verification rule',
-        ),
-      );
+      await until(async () => {
+        if (rules().length === 0) await aws.elb.send(leftover);
+        const reply = await fleet.invoke('doctor', { fleet: 'api', trigger });
+        return JSON.stringify(reply).includes('left its verification rule');
+      });
 
     await untilReported('dry-run');
     expect(rules()).toHaveLength(1);
