@@ -29,8 +29,7 @@ export const saveRecording = async (
     { type: 'requests', seconds, sessions: { open: sessions.before, lost: forcedLogouts } },
     {
       type: 'scope',
-      // Users log in before Quorate is deployed, and their steady load starts once it watches.
-      fromMs: calls.find(({ kind }) => kind !== 'login')?.startMs ?? startedAtMs,
+      fromMs: steadyCalls(calls)[0]?.startMs ?? startedAtMs,
       toMs: (seconds.at(-1)?.atMs ?? startedAtMs) + 1_000,
       origin: `Lab run ${scenario.name}, ${options.controller === 'on' ? 'with' : 'without'} Quorate`,
     },
@@ -60,6 +59,15 @@ const download = async (client: S3Client): Promise<readonly Uint8Array[]> => {
   }
   return segments;
 };
+
+/** Users log in before Quorate is deployed, and are idle until it watches. Counting that time would understate the rate of requests. */
+export const steadyCalls = (calls: readonly Call[]): readonly Call[] =>
+  calls.slice(
+    Math.max(
+      0,
+      calls.findIndex(({ kind }) => kind !== 'login'),
+    ),
+  );
 
 /** Requests by the second in which they started. */
 export const perSecond = (

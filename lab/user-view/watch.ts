@@ -7,7 +7,7 @@ import { GROUP } from '../cloud/world/world.ts';
 import { reasonOf, run as runProgram } from '../command.ts';
 import type { ScenarioResult } from '../measure/result.ts';
 import { fleetsFileOf, PATHS } from '../paths.ts';
-import { perSecond } from '../recording.ts';
+import { perSecond, steadyCalls } from '../recording.ts';
 import type { Outcome, Run } from '../run.ts';
 import { ENVIRONMENT } from '../scenarios/typed.ts';
 import { actsOf, wasStarted } from '../stage/controller-acts.ts';
@@ -46,7 +46,7 @@ export const watchUserView = (
     if (lossesAtMs.length > 0 && !isDraining) await untilClosed(stage, CLOSED_WITHIN_MS);
     const view: UserView = {
       originMs: outcome.faultAtMs,
-      requests: perSecond(run.calls),
+      requests: perSecond(steadyCalls(run.calls)),
       lossesAtMs,
       messages: messagesOf(stage),
       statuses,
