@@ -233,6 +233,8 @@ const failingRefresh: Scenario = {
     'and lose all sessions. Quorate must suspend the refresh and page. An operator reverts the release and runs the command from the ' +
     'page. Quorate must then lift its suspension, and replace the failed instance.',
   chooseVictims: (stage) => nextToLeave(stage, 1),
+  // The failed instance is replaced when its startup grace ends, by default after 300 s.
+  fleetFields: { policy: { startupGrace: '60s' } },
   strike: releaseBroken,
   isOver: (stage) => refreshEnds(stage, 'Cancelled'),
   expect: (played) => [

@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { CreateOrUpdateTagsCommand } from '@aws-sdk/client-auto-scaling';
 import { SendCommandCommand } from '@aws-sdk/client-ssm';
-import { GROUP } from '../cloud/world/world.ts';
+import { CLUSTER, changeUserData, GROUP } from '../cloud/world/world.ts';
 import { PLAN } from '../parts.ts';
 import type { Stage } from '../stage/stage.ts';
 import { soon } from './evidence.ts';
@@ -218,8 +218,17 @@ const tagForRehearsal = async ({ region }: Stage): Promise<void> => {
   await region.clients.autoScaling.send(new CreateOrUpdateTagsCommand({ Tags }));
 };
 
+/** Quorate times only a boot that it has seen under way, and the lab's hosts boot between two of its inventory reads. */
+const BOOT_DELAY_MS = 10_000;
+
 const rehearsal: Scenario = {
   ...hang,
+  arrange: async ({ region }) =>
+    await changeUserData(region.clients, GROUP, {
+      CLUSTER_NAME: CLUSTER,
+      DISCOVER_GROUP: GROUP,
+      BOOT_DELAY_MS: String(BOOT_DELAY_MS),
+    }),
   name: 'rehearsal',
   title: 'An operator rehearses a hung member',
   story:

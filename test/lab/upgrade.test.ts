@@ -77,7 +77,6 @@ describe.skipIf(!isThorough || missingTools().length > 0)(`a fleet of ${PREVIOUS
     fleets.setIn(['fleets', name, 'policy', 'seatKillsMax'], 2);
     writeFileSync(file, fleets.toString());
     await typed('npx quorate deploy');
-    await untilHealthy();
   }, 3 * STEP_MS);
 
   afterAll(async () => {
@@ -87,6 +86,7 @@ describe.skipIf(!isThorough || missingTools().length > 0)(`a fleet of ${PREVIOUS
   }, STEP_MS);
 
   it('evicts a hung member after the upgrade', { timeout: 2 * STEP_MS }, async () => {
+    await untilHealthy();
     await evictsWith(manifest.version);
   });
 
