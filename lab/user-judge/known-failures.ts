@@ -36,6 +36,14 @@ export const KNOWN_FAILURES: readonly KnownFailure[] = [
     stories: /^EC2 ends all three$|^late replies of other partitions/,
     detail: /came [1-3] s late/,
   },
+  {
+    id: 'controller-down',
+    cause:
+      'Nothing is sent while no controller runs: after a crash, until the next invocation has the lease.',
+    rules: ['no-message'],
+    stories: /^the controller dies|^lab (controller-|woken-by-alarm)/,
+    detail: /came \d+ s late/,
+  },
 ];
 
 export const knownFailureOf = (story: string, breach: Breach): KnownFailure | undefined =>

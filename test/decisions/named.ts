@@ -115,6 +115,10 @@ const ORDINARY: readonly Story[] = [
   story('warm-pool', 3, { ...PRODUCTION, outsider: 'peer', heartbeatMs: 60_000 }, [
     { at: at(), what: 'outsider', fault: { kind: 'hang' } },
   ]),
+  story('the controller dies before it evicts', 4, {}, [
+    hang(2),
+    { at: at(10), what: 'die', when: 'act' },
+  ]),
   story('package-restart', 3, { ...PRODUCTION, nodes: 5 }, [
     ofService('restart', 0, 3_000)(4),
     ofService('restart', 0, 3_000)(5),

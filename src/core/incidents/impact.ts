@@ -160,13 +160,18 @@ const outageOf = (
   const cut = networkCut(situation, known);
   const { lastTickMs } = activeGroupState(before);
   const suspicions = nodes.flatMap(({ suspicion }) => suspicion ?? []);
+  // Data that stays unserved is a cause too, although no member of the group is to blame.
+  const isUnserved =
+    unservedIn(situation) !== undefined &&
+    before.summary?.unserved !== undefined &&
+    nowMs - (before.summary.outage?.sinceMs ?? nowMs) >= policy.silenceToleranceMs;
   const outage = outageAfter(policy, before.summary?.outage, {
     nowMs,
     sinceLastTickMs: nowMs - lastTickMs,
     isNewFault: suspicions.length > 0 && suspicions.every(({ sinceMs }) => sinceMs > lastTickMs),
     share: failingShareOf(situation, inventory),
-    isConfirmed: members.length + cut.length > 0,
-    wasConfirmed: known.some(({ kind }) => kind === 'member' || kind === 'network'),
+    isConfirmed: isUnserved || members.length + cut.length > 0,
+    wasConfirmed: isUnserved || known.some(({ kind }) => kind === 'member' || kind === 'network'),
   });
   if (outage === undefined || !isOngoing(outage, nowMs)) return { outage, forms: [] };
   const { sinceMs, seenAtMs } = outage;

@@ -78,12 +78,14 @@ export const incidentAfter = (
 const LEAST_FIRST: readonly string[] = ['unknown', 'some', 'all'];
 
 const withData = (
-  { state, before, observation }: TickRecord,
+  tick: TickRecord,
   incident: Incident,
   { holders, loss, isUnchecked }: DataAccount,
 ): Incident => {
-  const found = loss ?? (incident.loss === undefined ? unmergedWrites(incident) : null);
-  const rank = (each?: Estimate): number => LEAST_FIRST.indexOf(each?.extent ?? '');
+  const { state, before, observation } = tick;
+  const rank = (each?: Estimate | null): number => LEAST_FIRST.indexOf(each?.extent ?? '');
+  const bySplit = lossBySplit(tick, incident);
+  const found = loss ?? (rank(bySplit) > rank(incident.loss) ? bySplit : null);
   // Session replication knows better than the membership what the new group has.
   const isNews =
     found !== null && (state.active !== before.active || rank(found) >= rank(incident.loss));
@@ -95,10 +97,21 @@ const withData = (
   };
 };
 
-const unmergedWrites = ({ cluster, members }: Incident): Estimate | null =>
-  cluster === 'Split' || members.some(({ condition }) => condition === 'Island')
+/** An island lacks the sessions of which it held no copy, so the users whom the load balancer sends there are logged out. */
+const lossBySplit = (
+  { nodes, observation }: TickRecord,
+  { cluster, members }: Incident,
+): Estimate | null => {
+  const isServing = nodes.some(
+    ({ condition, instanceId }) =>
+      condition === 'Island' && instanceIn(observation, instanceId)?.target === 'healthy',
+  );
+  if (isServing)
+    return { extent: 'some', detail: 'a member that was separated from the cluster served users' };
+  return cluster === 'Split' || members.some(({ condition }) => condition === 'Island')
     ? { extent: 'unknown', detail: 'writes to a separated member may not have been merged' }
     : null;
+};
 
 /** Why a failover is being rolled back; `null` if it is not, an operator aborted it, or the cluster recovered first. */
 export const failureOf = (failover: Failover | null): string | null =>
