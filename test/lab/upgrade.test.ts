@@ -3,6 +3,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { parseDocument } from 'yaml';
 import { run } from '../../lab/command.ts';
@@ -14,6 +15,10 @@ import { endRegion, startRegion, userEnvironment } from './region.ts';
 const PREVIOUS = { commit: 'b196375', version: '0.2.0' };
 const PORT = 5_617;
 const STEP_MS = 300_000;
+/** An invocation of the other version holds the lease for up to a minute. */
+const OVERLAP_MS = 65_000;
+/** A rehearsal is refused for this long after an incident. */
+const QUIET_MS = 300_000;
 const SOON = { timeout: 120_000, interval: 2_000 };
 
 describe.skipIf(!isThorough || missingTools().length > 0)(`a fleet of ${PREVIOUS.version}`, () => {
@@ -41,11 +46,10 @@ describe.skipIf(!isThorough || missingTools().length > 0)(`a fleet of ${PREVIOUS
     await expect.poll(async () => await typed('npx quorate status'), SOON).toContain('Quorate');
   };
   /** The recording names the version of the function that acted. */
-  const evictsWith = async (version: string): Promise<void> => {
+  const evictsWith = async (version: string, waitMs: number): Promise<void> => {
     await install(version);
     await typed('npx quorate check && npx quorate deploy');
-    // An invocation of the other version holds the lease for up to a minute.
-    await new Promise((resolve) => setTimeout(resolve, 65_000));
+    await sleep(waitMs);
     await untilHealthy();
     expect(await typed('npx quorate rehearse hung-member --yes')).toMatch(/was evicted after/);
     await expect
@@ -87,13 +91,13 @@ describe.skipIf(!isThorough || missingTools().length > 0)(`a fleet of ${PREVIOUS
 
   it('evicts a hung member after the upgrade', { timeout: 2 * STEP_MS }, async () => {
     await untilHealthy();
-    await evictsWith(manifest.version);
+    await evictsWith(manifest.version, OVERLAP_MS);
   });
 
   it('evicts one after the rollback, and has both incidents', {
     timeout: 2 * STEP_MS,
   }, async () => {
-    await evictsWith(PREVIOUS.version);
+    await evictsWith(PREVIOUS.version, QUIET_MS);
     expect(JSON.parse(await typed('npx quorate history --json')).incidents).toHaveLength(2);
   });
 });
