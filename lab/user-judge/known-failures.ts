@@ -10,6 +10,8 @@ export interface KnownFailure {
   readonly stories: RegExp;
   /** Narrows the entry to breaches with such a detail. */
   readonly detail?: RegExp;
+  /** No simulated story can show it. */
+  readonly isOnlyInLab?: true;
 }
 
 export const KNOWN_FAILURES: readonly KnownFailure[] = [
@@ -35,6 +37,15 @@ export const KNOWN_FAILURES: readonly KnownFailure[] = [
     rules: ['no-message'],
     stories: /^EC2 ends all three$|^late replies of other partitions/,
     detail: /came [1-3] s late/,
+  },
+  {
+    id: 'estimated-share',
+    cause:
+      'The estimate leaves out writes that wait for a backup, and servers whose threads all wait. The simulated users have neither.',
+    rules: ['no-message'],
+    stories: /^lab /,
+    detail: /came [12] s late/,
+    isOnlyInLab: true,
   },
   {
     id: 'controller-down',

@@ -9,9 +9,11 @@ const pinned = readdirSync(FOLDER)
   .join('');
 
 it('every known failure still happens in a pinned story', () => {
-  expect(KNOWN_FAILURES.map(({ id }) => id).filter((id) => !pinned.includes(`[${id}]`))).toEqual(
-    [],
-  );
+  expect(
+    KNOWN_FAILURES.filter(({ isOnlyInLab }) => !isOnlyInLab)
+      .map(({ id }) => id)
+      .filter((id) => !pinned.includes(`[${id}]`)),
+  ).toEqual([]);
 });
 
 it('the stories reach every destructive action', () => {
