@@ -78,7 +78,8 @@ const hangsInStandby: Scenario = {
   strike: async (stage, cast) => {
     await standBy(stage, cast);
     soon(async () => {
-      while (!stage.region.mails.some(({ text }) => text.includes(orderIn(cast)))) {
+      const order = new RegExp(`^You: .*quorate evict .*${cast.victim.instanceId}`, 'm');
+      while (!stage.region.mails.some(({ text }) => order.test(text))) {
         await sleep(LOOK_EVERY_MS);
       }
       await type('evict', cast.victim.instanceId, '--reason', 'it hangs', '--yes', '--no-wait');
