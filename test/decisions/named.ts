@@ -257,6 +257,16 @@ const RESTART: readonly Story[] = [
     story(`fast: ${fault}`, 4, QUICK, [FAULTS[fault](2)]),
   ]),
   story('restart: hang, ELB checks', 4, { ...RESTARTING, hasElbChecks: true }, [hang(2)]),
+  ...[5, 10].flatMap((s) =>
+    [3, 2].map((nodes) =>
+      story(
+        `host-gone of ${nodes}, dropped after ${s} s`,
+        8,
+        { ...RESTARTING, nodes, hasElbChecks: true, heartbeatMs: s * 1_000 },
+        [FAULTS['host-gone'](2)],
+      ),
+    ),
+  ),
   story('restart: hangs again', 6, RESTARTING, [hang(2), hang(2, 90)]),
   story('restart: the service fails again', 5, RESTARTING, [
     { at: at(), what: 'badRelease' },

@@ -34,6 +34,11 @@ describe('the early drain', () => {
     expect(played.reports.at(-1)?.cluster.condition).toBe('Quorate');
   });
 
+  it.each([5, 10])('does not hide that its peers have dropped a host after %i s', async (s) => {
+    // The host may be rebooting, and has its startup grace of 300 s.
+    expect(firstS(await play(`host-gone of 3, dropped after ${s} s`), 'replace')).toBeLessThan(330);
+  });
+
   it('spares two members that fail together', async () => {
     const played = await play('fast: two hang');
     expect(firstS(played, 'deregister')).toBeGreaterThan(10);

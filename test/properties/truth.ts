@@ -360,6 +360,10 @@ export class Truth {
       delaysOf(from).fastestMs <= deadlineMs &&
       from.process !== 'island';
     if (!isAsked) return { ...crossing, answer: 'none' };
+    // A member that has been dropped owns no key to ask for.
+    const listed = this.groups[from.side].listOf(from, this.nowMs);
+    if (!listed.some(({ instanceId }) => instanceId === to.instanceId))
+      return { ...crossing, answer: 'none' };
     const isAnswered =
       target !== undefined &&
       isAnswering(target) &&

@@ -454,8 +454,8 @@ const conditionOfFailing = (judged: ProbedNode, context: ClusterContext): NodeAs
  * them reached the instance, or AWS, the host or the member's peers also report it.
  */
 const disagreementOf = (judged: ProbedNode, context: ClusterContext): string | null => {
-  const { instance, timers } = judged;
-  const { policy, core, troubled, cuts } = context;
+  const { instance, memory, timers } = judged;
+  const { policy, core, listed, troubled, cuts } = context;
   const { rounds, nowMs } = context.observation;
   const fullStreaks = Object.entries(timers.streaks).filter(([, each]) =>
     lastedWholeTolerance(policy, each),
@@ -476,11 +476,16 @@ const disagreementOf = (judged: ProbedNode, context: ClusterContext): string | n
     ),
   );
   if (peers === 'unreached' && nowMs - lastMs >= policy.silenceToleranceMs / 2) return null;
+  // Peers cannot be asked about a member that they have dropped, nor the load balancer about a deregistered one. The drop is their verdict.
+  const isDropped = memory.hasWorked && core.length > 0 && !listed.has(instance.address);
+  const isDeregistered = ['draining', 'unused', 'unknown'].includes(instance.target);
   // One unhealthy member can fail the load balancer's check on all members. With another unhealthy member present, that
   // check counts only if two probers also report the failure.
   // Auto Scaling deregisters an unhealthy target at once, so its own Unhealthy mark counts as well.
   const isReportedUnhealthy =
-    instance.target === 'unhealthy' || instance.isMarkedUnhealthy === true;
+    instance.target === 'unhealthy' ||
+    instance.isMarkedUnhealthy === true ||
+    (isDropped && isDeregistered);
   if (isReportedUnhealthy && (fullStreaks.length >= 2 || troubled.length === 0)) return null;
   return 'but no second source confirms it';
 };
