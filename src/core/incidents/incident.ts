@@ -1,6 +1,11 @@
 /** Updates the record of the current incident in each tick. The record is for reporting; no action depends on it. */
 import type { Diagnosed, Situation } from '../acts.ts';
-import { type ClusterDiagnosis, isEvictable, isSlotFilledFrom } from '../diagnosis.ts';
+import {
+  type ClusterDiagnosis,
+  clusterHasQuorum,
+  isEvictable,
+  isSlotFilledFrom,
+} from '../diagnosis.ts';
 import { requestsFailingSince } from '../judge/request-failures.ts';
 import { instanceIn } from '../observation.ts';
 import { type InstanceId, isSame } from '../observed/identity.ts';
@@ -97,17 +102,16 @@ const withData = (
   };
 };
 
-/** An island lacks the sessions of which it held no copy, so the users whom the load balancer sends there are logged out. */
-const lossBySplit = (
-  { nodes, observation }: TickRecord,
-  { cluster, members }: Incident,
-): Estimate | null => {
-  const isServing = nodes.some(
-    ({ condition, instanceId }) =>
-      condition === 'Island' && instanceIn(observation, instanceId)?.target === 'healthy',
-  );
-  if (isServing)
-    return { extent: 'some', detail: 'a member that was separated from the cluster served users' };
+/**
+ * Each side of a split lacks the sessions of which it held no copy, and logs their users out. That is reported when the split ends, so that
+ * it does not take the place of the page that says how to end it.
+ */
+const lossBySplit = (tick: TickRecord, { cluster, members }: Incident): Estimate | null => {
+  const hasEnded =
+    (cluster === 'Split' && clusterHasQuorum(tick.cluster)) ||
+    evictionsOf(tick.state).some(({ condition }) => condition === 'Island');
+  if (hasEnded)
+    return { extent: 'some', detail: 'members that were separated from each other served users' };
   return cluster === 'Split' || members.some(({ condition }) => condition === 'Island')
     ? { extent: 'unknown', detail: 'writes to a separated member may not have been merged' }
     : null;
