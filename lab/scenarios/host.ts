@@ -28,6 +28,8 @@ const hostVanishes: Scenario = {
     ...fenced(played),
     ...(await noFenceLeft(played)),
   ],
+  // Its peers drop it at about the end of the tolerance, which is not Quorate's eviction.
+  whenTuned: { removesItself: true },
 };
 
 /** Two minutes until Auto Scaling notices, and a boot. */
