@@ -160,7 +160,7 @@ const outageOf = (
   const cut = networkCut(situation, known);
   const { lastTickMs } = activeGroupState(before);
   const suspicions = nodes.flatMap(({ suspicion }) => suspicion ?? []);
-  // Data that stays unserved is a cause too, although no member of the group is to blame.
+  // Data that stays unserved counts as a confirmed cause, even if every member of the group is healthy.
   const isUnserved =
     unservedIn(situation) !== undefined &&
     before.summary?.unserved !== undefined &&
