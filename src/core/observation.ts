@@ -60,6 +60,15 @@ export const instanceIn = (
     ? inventory.value.instances.find((each) => each.instanceId === instanceId)
     : undefined;
 
+/** The load balancer has no word for a target that has drained, so `unknown` counts only while it knows the others. */
+export const isDeregistered = (observation: Observation, instanceId: InstanceId): boolean => {
+  const { inventory } = observation;
+  const { target } = instanceIn(observation, instanceId) ?? {};
+  const isRead =
+    inventory.ok && inventory.value.instances.some((each) => each.target === 'healthy');
+  return target === 'draining' || (target === 'unknown' && isRead);
+};
+
 interface ObservedState {
   readonly state: { readonly active: GroupColor };
   readonly observation: Observation;

@@ -210,7 +210,7 @@ export class Aws {
           ec2State: this.#ec2State(node),
           lifecycle: node.lifecycle,
           launchedAtMs: node.launchedAtMs,
-          target: this.targetOf(node),
+          target: groups[side].size.lacksTargetHealth ? 'unknown' : this.targetOf(node),
           ...(node.isMarkedUnhealthy && { isMarkedUnhealthy: true }),
           impairments:
             node.reclaimedAtMs === NEVER ? [] : [{ ...notice, atMs: node.reclaimedAtMs }],

@@ -304,6 +304,8 @@ export interface Size {
   readonly drainMs?: number;
   /** How long the load balancer takes to obey a deregistration, and to check a target that is registered again. Absent: no time. */
   readonly balancerLagMs?: number;
+  /** Quorate cannot read target health, as without a target group. */
+  readonly lacksTargetHealth?: boolean;
   /** The group's health check type is ELB. */
   readonly hasElbChecks?: boolean;
   /** One more member runs outside the group. `data`: only that one holds data, and the group's members are lite members. */

@@ -7,9 +7,9 @@
  * disagree. A member that passes its probes can still be `Island`, `Severed` or `Impaired`.
  */
 
-import type { Diagnosis, Suspicion } from '../diagnosis.ts';
+import { type Diagnosis, quorumOf, type Suspicion } from '../diagnosis.ts';
 import { isExhausted, shortageOf } from '../forecast/memory.ts';
-import type { Observation } from '../observation.ts';
+import { isDeregistered, type Observation } from '../observation.ts';
 import type { Address, InstanceId } from '../observed/identity.ts';
 import {
   type Impairment,
@@ -456,7 +456,7 @@ const conditionOfFailing = (judged: ProbedNode, context: ClusterContext): NodeAs
 const disagreementOf = (judged: ProbedNode, context: ClusterContext): string | null => {
   const { instance, memory, timers } = judged;
   const { policy, core, listed, troubled, cuts } = context;
-  const { rounds, nowMs } = context.observation;
+  const { inventory, rounds, nowMs } = context.observation;
   const fullStreaks = Object.entries(timers.streaks).filter(([, each]) =>
     lastedWholeTolerance(policy, each),
   );
@@ -478,14 +478,18 @@ const disagreementOf = (judged: ProbedNode, context: ClusterContext): string | n
   if (peers === 'unreached' && nowMs - lastMs >= policy.silenceToleranceMs / 2) return null;
   // Peers cannot be asked about a member that they have dropped, nor the load balancer about a deregistered one. The drop is their verdict.
   const isDropped = memory.hasWorked && core.length > 0 && !listed.has(instance.address);
-  const isDeregistered = ['draining', 'unused', 'unknown'].includes(instance.target);
+  // Without target health, only a quorum's drop counts: members that a minority has dropped may be the cluster that serves.
+  const isQuorum = inventory.ok && core.length >= quorumOf(inventory.value.desired);
+  const isBeyondBalancer =
+    isDeregistered(context.observation, instance.instanceId) ||
+    (isQuorum && ['unused', 'unknown'].includes(instance.target));
   // One unhealthy member can fail the load balancer's check on all members. With another unhealthy member present, that
   // check counts only if two probers also report the failure.
   // Auto Scaling deregisters an unhealthy target at once, so its own Unhealthy mark counts as well.
   const isReportedUnhealthy =
     instance.target === 'unhealthy' ||
     instance.isMarkedUnhealthy === true ||
-    (isDropped && isDeregistered);
+    (isDropped && isBeyondBalancer);
   if (isReportedUnhealthy && (fullStreaks.length >= 2 || troubled.length === 0)) return null;
   return 'but no second source confirms it';
 };

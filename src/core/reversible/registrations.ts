@@ -13,7 +13,7 @@ import { areOthersHealthy, isStableAgain, mayDrainEarly } from '../evict/early-d
 import { isOutsideCluster, restartRecordOf } from '../evict/restarts.ts';
 import { peerVerdict } from '../judge/peers.ts';
 import { findingsOf } from '../judge/round.ts';
-import { instanceIn, inventoryOf } from '../observation.ts';
+import { instanceIn, inventoryOf, isDeregistered } from '../observation.ts';
 import { type InstanceId, isSame, type Target, targetOf } from '../observed/identity.ts';
 import { isLeaving } from '../observed/standing.ts';
 import { isRestarting } from '../restart/records.ts';
@@ -160,18 +160,13 @@ const isRecordObsolete = ({ state, observation }: Tick, aside: DeregisteredMembe
 /** EC2 lists a terminated instance for about an hour, so an instance that has been missing for longer is gone. */
 const EC2_RETENTION_MS = 3_600_000;
 
-/** The load balancer has no word for a target that has drained, so `unknown` counts only while it knows the others. */
 export const isDeregisteredByOthers = (
   { state, observation }: Tick,
   instanceId: InstanceId,
 ): boolean => {
-  const { inventory } = observation;
   const record = state.aside.find(isSame({ instanceId }));
   if (record?.deregistrations !== undefined) return record.wasOut === true;
-  const { target } = instanceIn(observation, instanceId) ?? {};
-  const isRead =
-    inventory.ok && inventory.value.instances.some((each) => each.target === 'healthy');
-  return target === 'draining' || (target === 'unknown' && isRead);
+  return isDeregistered(observation, instanceId);
 };
 
 /** Records the members that a failover kills. */
