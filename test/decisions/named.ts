@@ -267,6 +267,17 @@ const RESTART: readonly Story[] = [
       ),
     ),
   ),
+  ...[[2], [2, 3]].map((gone) =>
+    story(
+      `host-gone ${gone.join(' and ')}, dropped, without target health`,
+      8,
+      { ...RESTARTING, failover: 'tell', lacksTargetHealth: true, heartbeatMs: 5_000 },
+      gone.map((n) => FAULTS['host-gone'](n)),
+    ),
+  ),
+  story('a drained member wakes as an island', 4, { ...RESTARTING, heartbeatMs: 10_000 }, [
+    ofProcess({ kind: 'pause', lastsMs: 11_500 })(2),
+  ]),
   story('restart: hangs again', 6, RESTARTING, [hang(2), hang(2, 90)]),
   story('restart: the service fails again', 5, RESTARTING, [
     { at: at(), what: 'badRelease' },

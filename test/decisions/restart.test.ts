@@ -39,6 +39,12 @@ describe('the early drain', () => {
     expect(firstS(await play(`host-gone of 3, dropped after ${s} s`), 'replace')).toBeLessThan(330);
   });
 
+  it('spares the users of an island, so its eviction pages nobody', async () => {
+    const played = await play('a drained member wakes as an island');
+    expect(kinds(played)).toContain('kill');
+    expect(played.messages.map(({ subject }) => subject).join()).not.toContain('needs you');
+  });
+
   it('spares two members that fail together', async () => {
     const played = await play('fast: two hang');
     expect(firstS(played, 'deregister')).toBeGreaterThan(10);
@@ -141,5 +147,16 @@ describe('the profile fast', () => {
 
   it('keeps the usual tolerance while backups are not known to be in sync', async () => {
     expect(firstS(await play('fast: hang, no backup reports'), 'kill')).toBeGreaterThan(10);
+  });
+});
+
+describe('without target health, being dropped', () => {
+  it('by a quorum confirms a failure', async () => {
+    expect(kinds(await play('host-gone 2, dropped, without target health'))).toContain('replace');
+  });
+
+  it('by a minority destroys nothing, because the others may still serve', async () => {
+    const done = kinds(await play('host-gone 2 and 3, dropped, without target health'));
+    expect(done.filter((kind) => ['kill', 'fence', 'replace'].includes(kind))).toEqual([]);
   });
 });

@@ -108,14 +108,23 @@ const withData = (
  */
 const lossBySplit = (tick: TickRecord, { cluster, members }: Incident): Estimate | null => {
   const hasEnded =
-    (cluster === 'Split' && clusterHasQuorum(tick.cluster)) ||
-    evictionsOf(tick.state).some(({ condition }) => condition === 'Island');
+    (cluster === 'Split' && clusterHasQuorum(tick.cluster)) || evictsServingIsland(tick);
   if (hasEnded)
     return { extent: 'some', detail: 'members that were separated from each other served users' };
   return cluster === 'Split' || members.some(({ condition }) => condition === 'Island')
     ? { extent: 'unknown', detail: 'writes to a separated member may not have been merged' }
     : null;
 };
+
+/** The eviction of an island is confirmed in this tick. One that was drained early woke up without users. */
+const evictsServingIsland = ({ state, before }: TickRecord): boolean =>
+  evictionsOf(state).some(
+    (each) =>
+      each.condition === 'Island' &&
+      each.confirmedAtMs !== null &&
+      (evictionsOf(before).find(isSame(each))?.confirmedAtMs ?? null) === null &&
+      !before.aside.some((aside) => isSame(each)(aside) && aside.isEarly === true && aside.isOut),
+  );
 
 /** Why a failover is being rolled back; `null` if it is not, an operator aborted it, or the cluster recovered first. */
 export const failureOf = (failover: Failover | null): string | null =>
