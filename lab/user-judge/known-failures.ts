@@ -53,7 +53,7 @@ export const KNOWN_FAILURES: readonly KnownFailure[] = [
       'Nothing is sent while no controller runs: after a crash, until the next invocation has the lease.',
     rules: ['no-message'],
     stories: /^the controller dies|^lab (controller-|woken-by-alarm)/,
-    detail: /came \d+ s late/,
+    detail: /came ([1-5]?\d|60) s late/,
   },
 ];
 
