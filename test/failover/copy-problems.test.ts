@@ -95,11 +95,22 @@ describe('a failover after a loss of quorum', () => {
     expect(pagesAboutSessions(played)).toHaveLength(1);
   });
 
-  it('waits 30 s for a report', async () => {
-    const played = await rescue({ courierColdMs: Infinity });
+  it.each([
+    [30, 'requests fail', true],
+    [120, 'the remaining member serves', false],
+  ])('waits %i s for a report while %s', async (s, _, isFailing) => {
+    const played = await play({
+      courierColdMs: Infinity,
+      happens: (world) => {
+        strike(2, 'hung')(world);
+        world.at(FAULT_MS, () => {
+          world.isDatabaseDown = isFailing;
+        });
+      },
+    });
     const waitedMs = actedAtMs(played, 'switch') - actedAtMs(played, 'carry');
-    expect(waitedMs).toBeGreaterThanOrEqual(29_000);
-    expect(waitedMs).toBeLessThan(35_000);
+    expect(waitedMs).toBeGreaterThanOrEqual((s - 1) * 1_000);
+    expect(waitedMs).toBeLessThan((s + 5) * 1_000);
   });
 
   it('waits on with prefer: data', async () => {

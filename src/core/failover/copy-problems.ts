@@ -4,13 +4,16 @@
  * and keeps the old group running.
  */
 import type { Tick } from '../acts.ts';
+import { BLOCKING_CONDITIONS } from '../diagnosis.ts';
 import { describeWrongMapNames } from '../map-sizes.ts';
 import type { ReplicationReport } from '../observed/failover.ts';
+import { passedSelfTest } from '../observed/probes.ts';
 import { seconds } from '../seconds.ts';
 import { type Failover, type FailoverPhase, PREPARING_PHASES } from '../stored/failover.ts';
 import { isReplicationRequested, isRestoring, reportOf } from './sessions.ts';
 
 const JUDGED_PHASES: readonly FailoverPhase[] = PREPARING_PHASES;
+const COPYING_PHASES: readonly FailoverPhase[] = ['copy', 'isolate', 'level'];
 
 /** How long users wait for a worker that does not report. A cold start in a VPC takes a few seconds. */
 const SILENCE_LIMIT_MS = 30_000;
@@ -19,21 +22,36 @@ const RETRY_PATIENCE_MS = 10_000;
 /** Bounds the size of the row; map names can be long. */
 const PROBLEM_LENGTH_MAX = 500;
 
-const SILENT = `session replication made no progress for ${seconds(SILENCE_LIMIT_MS)}`;
+const SILENT = `session replication made no progress for at least ${seconds(SILENCE_LIMIT_MS)}`;
 const NO_REPORT = `${SILENT}: it does not report. Check that its subnets have a gateway endpoint for DynamoDB`;
 
-/** Requests are failing, and the worker has not reported progress although it was started again. `prefer: data` waits on. */
+/**
+ * After a loss of quorum, the remaining members may serve requests again once they have dropped the failed ones. Waiting for the
+ * copy then costs users nothing. A shallow health check can pass while requests fail, so each such wait has a deadline.
+ */
+export const isOldGroupServing = ({ observation, nodes }: Tick): boolean =>
+  !nodes.some(({ condition }) => BLOCKING_CONDITIONS.includes(condition)) &&
+  observation.rounds
+    .filter(passedSelfTest)
+    .flatMap(({ findings }) => Object.values(findings))
+    .some(({ application }) => application.answer === 'ok');
+
+/** After a loss of quorum, the worker has not reported progress although it was started again. `prefer: data` waits on. */
 export const isReplicationAbandoned = (
-  { policy, observation: { nowMs } }: Tick,
-  { begunBy, courier }: Failover,
+  tick: Tick,
+  { begunBy, courier, phase }: Failover,
 ): boolean => {
+  const { policy } = tick;
+  const { nowMs } = tick.observation;
   if (begunBy !== 'loss' || policy.prefer === 'data' || courier?.silence === undefined)
     return false;
   const { sinceMs, retries } = courier.silence;
   // A request that AWS refused leaves `heardAtMs` at 0, and has started no worker.
   const isOverdue = courier.heardAtMs > 0 && nowMs - courier.heardAtMs >= RETRY_PATIENCE_MS;
   const wasRetried = retries > 1 || (retries === 1 && isOverdue);
-  return wasRetried && nowMs - sinceMs >= SILENCE_LIMIT_MS;
+  const canWait = COPYING_PHASES.includes(phase) && isOldGroupServing(tick);
+  const limitMs = Math.max(SILENCE_LIMIT_MS, canWait ? policy.levelDeadlineMs : 0);
+  return wasRetried && nowMs - sinceMs >= limitMs;
 };
 
 /** Records what is wrong with the copy. The record is frozen at the switch, because users then change the new group. */

@@ -17,13 +17,12 @@ import {
   type Planned,
   type Tick,
 } from '../acts.ts';
-import { BLOCKING_CONDITIONS, type GroupDiagnosis, quorumOf } from '../diagnosis.ts';
+import { type GroupDiagnosis, quorumOf } from '../diagnosis.ts';
 import { diagnoseOtherSide } from '../judge/diagnose.ts';
 import { inventoryOf } from '../observation.ts';
 import type { ReplicationReport } from '../observed/failover.ts';
 import { oppositeGroup, targetOf } from '../observed/identity.ts';
 import { type Instance, isDetached } from '../observed/inventory.ts';
-import { passedSelfTest } from '../observed/probes.ts';
 import { isLeaving } from '../observed/standing.ts';
 import { withDeregisteredMembers, withKilledMembers } from '../reversible/registrations.ts';
 import { seconds } from '../seconds.ts';
@@ -36,6 +35,7 @@ import {
 } from '../stored/failover.ts';
 import { addPreviewRule, fatalRefusal } from './balancer-check.ts';
 import {
+  isOldGroupServing,
   isReplicationAbandoned,
   reasonToStopSwitchover,
   withCopyProblem,
@@ -386,26 +386,12 @@ const membersToKill = (tick: Tick): readonly Member[] =>
       blocksInFailover(tick, node).length === 0,
   );
 
-/**
- * After a loss of quorum, the remaining members may serve requests again once they have dropped the failed ones. The switch
- * would then log out the users whose partitions are unread. A shallow health check can pass while requests fail, so the
- * wait has a deadline.
- */
-const awaitsUnreadSessions = (tick: Tick, failover: Failover): boolean => {
-  const { policy, observation, nodes } = tick;
-  const isServing =
-    !nodes.some(({ condition }) => BLOCKING_CONDITIONS.includes(condition)) &&
-    observation.rounds
-      .filter(passedSelfTest)
-      .flatMap(({ findings }) => Object.values(findings))
-      .some(({ application }) => application.answer === 'ok');
-  return (
-    failover.begunBy === 'loss' &&
-    isServing &&
-    (reportOf(observation, failover)?.unreachable ?? 0) > 0 &&
-    !isLate(tick, failover, policy.levelDeadlineMs)
-  );
-};
+/** The switch would log out the users whose partitions are unread. */
+const awaitsUnreadSessions = (tick: Tick, failover: Failover): boolean =>
+  failover.begunBy === 'loss' &&
+  isOldGroupServing(tick) &&
+  (reportOf(tick.observation, failover)?.unreachable ?? 0) > 0 &&
+  !isLate(tick, failover, tick.policy.levelDeadlineMs);
 
 const catchUp = (tick: Tick, failover: Failover): Planned => {
   const { policy } = tick;
