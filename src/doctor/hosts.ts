@@ -63,13 +63,13 @@ export const evaluateHost = (fleet: Fleet, reply: HostReply): HostResult => {
   };
 };
 
-/** A host without a member has that finding already. */
+/** A host without a member, or with another unit than `member.service`, has that finding already. */
 const restartProblems = (
   { policy }: Fleet,
-  { owner = '', restart }: Readonly<Record<string, string>>,
+  { owner = '', unit = 'ok', restart }: Readonly<Record<string, string>>,
 ): readonly Check[] => {
   if (policy.restart !== true || restart === 'yes') return [];
-  if (owner === '' || restart === undefined)
+  if (owner === '' || unit !== 'ok' || restart === undefined)
     return [notChecked('restart', 'could not tell whether the member can be started again')];
   const way =
     owner === 'unit'

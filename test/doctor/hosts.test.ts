@@ -103,6 +103,7 @@ it.each([
     [{ status: 'failed', fix: expect.stringContaining('profile balanced') }],
   ],
   [{ restart: true }, 'owner=unit', [{ status: 'not-checked' }]],
+  [{ restart: true }, 'unit=failed: wrong\nowner=process\nrestart=no', [{ status: 'not-checked' }]],
 ] as const)(
   'the restart needs an owner that can start the member (%#)',
   (policy, said, expected) => {
