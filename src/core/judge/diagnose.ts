@@ -316,7 +316,9 @@ const judgeInstance = (
     ...before,
     instanceId,
   });
-  const rechecks = rechecksAfter(policy, asked, instanceId, observation);
+  // The late answers of a process that has ended say nothing about the one that is starting.
+  const ofProcess = process.uuidSinceMs === observation.nowMs ? undefined : asked;
+  const rechecks = rechecksAfter(policy, ofProcess, instanceId, observation);
   const [listedAs] = findingsOf(instanceId, observation.rounds).flatMap(
     (finding) => finding.listedAs ?? [],
   );

@@ -1,0 +1,29 @@
+/** Rechecks tell a starved process from a silent one, and belong to the process that answered them. */
+import { expect, it } from 'vitest';
+import { answersLate } from '../../../src/core/judge/late-answers.ts';
+import {
+  hung,
+  idOf,
+  killed,
+  play,
+  quorate,
+  round,
+  sideAfter,
+  T0,
+  withVictim,
+  works,
+} from '../world.ts';
+
+const late = { ...withVictim(hung), more: { rechecks: [round('probe-a', { 3: works(1, 2, 3) })] } };
+
+it.each([
+  ['count while the process runs', hung, true],
+  ['are forgotten when it has ended, so that its successor has the startup grace', killed, false],
+])('late answers %s', (_, between, expected) => {
+  const scenes = [late, withVictim(between), withVictim(hung)].map((scene, index) => ({
+    fromMs: T0 + 1_000 + index * 2_000,
+    scene,
+  }));
+  const steps = play(scenes, T0 + 6_000, { state: quorate() });
+  expect(answersLate(sideAfter(steps.at(-1))!.nodes[idOf(3)]!)).toBe(expected);
+});
