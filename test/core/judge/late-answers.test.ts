@@ -1,6 +1,8 @@
 /** Rechecks tell a starved process from a silent one, and belong to the process that answered them. */
 import { expect, it } from 'vitest';
 import { answersLate } from '../../../src/core/judge/late-answers.ts';
+import { knownOf } from '../../../src/core/judge/process.ts';
+import { judgedRound } from '../../../src/findings/findings.ts';
 import {
   hung,
   idOf,
@@ -14,7 +16,8 @@ import {
   works,
 } from '../world.ts';
 
-const late = { ...withVictim(hung), more: { rechecks: [round('probe-a', { 3: works(1, 2, 3) })] } };
+const answer = judgedRound(round('probe-a', { 3: works(1, 2, 3) }), knownOf({ nodes: {} }, T0));
+const late = { ...withVictim(hung), more: { rechecks: [answer] } };
 
 it.each([
   ['count while the process runs', hung, true],
