@@ -189,8 +189,10 @@ describe('quorate demo', () => {
     const { exit, out } = await quorate('demo', scenario, '--out', page);
     expect(exit).toBe(0);
     expect(out).toMatch(/^This is a recording/);
-    // The shipped recording may be older than the decision code, and the demo then says where they differ.
-    expect(out).toMatch(/No difference|First difference/);
+    // After a change to a decision, `npm run demo:record` records the demos again.
+    expect(out).toContain('No difference');
+    expect(out).toContain('UTC, recovered;');
+    expect(out).toContain('Sent the closing notification.');
     expect(readFileSync(page, 'utf8')).toContain(`Lab run ${scenario}`);
   });
 });
