@@ -23,7 +23,9 @@ export const hungCases = (stage: Stage): void => {
     const spared = [first(), third()].map((member) => canaryOf(seen, member));
     const allowed = hasClient ? ['ok', 'ok'] : spared.filter((answer) => answer !== 'silent');
     expect(spared).toEqual(allowed);
-    expect(canaryOf(seen, second())).not.toBe('ok');
+    // By REST, an answer that missed the previous round's deadline is reported in this one.
+    const later = hasClient ? seen : await observer().see(all());
+    expect(canaryOf(later, second())).not.toBe('ok');
     expect(seen.crossings[0]?.answer).toBe(hasClient ? 'silent' : 'none');
   });
 
