@@ -89,7 +89,7 @@ const isShort = ({ settings, offCapMs }: PlayedRun): boolean =>
 const isWhole = (report: Report): boolean => {
   const runs = runsOf(report);
   const played = new Set(runs.filter((run) => !isShort(run)).map(keyOf));
-  const plan = planRuns({ runs: 1, only: [], sections: ['table'], controllers: [] }, runs);
+  const plan = planRuns({ runs: 1, only: [], sections: ['table'], controllers: [] });
   return plan.every((run) => played.has(keyOf(run)));
 };
 
@@ -104,9 +104,7 @@ const planOf = (
 
 const tellPlan = (plan: readonly PlannedRun[]): void => {
   const minutes = Math.ceil(estimateMs(plan) / 60_000);
-  const mayGrow = plan.some(({ settings, seed }) => settings !== undefined && seed === 1);
-  const more = mayGrow ? '; each close pair of cells adds 4 runs' : '';
-  console.log(`${plan.length} runs, about ${minutes} min${more}`);
+  console.log(`${plan.length} runs, up to ${minutes} min`);
 };
 
 const main = async (argv: readonly string[]): Promise<number> => {

@@ -10,8 +10,7 @@ import { MOVING } from '../../lab/scenarios/moving.ts';
 import { QUORUM } from '../../lab/scenarios/quorum.ts';
 import { totalLossVault } from '../../lab/scenarios/vault.ts';
 import type { PlayedRun } from './report.ts';
-import { seedsOf } from './table/cells.ts';
-import { CELLS, type Settings, WATCH_S } from './table/layout.ts';
+import { CELLS, profileOf, type Settings, WATCH_S } from './table/layout.ts';
 
 export const SECTIONS = [
   'goal',
@@ -148,13 +147,8 @@ export interface Choice {
   readonly watchS?: number;
 }
 
-/** First runs come before all repeats, so that an interrupted benchmark has as many cells as possible. */
-const tableRuns = (known: readonly PlayedRun[], watchS: number): readonly PlannedRun[] =>
-  CELLS.flatMap((cell) =>
-    seedsOf(known, cell).map(
-      (seed): PlannedRun => ({ ...cell, profile: 'balanced', seed, offCapMs: watchS * 1_000 }),
-    ),
-  ).sort((a, b) => Number(a.seed > 1) - Number(b.seed > 1));
+const tableRuns = (watchS: number): readonly PlannedRun[] =>
+  CELLS.map((cell) => ({ ...cell, profile: profileOf(cell), seed: 1, offCapMs: watchS * 1_000 }));
 
 const testRuns = ({ runs, only, sections, controllers }: Choice): readonly PlannedRun[] => {
   const lacks = (key: 'scenario' | 'controller', run: PlannedRun): boolean =>
@@ -169,17 +163,11 @@ const testRuns = ({ runs, only, sections, controllers }: Choice): readonly Plann
     : SECTIONS.flatMap(of).filter(isAsked);
 };
 
-/**
- * A run that two sections want is played once. What is asked for by scenario and controller is played, wanted or not.
- * @param known the runs so far, oldest first; they decide which cells of the table are repeated
- */
-export const planRuns = (
-  choice: Choice,
-  known: readonly PlayedRun[] = [],
-): readonly PlannedRun[] => {
+/** A run that two sections want is played once. What is asked for by scenario and controller is played, wanted or not. */
+export const planRuns = (choice: Choice): readonly PlannedRun[] => {
   const { only, sections, controllers, watchS = WATCH_S } = choice;
   const hasTable = sections.length === 0 || sections.includes('table');
-  const wanted = [...(hasTable ? tableRuns(known, watchS) : []), ...testRuns(choice)]
+  const wanted = [...(hasTable ? tableRuns(watchS) : []), ...testRuns(choice)]
     .filter(({ scenario }) => only.length === 0 || only.includes(scenario))
     .filter(({ controller }) => controllers.length === 0 || controllers.includes(controller));
   const named = only
@@ -209,7 +197,7 @@ export const missingOf = (
 const TABLE_TRIES = 2;
 
 /**
- * The runs that are still to be played. The list grows when first runs turn out to be close.
+ * The runs that are still to be played.
  * @param earlier the runs of earlier benchmarks; they are played again unless `missing` is set
  * @param played the runs of this benchmark so far
  */
@@ -222,7 +210,7 @@ export const remainingOf = (
   const hasTriesLeft = (run: PlannedRun): boolean =>
     played.filter((other) => keyOf(other) === keyOf(run)).length <
     (run.settings === undefined ? 1 : TABLE_TRIES);
-  return missingOf(planRuns(choice, known), choice.missing ? known : played)
+  return missingOf(planRuns(choice), choice.missing ? known : played)
     .filter(hasTriesLeft)
     .slice(0, choice.limit - played.length);
 };

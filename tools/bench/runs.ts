@@ -16,7 +16,7 @@ import {
   QUORUM_SCENARIOS,
 } from './plan.ts';
 import type { PlayedRun } from './report.ts';
-import { DEFAULT_HEARTBEAT_S } from './table/layout.ts';
+import { DEFAULT_HEARTBEAT_S, SETTLE_S } from './table/layout.ts';
 
 /** Published with every figure: SSM takes so long to dispatch a command, and again to report it. */
 const SSM_DELAY_MS = 1_500;
@@ -30,7 +30,7 @@ const MOVE_MS = 90_000;
 const HAS_ELB_CHECKS: ReadonlySet<string> = new Set([...GOAL_SCENARIOS, ...INCIDENT_SCENARIOS]);
 
 /**
- * @param remaining asked before each run, because results can add runs to the plan
+ * @param remaining asked before each run, because a run without a result is tried again
  * @param onEach told the latest try of every run so far, after each run
  */
 export const playRuns = async (
@@ -61,7 +61,8 @@ export const labOptionsOf = (run: PlannedRun): Omit<RunOptions, 'build'> => {
     return runOptionsOf(scenario, { ...asked, elb }, 0);
   }
   const members = settings === 'tuned' ? { tuned: true } : { heartbeat: DEFAULT_HEARTBEAT_S };
-  return { ...runOptionsOf(scenario, { ...asked, ...members, elb: true }, 0), watchMs: offCapMs };
+  const shared = { elb: true, production: true, watch: asked.cap, settle: SETTLE_S };
+  return runOptionsOf(scenario, { ...asked, ...members, ...shared }, 0);
 };
 
 /** Never rejects. */

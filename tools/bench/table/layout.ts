@@ -2,6 +2,8 @@
 
 /** Long enough for Hazelcast's first merge attempt, which comes 300 s after a member starts or splits off. */
 export const WATCH_S = 360;
+/** A run ends this long after recovery, unless a dropped member is left that could still merge (lab/settled.ts). */
+export const SETTLE_S = 60;
 
 export const ROWS = [
   {
@@ -9,7 +11,11 @@ export const ROWS = [
     scenario: 'hung-member',
     what: 'One JVM stops for good, with its connections open.',
   },
-  { fault: 'Long pause', scenario: 'long-gc', what: 'One JVM stops for 20 s and then continues.' },
+  {
+    fault: 'Long pause',
+    scenario: 'long-gc',
+    what: 'One JVM runs a real full garbage collection of about 20 s.',
+  },
   {
     fault: 'Out of Metaspace',
     scenario: 'metaspace-zombie',
@@ -37,8 +43,13 @@ export const ROWS = [
   },
   {
     fault: 'Total loss',
-    scenario: 'rebuild',
+    scenario: 'total-loss-restart',
     what: 'All three JVMs are killed. There is no standby group and no session snapshot.',
+  },
+  {
+    fault: 'Two Spot notices',
+    scenario: 'spot-two',
+    what: 'EC2 terminates two instances after a notice of 2 min, which are watched in addition.',
   },
 ] as const;
 export type Row = (typeof ROWS)[number];
@@ -59,7 +70,7 @@ export const COLUMNS = [
   { head: 'Defaults', controller: 'aws-only', settings: 'defaults' },
   { head: 'Tuned', controller: 'aws-only', settings: 'tuned' },
   { head: 'Defaults with Quorate', controller: 'on', settings: 'defaults' },
-  { head: 'Tuned with Quorate', controller: 'on', settings: 'tuned' },
+  { head: 'Tuned with Quorate (fast)', controller: 'on', settings: 'tuned' },
 ] as const;
 
 export const cellsOf = ({ scenario }: Row): readonly Cell[] =>
@@ -72,3 +83,6 @@ export const rivalOf = (cell: Cell): Cell => ({
   ...cell,
   controller: cell.controller === 'on' ? 'aws-only' : 'on',
 });
+
+export const profileOf = ({ controller, settings }: Cell): 'balanced' | 'fast' =>
+  controller === 'on' && settings === 'tuned' ? 'fast' : 'balanced';
