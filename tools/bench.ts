@@ -81,14 +81,14 @@ const measureAll = async (options: Options, before: readonly Report[]): Promise<
   return await keep(played, commands);
 };
 
-/** A short run proves the tooling, but is no figure for the page. */
-const isShort = ({ settings, offCapMs }: PlayedRun): boolean =>
-  settings !== undefined && offCapMs < WATCH_S * 1_000;
+/** A run that is shorter, or from before the table had production conditions, cannot stand beside the others. */
+const isIncomparable = ({ settings, offCapMs, result }: PlayedRun): boolean =>
+  settings !== undefined && (offCapMs < WATCH_S * 1_000 || (result !== null && !result.conditions));
 
 /** Each run of the table was played: one that came to no result is on the page as such. */
 const isWhole = (report: Report): boolean => {
   const runs = runsOf(report);
-  const played = new Set(runs.filter((run) => !isShort(run)).map(keyOf));
+  const played = new Set(runs.filter((run) => !isIncomparable(run)).map(keyOf));
   const plan = planRuns({ runs: 1, only: [], sections: ['table'], controllers: [] });
   return plan.every((run) => played.has(keyOf(run)));
 };
@@ -116,9 +116,9 @@ const main = async (argv: readonly string[]): Promise<number> => {
       ...(options.publish ? await readPublished(CHECKOUT) : []),
       ...(await Promise.all(options.from.map(readReport))),
     ];
-    if (options.publish && before.flatMap(runsOf).some(isShort)) {
+    if (options.publish && before.flatMap(runsOf).some(isIncomparable)) {
       throw new Error(
-        `--from has runs that were watched for less than ${WATCH_S} s: omit --publish`,
+        `--from has runs that were watched for less than ${WATCH_S} s, or without production conditions: omit --publish`,
       );
     }
   } catch (error) {

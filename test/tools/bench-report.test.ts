@@ -29,7 +29,7 @@ describe('the report', () => {
 describe('a part of a benchmark that is published', () => {
   it('is kept for the next part', async () => {
     const checkout = mkdtempSync(join(tmpdir(), 'bench-'));
-    for (const folder of ['docs', 'tools/bench']) {
+    for (const folder of ['docs/images', 'tools/bench']) {
       mkdirSync(join(checkout, folder), { recursive: true });
     }
     for (const scenario of ['island', 'ghost']) {

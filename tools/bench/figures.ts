@@ -26,6 +26,7 @@ interface Unit {
 export const SECONDS: Unit = { digits: (ms) => (ms / 1_000).toFixed(1), unit: ' s' };
 export const MILLISECONDS: Unit = { digits: (ms) => ms.toFixed(0), unit: ' ms' };
 export const seconds = (ms: number): string => SECONDS.digits(ms) + SECONDS.unit;
+export const thousands = (count: number): string => count.toLocaleString('en-US');
 export const COUNT: Unit = { digits: String, unit: '' };
 
 /** `14.0 s (13.2-15.1)`: median, least and most; of one value, that value alone. `null` is never. */

@@ -4,7 +4,7 @@ import { availableParallelism, cpus, loadavg, release, totalmem, type } from 'no
 import { join, resolve } from 'node:path';
 import { mustRun, run } from '../../lab/command.ts';
 import { findJdk } from '../../lab/tools.ts';
-import { PAGE, RUNS } from './published.ts';
+import { CHART, PAGE, RUNS } from './published.ts';
 import type { Machine, PlayedRun } from './report.ts';
 
 const CHECKOUT = resolve(import.meta.dirname, '../..');
@@ -44,7 +44,7 @@ const commit = async (): Promise<string | null> => {
   const head = await run('git', ['rev-parse', '--short', 'HEAD'], options).catch(() => null);
   if (head?.exitCode !== 0) return null;
   // The benchmark's own output is no change: a resumed benchmark measures the same code.
-  const paths = ['.', `:!${RUNS}`, `:!${PAGE}`];
+  const paths = ['.', `:!${RUNS}`, `:!${PAGE}`, `:!${CHART}`];
   const status = ['status', '--porcelain', '--untracked-files=no', '--', ...paths];
   const changed = await mustRun('git', status, options);
   return head.stdout.trim() + (changed === '' ? '' : '+');

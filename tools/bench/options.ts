@@ -6,7 +6,7 @@ import { SECTIONS, type Section } from './plan.ts';
 import { WATCH_S } from './table/layout.ts';
 
 export const USAGE = `npm run bench -- [OPTION]...
-Measures the comparison table, startup and the recorder, and writes docs/benchmarks.md. A part is printed instead.
+Measures the comparison table, startup and the recorder, and writes docs/benchmarks.md and its chart. A part is printed instead.
 Exit 1 when a goal was not met. To fill the table, or to resume: npm run bench -- --section table --publish --missing
 
   --plan            say what would be played, and for how long
@@ -19,7 +19,7 @@ Exit 1 when a goal was not met. To fill the table, or to resume: npm run bench -
   --from FILE       take the runs of such a file, newest last; play only what is named
   --missing         play only what --publish or --from has no result of
   --limit N         stop after N runs
-  --watch S         watch each run of the table for S seconds (default ${WATCH_S}); shorter runs cannot be published
+  --watch S         watch each run of the table for at most S seconds (default ${WATCH_S}); shorter runs cannot be published
   --recorder        measure only the recorder and reports; needs no lab
   --start, --test   also time npm start, npm test`;
 

@@ -1,5 +1,4 @@
 /** Renders docs/benchmarks.md from a report. Pure. */
-import { DRAIN_SECTION } from './drain-section.ts';
 import { failureSection, otherRunsSection } from './other-runs.ts';
 import { recorderSection } from './recorder/section.ts';
 import type { Report } from './report.ts';
@@ -14,7 +13,7 @@ const PREFACE = [
   'These figures come from the [lab](../lab/README.md): real Hazelcast members and real requests on one machine, behind an emulated AWS. None was measured on AWS.',
 ];
 
-/** Deployed versions cite the former headings as the sources of audit findings. */
+/** Version 0.1.0 cites the former headings as the sources of audit findings. */
 const MOVED_SECTIONS = [
   '## Moved sections',
   '',
@@ -30,7 +29,6 @@ export const pageOf = (report: Report): string => {
     PREFACE,
     tableSection(report),
     METHOD,
-    DRAIN_SECTION,
     otherRunsSection(report),
     failureSection(report),
     startupSection(report),

@@ -3,10 +3,12 @@ import { existsSync } from 'node:fs';
 import { rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { pageOf } from './page.ts';
-import { type Report, readReport } from './report.ts';
+import { type Report, readReport, runsOf } from './report.ts';
+import { chartOf } from './table/chart.ts';
 
 export const RUNS = 'tools/bench/published.json';
 export const PAGE = 'docs/benchmarks.md';
+export const CHART = 'docs/images/benchmark.svg';
 
 /** None when the file was deleted to begin anew. */
 export const readPublished = async (checkout: string): Promise<readonly Report[]> => {
@@ -14,13 +16,14 @@ export const readPublished = async (checkout: string): Promise<readonly Report[]
   return existsSync(file) ? [await readReport(file)] : [];
 };
 
-/** Writes the runs and the page. */
+/** Writes the runs, the page and the chart. */
 export const publish = async (checkout: string, report: Report): Promise<void> => {
   const file = join(checkout, RUNS);
   // The rename is atomic, so an interruption cannot destroy hours of results.
   await writeFile(`${file}.new`, linesOf(report));
   await rename(`${file}.new`, file);
   await writeFile(join(checkout, PAGE), pageOf(report));
+  await writeFile(join(checkout, CHART), chartOf(runsOf(report)));
 };
 
 /** One run a line, for diffs. Without the roles' rights: they are most of a result, and no figure is made of them. */

@@ -78,11 +78,5 @@ export const cellsOf = ({ scenario }: Row): readonly Cell[] =>
 
 export const CELLS: readonly Cell[] = ROWS.flatMap(cellsOf);
 
-/** The cell that a cell is compared with: the same fault and settings, with Quorate if it is without, and the reverse. */
-export const rivalOf = (cell: Cell): Cell => ({
-  ...cell,
-  controller: cell.controller === 'on' ? 'aws-only' : 'on',
-});
-
 export const profileOf = ({ controller, settings }: Cell): 'balanced' | 'fast' =>
   controller === 'on' && settings === 'tuned' ? 'fast' : 'balanced';
