@@ -8,13 +8,17 @@ import { lastCopyRisk, otherLoss } from './last-copy.ts';
 const needsRecheck = (situation: Situation, member: MemberFacts): boolean =>
   member.isSilent && lastCopyRisk(situation, member) !== null;
 
-/** I2: the member has been asked with a long deadline (judge/late-answers.ts). Recordings of earlier versions have no rechecks. */
+/**
+ * I2: the member has been asked with a long deadline (judge/late-answers.ts). A quorum that has dropped the member has already waited
+ * for a whole heartbeat timeout, and may split during a further wait (docs/adr/0019). Recordings of earlier versions have no rechecks.
+ */
 export const blocksUntilRechecked = (
   situation: Situation,
   member: MemberFacts,
 ): readonly SafetyBlock[] => {
-  const { instanceId, wasRechecked } = member;
-  if (situation.observation.rechecks === undefined || wasRechecked) return [];
+  const { instanceId, wasRechecked, droppedBy } = member;
+  if (situation.observation.rechecks === undefined || wasRechecked || droppedBy.length > 0)
+    return [];
   const reason = `${instanceId} may hold the only copy of some data, and is being asked again with a longer deadline`;
   return needsRecheck(situation, member) ? [blockedBy('I2', reason, instanceId)] : [];
 };

@@ -48,6 +48,8 @@ export interface Story {
   readonly orders?: Readonly<Record<number, readonly [OperatorCommand['kind'], number]>>;
   /** Seconds in which Quorate does not run. */
   readonly gap?: readonly [fromS: number, toS: number];
+  /** No recheck of a silent member ends during the story. By default the loop has no rechecks, as in older recordings. */
+  readonly awaitsRechecks?: true;
   readonly policy?: Partial<Policy>;
   readonly untilS: number;
 }
@@ -167,7 +169,7 @@ export const play = (story: Story): Told => {
         ? { by: 'ana', reason: 'work', atMs: w.T0, untilMs: null }
         : null;
     const commands = [...results.filter(({ atS }) => s >= atS + ANSWER_S), ...hosts.answersAt(s)];
-    const more = { rounds, orders, pause, commands };
+    const more = { rounds, orders, pause, commands, ...(story.awaitsRechecks && { rechecks: [] }) };
     return w.observationAt(w.T0 + 1_000 * s, {
       sights: {},
       instances,

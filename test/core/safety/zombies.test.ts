@@ -19,6 +19,20 @@ describe('a silent member that its peers drop after 10 s', () => {
     expect(play({ nodes, untilS: 20, ...more }).kills).toEqual([kill]);
   });
 
+  it('is killed without a recheck while a peer stalls, because the peers would split meanwhile', () => {
+    const stalling = { ...nodes, 2: { 10: PARTLY_STALLED } };
+    expect(play({ nodes: stalling, awaitsRechecks: true, untilS: 20 }).kills).toEqual([
+      '11 kill 3',
+    ]);
+  });
+
+  it('waits for its recheck as long as it is listed, if it may hold the last copy', () => {
+    const listed = { 3: { 1: 'hung' } } as const;
+    const told = play({ nodes: listed, backups: () => null, awaitsRechecks: true, untilS: 20 });
+    expect(told.kills).toEqual([]);
+    expect(told.reasons).toContain('asked again with a longer deadline');
+  });
+
   it.each<[string, Partial<Story>, string]>([
     ['its service is stopping', { host: () => 'running age=9999 stopping' }, 'is stopping'],
     [
