@@ -275,6 +275,14 @@ const RESTART: readonly Story[] = [
       gone.map((n) => FAULTS['host-gone'](n)),
     ),
   ),
+  ...(['mitigation', 'data'] as const).map((prefer) =>
+    story(
+      `failover from two dropped members, prefer ${prefer}`,
+      4,
+      { heartbeatMs: 10_000, policy: { prefer } },
+      [hang(1), hang(2), failover(30)],
+    ),
+  ),
   story('a drained member wakes as an island', 4, { ...RESTARTING, heartbeatMs: 10_000 }, [
     ofProcess({ kind: 'pause', lastsMs: 11_500 })(2),
   ]),

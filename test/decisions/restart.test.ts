@@ -160,3 +160,19 @@ describe('without target health, being dropped', () => {
     expect(done.filter((kind) => ['kill', 'fence', 'replace'].includes(kind))).toEqual([]);
   });
 });
+
+describe('members that hang outside the cluster during a failover', () => {
+  it('are killed before the switch, because they can stall session replication', async () => {
+    const played = await play('failover from two dropped members, prefer mitigation');
+    expect(kinds(played).filter((kind) => ['kill', 'switch'].includes(kind))).toEqual([
+      'kill',
+      'switch',
+    ]);
+  });
+
+  it('are not killed with prefer: data', async () => {
+    const done = kinds(await play('failover from two dropped members, prefer data'));
+    expect(done).toContain('switch');
+    expect(done).not.toContain('kill');
+  });
+});

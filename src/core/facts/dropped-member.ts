@@ -15,17 +15,19 @@ import { instanceIn } from '../observation.ts';
 import { type InstanceId, isSame } from '../observed/identity.ts';
 import { passedSelfTest } from '../observed/probes.ts';
 import { activeGroupState, hostOf } from '../state.ts';
+import { hasFullBacklog } from './absence.ts';
 
 /** The process that was a member still runs, answers nothing, and is no longer listed. */
 export const hangsOutsideCluster = (
-  { state, observation }: Diagnosed,
+  diagnosed: Diagnosed,
   { instanceId, condition, isResponsive }: Diagnosis,
 ): boolean => {
+  const { state, observation } = diagnosed;
   const { outage, isExhausted } = hostOf(state, instanceId) ?? {};
   return (
     condition === 'Dead' &&
     isResponsive !== true &&
-    outage?.mayRestart === false &&
+    (outage?.mayRestart === false || hasFullBacklog(diagnosed, instanceId)) &&
     isExhausted !== true &&
     instanceIn(observation, instanceId)?.ec2State === 'running'
   );

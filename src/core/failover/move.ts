@@ -377,11 +377,17 @@ const killUnhealthy = (
 /** SSM dispatches and reports in 3 s, and two probe rounds then show whether members still list the killed one. */
 const KILL_RETRY_MS = 8_000;
 
+/** A dropped member that hangs can still stall its former peers' connections, including those of session replication (docs/adr/0019). */
+const holdsUpPeers = ({ policy }: Tick, { condition, facts }: Member): boolean =>
+  condition === 'Zombie' ||
+  condition === 'Stuck' ||
+  (facts.hangsOutsideCluster && !facts.isStopping && policy.prefer === 'mitigation');
+
 /** The unhealthy members that healthy members wait for, and that the permit allows to be killed. */
 const membersToKill = (tick: Tick): readonly Member[] =>
   tick.nodes.filter(
     (node) =>
-      (node.condition === 'Zombie' || node.condition === 'Stuck') &&
+      holdsUpPeers(tick, node) &&
       tick.cluster.core.length > 0 &&
       blocksInFailover(tick, node).length === 0,
   );

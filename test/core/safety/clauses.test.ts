@@ -14,7 +14,7 @@ import { blocksDuringRestart } from '../../../src/core/safety/restart-grace.ts';
 import { blocksDroppedMember } from '../../../src/core/safety/stale-member.ts';
 import { activeGroupState, type State, withNode } from '../../../src/core/state.ts';
 import type { Eviction, EvictionStep } from '../../../src/core/stored/eviction.ts';
-import type { HostRecord, Outage } from '../../../src/core/stored/host-record.ts';
+import type { HostRecord, HostReport, Outage } from '../../../src/core/stored/host-record.ts';
 import type { FailureDebt, MemberState, Streak } from '../../../src/core/stored/side.ts';
 import { addressOf, idOf, instance, inventoryOf, result, T0, withHere } from '../world.ts';
 import { PARTLY_STALLED, play, STALLED, type Story } from './cluster.ts';
@@ -338,6 +338,34 @@ describe('a dropped member whose service is stopping is spared', () => {
   it('but not one that was dropped alone from a cluster that cannot report on backups', () => {
     const alone = situationOf({ 3: { 1: 'hung', 10: 'dropped' } }, { backups: () => null });
     expect(ask(blocksDroppedMember, alone, third(alone))).toEqual([]);
+  });
+});
+
+describe('a dropped member that stops accepting connections still hangs', () => {
+  const rechecked = (answers: string): Change =>
+    memory(3, { rechecks: { seenAtMs: NOW_MS, answers } });
+  const report = { askedAtMs: NOW_MS, service: 'running', startedAtMs: T0 - 999_000 };
+  const reported = (change: Partial<HostReport>): Change =>
+    all(rechecked('00'), host({ report: { ...report, ...change } }));
+  const unreachable = host(
+    { report },
+    { port: 'unreachable', mayRestart: true, changedAtMs: NOW_MS },
+  )(situationOf({ 3: { 1: 'hung', 10: 'dropped' } }));
+
+  it.each<[string, boolean, Change]>([
+    ['its host reports the same process', true, reported({})],
+    ['no recheck has connected, as in a network cut', false, all()],
+    ['it has answered a recheck', false, rechecked('010')],
+    ['the report is older, as in a reboot', false, reported({ askedAtMs: NOW_MS - 1 })],
+    ['the process is new', false, reported({ startedAtMs: NOW_MS })],
+    ['the age of the process is unknown', false, reported({ startedAtMs: null })],
+    ['the service is starting', false, reported({ service: 'starting' })],
+    ['its port is closed', false, all(reported({}), host({}, { port: 'closed' }))],
+  ])('when %s: %s', (_, hangs, change) => {
+    expect(withFacts(change(unreachable)).facts.members.get('i-3')).toMatchObject({
+      hangsOutsideCluster: hangs,
+      absence: hangs ? null : 'restarting',
+    });
   });
 });
 
