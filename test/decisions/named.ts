@@ -234,6 +234,7 @@ const PERMIT: readonly Story[] = [
 
 const RESTARTING = { ...PRODUCTION, failover: 'rebuild', policy: { restart: true } } as const;
 const QUICK = { ...RESTARTING, policy: FAST } as const;
+const SOON_DROPPED = { heartbeatMs: 10_000, bootMs: 30_000 };
 const restart = command('restart');
 
 /** test/decisions/restart.test.ts asserts what must hold in these. */
@@ -275,12 +276,13 @@ const RESTART: readonly Story[] = [
       gone.map((n) => FAULTS['host-gone'](n)),
     ),
   ),
+  story('two dropped, failover', 4, SOON_DROPPED, [hang(1), hang(2), failover(30)]),
   ...(['mitigation', 'data'] as const).map((prefer) =>
     story(
-      `failover from two dropped members, prefer ${prefer}`,
-      4,
-      { heartbeatMs: 10_000, policy: { prefer } },
-      [hang(1), hang(2), failover(30)],
+      `two dropped, the survivor pauses, prefer ${prefer}`,
+      6,
+      { ...SOON_DROPPED, policy: { prefer } },
+      [hang(1), hang(2), failover(30), ofProcess({ kind: 'pause', lastsMs: 3_000 })(3, 40)],
     ),
   ),
   story('a drained member wakes as an island', 4, { ...RESTARTING, heartbeatMs: 10_000 }, [

@@ -162,17 +162,20 @@ describe('without target health, being dropped', () => {
 });
 
 describe('members that hang outside the cluster during a failover', () => {
-  it('are killed before the switch, because they can stall session replication', async () => {
-    const played = await play('failover from two dropped members, prefer mitigation');
+  it('are killed before the switch, if the survivor misses probes', async () => {
+    const played = await play('two dropped, the survivor pauses, prefer mitigation');
     expect(kinds(played).filter((kind) => ['kill', 'switch'].includes(kind))).toEqual([
       'kill',
       'switch',
     ]);
   });
 
-  it('are not killed with prefer: data', async () => {
-    const done = kinds(await play('failover from two dropped members, prefer data'));
-    expect(done).toContain('switch');
-    expect(done).not.toContain('kill');
-  });
+  it.each(['two dropped, failover', 'two dropped, the survivor pauses, prefer data'])(
+    'are spared: %s',
+    async (name) => {
+      const done = kinds(await play(name));
+      expect(done).toContain('switch');
+      expect(done).not.toContain('kill');
+    },
+  );
 });

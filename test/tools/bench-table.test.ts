@@ -123,7 +123,9 @@ describe('the table', () => {
       runs: runs.map((run) => played(run, {})),
     });
     const sessions = [session('abc1234', PLAN.slice(4)), session('def5678', PLAN.slice(0, 4))];
-    expect(pageOf(report([], { sessions }))).toContain('at commit abc1234; Hang at def5678.');
+    expect(pageOf(report([], { sessions }))).toContain(
+      'at commit abc1234; cells of Hang at def5678.',
+    );
   });
 
   it.each<[Partial<Impact>, Partial<Impact>, string | null]>([

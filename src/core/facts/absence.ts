@@ -27,29 +27,12 @@ export const mayBeRunning = (
   );
 };
 
-/**
- * A hung member stops accepting connections once its backlog is full (docs/adr/0001), and then looks like a host that reboots. A recent
- * recheck that connected rules out a network cut, and the host's report of the same process since then rules out a reboot.
- */
-export const hasFullBacklog = ({ state }: Diagnosed, instanceId: InstanceId): boolean => {
-  const { outage, report } = hostOf(state, instanceId) ?? {};
-  return (
-    outage?.port === 'unreachable' &&
-    activeGroupState(state).nodes[instanceId]?.rechecks?.answers.includes('1') === false &&
-    report?.service === 'running' &&
-    report.askedAtMs >= outage.changedAtMs &&
-    report.startedAtMs !== null &&
-    !isNewProcess(outage, report)
-  );
-};
-
 export const absenceOf = (diagnosed: Diagnosed, node: Diagnosis): MemberFacts['absence'] => {
   const { outage, report, isExhausted } = hostOf(diagnosed.state, node.instanceId) ?? {};
   if (isRestarting(diagnosed.state, node.instanceId) && outage?.mayRestart === true)
     return 'restarting';
   if (outage?.mayRestart !== true || isExhausted === true || !canComeBack(diagnosed, node))
     return null;
-  if (hasFullBacklog(diagnosed, node.instanceId)) return null;
   // The cluster waits for a member that it still lists, unless the host has already started another process.
   const isRestarted = outage.port === 'closed' && isNewProcess(outage, report);
   if (isStillListed(diagnosed, node, outage) && !isRestarted) return null;

@@ -14,7 +14,7 @@ import type { MemberState } from '../stored/side.ts';
 import { absenceOf, graceEndOf, mayBeRunning } from './absence.ts';
 import { backupCoverOf, syncedMembers } from './backup-cover.ts';
 import { isCutOff, isIndependentlyConfirmed } from './confirmation.ts';
-import { hangsOutsideCluster, quorumThatDropped } from './dropped-member.ts';
+import { hangsOutsideCluster, quorumThatDropped, runsOutsideCluster } from './dropped-member.ts';
 import type { MemberFacts } from './facts.ts';
 import { hasJoined, holdsUpSplit, isFailedLaunch, isGone, isOneOfTwo } from './membership.ts';
 
@@ -105,6 +105,7 @@ const memberFacts = (
     isOneOfTwo: isOneOfTwo(diagnosed, instanceId),
     holdsUpSplit: holdsUpSplit(diagnosed, instanceId),
     hangsOutsideCluster: node !== undefined && hangsOutsideCluster(diagnosed, node),
+    runsOutsideCluster: node !== undefined && runsOutsideCluster(diagnosed, node),
     droppedBy: quorumThatDropped(diagnosed, instanceId),
     mayBeRunning: isRunning,
     absence: node === undefined ? null : absenceOf(diagnosed, node),

@@ -10,26 +10,40 @@ import {
   quorumOf,
   toleratedSuspicion,
 } from '../diagnosis.ts';
+import { isNewProcess } from '../judge/host-reports.ts';
 import { isMemberListConfirmed } from '../judge/membership.ts';
 import { instanceIn } from '../observation.ts';
 import { type InstanceId, isSame } from '../observed/identity.ts';
 import { passedSelfTest } from '../observed/probes.ts';
 import { activeGroupState, hostOf } from '../state.ts';
-import { hasFullBacklog } from './absence.ts';
 
 /** The process that was a member still runs, answers nothing, and is no longer listed. */
 export const hangsOutsideCluster = (
-  diagnosed: Diagnosed,
+  { state, observation }: Diagnosed,
   { instanceId, condition, isResponsive }: Diagnosis,
 ): boolean => {
-  const { state, observation } = diagnosed;
   const { outage, isExhausted } = hostOf(state, instanceId) ?? {};
   return (
     condition === 'Dead' &&
     isResponsive !== true &&
-    (outage?.mayRestart === false || hasFullBacklog(diagnosed, instanceId)) &&
+    outage?.mayRestart === false &&
     isExhausted !== true &&
     instanceIn(observation, instanceId)?.ec2State === 'running'
+  );
+};
+
+export const runsOutsideCluster = (
+  { state }: Diagnosed,
+  { instanceId, condition, isResponsive }: Diagnosis,
+): boolean => {
+  const { outage, report } = hostOf(state, instanceId) ?? {};
+  if (condition !== 'Dead' || isResponsive === true || outage === undefined) return false;
+  return (
+    outage.port !== 'closed' &&
+    report?.service === 'running' &&
+    report.askedAtMs >= outage.changedAtMs &&
+    report.startedAtMs !== null &&
+    !isNewProcess(outage, report)
   );
 };
 

@@ -72,8 +72,11 @@ export const planFailoverActions = (
 };
 
 /** Why a failover may not remove this member. */
-export const blocksInFailover = (tick: Tick, { instanceId }: Diagnosis): readonly SafetyBlock[] =>
-  refusalsOf(tick, { kind: 'kill', purpose: 'failover', instanceId });
+export const blocksInFailover = (
+  tick: Tick,
+  kind: 'kill' | 'replace',
+  { instanceId }: Diagnosis,
+): readonly SafetyBlock[] => refusalsOf(tick, { kind, purpose: 'failover', instanceId });
 
 /** The action that asks an unhealthy member's host to kill the process. */
 export const killActionFor = (

@@ -25,6 +25,7 @@ import { oppositeGroup, targetOf } from '../observed/identity.ts';
 import { type Instance, isDetached } from '../observed/inventory.ts';
 import { isLeaving } from '../observed/standing.ts';
 import { withDeregisteredMembers, withKilledMembers } from '../reversible/registrations.ts';
+import { mayStallSurvivors } from '../safety/stale-member.ts';
 import { seconds } from '../seconds.ts';
 import { type State, withGroupState } from '../state.ts';
 import {
@@ -377,19 +378,15 @@ const killUnhealthy = (
 /** SSM dispatches and reports in 3 s, and two probe rounds then show whether members still list the killed one. */
 const KILL_RETRY_MS = 8_000;
 
-/** A dropped member that hangs can still stall its former peers' connections, including those of session replication (docs/adr/0019). */
-const holdsUpPeers = ({ policy }: Tick, { condition, facts }: Member): boolean =>
-  condition === 'Zombie' ||
-  condition === 'Stuck' ||
-  (facts.hangsOutsideCluster && !facts.isStopping && policy.prefer === 'mitigation');
-
 /** The unhealthy members that healthy members wait for, and that the permit allows to be killed. */
 const membersToKill = (tick: Tick): readonly Member[] =>
   tick.nodes.filter(
     (node) =>
-      holdsUpPeers(tick, node) &&
+      (node.condition === 'Zombie' ||
+        node.condition === 'Stuck' ||
+        mayStallSurvivors(tick, node.facts)) &&
       tick.cluster.core.length > 0 &&
-      blocksInFailover(tick, node).length === 0,
+      blocksInFailover(tick, 'kill', node).length === 0,
   );
 
 /** The switch would log out the users whose partitions are unread. */

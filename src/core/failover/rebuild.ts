@@ -49,7 +49,7 @@ export const planRebuild = (tick: Tick, failover: Failover): Planned => {
     }
     const judged = replaceableFailedMembers(tick).map((node) => ({
       node,
-      blocks: blocksInFailover(tick, node),
+      blocks: blocksInFailover(tick, 'replace', node),
     }));
     const broken = judged.filter(({ blocks }) => blocks.length === 0).map(({ node }) => node);
     // A restarting member rejoins, or is replaced after its grace, and a recheck (I2) ends within seconds. Other members that the gate protects are left alone.

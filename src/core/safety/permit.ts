@@ -34,7 +34,7 @@ import { blocksDuringReplication } from './replication.ts';
 import { blocksUselessKill } from './restart-grace.ts';
 import { blocksAnyAction } from './rules.ts';
 import { blocksSilentLastCopy, blocksUntilRechecked } from './silent-member.ts';
-import { blocksDroppedMember } from './stale-member.ts';
+import { blocksDroppedMember, mayStallSurvivors } from './stale-member.ts';
 
 type Rule = (situation: Situation, member: MemberFacts, removal: Removal) => readonly SafetyBlock[];
 type GroupRule = (situation: Situation, destruction: GroupDestruction) => readonly SafetyBlock[];
@@ -66,6 +66,9 @@ const gateInFailover = unlessCommanded((situation, member) => {
     ? [blockedBy('I13', 'an automatic failover kills no responsive member', member.instanceId)]
     : blocks;
 });
+/** I15 protects the instance of a member that may be rebooting, but not a process that its host reports as still running. */
+const gateOfIsolation: Rule = (situation, member, removal) =>
+  mayStallSurvivors(situation, member) ? [] : gateInFailover(situation, member, removal);
 /** Only a spare that has started can hold data. */
 const gateIfResponsive: Rule = (situation, member, removal) =>
   member.isResponsive ? gate(situation, member, removal) : [];
@@ -98,6 +101,7 @@ const RESTART: readonly Rule[] = [
   notKept,
   blocksByGate,
 ];
+const ISOLATION: readonly Rule[] = [owned, notKept, rechecked, gateOfIsolation];
 const IN_FAILOVER: readonly Rule[] = [owned, notKept, rechecked, gateInFailover];
 
 /**
@@ -105,7 +109,7 @@ const IN_FAILOVER: readonly Rule[] = [owned, notKept, rechecked, gateInFailover]
  * (I2), paused or in shadow mode (I5). An action with a purpose that its row lacks is refused.
  */
 const MEMBER_RULES: Readonly<Record<MemberKind, Partial<Record<Purpose, readonly Rule[]>>>> = {
-  kill: { eviction: EVICTION, nextStep: NEXT_STEP, failover: IN_FAILOVER, replacement: [gate] },
+  kill: { eviction: EVICTION, nextStep: NEXT_STEP, failover: ISOLATION, replacement: [gate] },
   fence: { eviction: EVICTION, nextStep: NEXT_STEP, replacement: [gate] },
   // systemd turns a stop into a kill when its own timeout passes.
   stop: {

@@ -16,9 +16,9 @@ export const blocksUntilRechecked = (
   situation: Situation,
   member: MemberFacts,
 ): readonly SafetyBlock[] => {
-  const { instanceId, wasRechecked, droppedBy } = member;
-  if (situation.observation.rechecks === undefined || wasRechecked || droppedBy.length > 0)
-    return [];
+  const { instanceId, wasRechecked, droppedBy, backups } = member;
+  if (situation.observation.rechecks === undefined || wasRechecked) return [];
+  if (droppedBy.length > 0 && backups === 'synced') return [];
   const reason = `${instanceId} may hold the only copy of some data, and is being asked again with a longer deadline`;
   return needsRecheck(situation, member) ? [blockedBy('I2', reason, instanceId)] : [];
 };

@@ -35,3 +35,20 @@ const reasonToWait = (situation: Situation, member: MemberFacts): string | null 
     ? otherLoss(situation, member, droppedBy)
     : 'another member was lost at the same time';
 };
+
+/**
+ * A dropped member can stall the connections on which a failover reads the remaining members (docs/adr/0019). If one of them misses
+ * probes, its sessions count for more than the dropped member's stale copy. A host that has restarted meanwhile refuses the kill.
+ */
+export const mayStallSurvivors = (
+  { policy, facts }: Situation,
+  { runsOutsideCluster, isStopping }: MemberFacts,
+): boolean =>
+  runsOutsideCluster &&
+  !isStopping &&
+  policy.prefer === 'mitigation' &&
+  policy.sessions &&
+  facts.cluster.majority.some((id) => {
+    const survivor = facts.members.get(id);
+    return survivor !== undefined && (survivor.isUnstable || survivor.failingProbers > 0);
+  });

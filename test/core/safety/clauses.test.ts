@@ -9,6 +9,7 @@ import { isAllGone } from '../../../src/core/failover/verify.ts';
 import type { CommandStatus } from '../../../src/core/observed/commands.ts';
 import { blocksDestruction } from '../../../src/core/safety/gate.ts';
 import { lastCopyRisk } from '../../../src/core/safety/last-copy.ts';
+import { refusalsOf } from '../../../src/core/safety/permit.ts';
 import { symptomOf, withRemedy } from '../../../src/core/safety/remedy.ts';
 import { blocksDuringRestart } from '../../../src/core/safety/restart-grace.ts';
 import { blocksDroppedMember } from '../../../src/core/safety/stale-member.ts';
@@ -341,31 +342,37 @@ describe('a dropped member whose service is stopping is spared', () => {
   });
 });
 
-describe('a dropped member that stops accepting connections still hangs', () => {
-  const rechecked = (answers: string): Change =>
-    memory(3, { rechecks: { seenAtMs: NOW_MS, answers } });
+describe('a failover may kill a dropped member that no longer accepts connections', () => {
   const report = { askedAtMs: NOW_MS, service: 'running', startedAtMs: T0 - 999_000 };
   const reported = (change: Partial<HostReport>): Change =>
-    all(rechecked('00'), host({ report: { ...report, ...change } }));
-  const unreachable = host(
-    { report },
-    { port: 'unreachable', mayRestart: true, changedAtMs: NOW_MS },
+    host({ report: { ...report, ...change } });
+  const policy =
+    (change: Partial<Situation['policy']>): Change =>
+    (each) => ({ ...each, policy: { ...each.policy, ...change } });
+  const unreachable = all(
+    host({ report }, { port: 'unreachable', mayRestart: true, changedAtMs: NOW_MS }),
+    memory(1, { worksSinceMs: NOW_MS }),
+    policy({ sessions: true, prefer: 'mitigation' }),
   )(situationOf({ 3: { 1: 'hung', 10: 'dropped' } }));
 
   it.each<[string, boolean, Change]>([
-    ['its host reports the same process', true, reported({})],
-    ['no recheck has connected, as in a network cut', false, all()],
-    ['it has answered a recheck', false, rechecked('010')],
+    ['its host reports the same process, and a survivor misses probes', true, all()],
+    ['the survivors are stable', false, memory(1, { worksSinceMs: 0 })],
+    ['no sessions are copied', false, policy({ sessions: false })],
     ['the report is older, as in a reboot', false, reported({ askedAtMs: NOW_MS - 1 })],
     ['the process is new', false, reported({ startedAtMs: NOW_MS })],
     ['the age of the process is unknown', false, reported({ startedAtMs: null })],
-    ['the service is starting', false, reported({ service: 'starting' })],
-    ['its port is closed', false, all(reported({}), host({}, { port: 'closed' }))],
-  ])('when %s: %s', (_, hangs, change) => {
-    expect(withFacts(change(unreachable)).facts.members.get('i-3')).toMatchObject({
-      hangsOutsideCluster: hangs,
-      absence: hangs ? null : 'restarting',
-    });
+    ['the service is stopping', false, reported({ isStopping: true })],
+    ['its port is closed', false, host({}, { port: 'closed' })],
+  ])('when %s: %s', (_, isPermitted, change) => {
+    const kill = { kind: 'kill', purpose: 'failover', instanceId: 'i-3' } as const;
+    const rules = refusalsOf(withFacts(change(unreachable)), kill).map(({ rail }) => rail);
+    expect(rules).toEqual(isPermitted ? [] : ['I15']);
+  });
+
+  it('but may not terminate its instance', () => {
+    const replace = { kind: 'replace', purpose: 'failover', instanceId: 'i-3' } as const;
+    expect(refusalsOf(withFacts(unreachable), replace)).toMatchObject([{ rail: 'I15' }]);
   });
 });
 

@@ -26,9 +26,8 @@ describe('a silent member that its peers drop after 10 s', () => {
     ]);
   });
 
-  it('waits for its recheck as long as it is listed, if it may hold the last copy', () => {
-    const listed = { 3: { 1: 'hung' } } as const;
-    const told = play({ nodes: listed, backups: () => null, awaitsRechecks: true, untilS: 20 });
+  it('waits for its recheck if backups were never confirmed in sync', () => {
+    const told = play({ nodes, backups: () => null, awaitsRechecks: true, untilS: 20 });
     expect(told.kills).toEqual([]);
     expect(told.reasons).toContain('asked again with a longer deadline');
   });

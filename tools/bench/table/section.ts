@@ -35,7 +35,7 @@ const commitsOf = (sessions: readonly Session[]): string =>
       const faults = ROWS.filter(({ scenario }) => scenarios.has(scenario)).map(
         ({ fault }) => fault,
       );
-      return index === 0 ? `at commit ${commit}` : `${faults.join(', ')} at ${commit}`;
+      return index === 0 ? `at commit ${commit}` : `cells of ${faults.join(', ')} at ${commit}`;
     })
     .join('; ');
 
@@ -95,12 +95,12 @@ export const tableSection = (report: Report): readonly string[] => {
 export const METHOD: readonly string[] = [
   '## Method',
   '',
-  `\`npm run bench -- --section table\` ends a run ${SETTLE_S} s after recovery. While requests fail, or a dropped member could still merge, it continues for up to ${WATCH_S} s.`,
+  `\`npm run bench -- --section table\` ends a run ${SETTLE_S} s after recovery. While requests fail, or a dropped member responds and could merge, it continues for up to ${WATCH_S} s.`,
   'Three members of Hazelcast 5.7 keep sessions with one backup. 60 users, who never log out by themselves, send 60 requests a second with a timeout of 2 s.',
   '',
   `- **Defaults**: Hazelcast's heartbeat every 5 s with a timeout of ${DEFAULT_HEARTBEAT_S} s. The JVM survives an OutOfMemoryError, and nothing restarts it.`,
   `- **Tuned**: a heartbeat every second with a timeout of ${TUNING.heartbeatS} s, \`-XX:+ExitOnOutOfMemoryError\`, and \`Restart=always\`.`,
-  "- **In all columns**, the members' REST API is on, and Auto Scaling has health check type ELB on the application's `/health`: every 5 s, with a timeout of 2 s and thresholds of 2. The grace period is 60 s more than a boot, and the deregistration delay is 300 s.",
+  "- **In all columns**, the members' REST API is on, and Auto Scaling has health check type ELB on the application's `/health`: every 5 s, with a timeout of 2 s and thresholds of 2. The grace period is 60 s more than a boot, and the deregistration delay is 300 s unless stated.",
   `- **[Production conditions](../lab/README.md#production-conditions)** are assumed: an instance boots in ${PRODUCTION.instanceBootMs / 1_000} s, the application starts in ${PRODUCTION.appStartMs / 1_000} s, and the load balancer obeys after ${PRODUCTION.deregistrationLagMs / 1_000} s. SSM takes 1.5 s each way.`,
   '- **Quorate** is in act mode, with `policy.restart` as `init` writes it. Its profile is `balanced` with the defaults, and `fast` when tuned.',
   '',
