@@ -18,7 +18,6 @@
  */
 
 import type { Act, ActionOutcome, Situation } from '../acts.ts';
-import { HOST_ANSWER_MS } from '../judge/host-reports.ts';
 import type { CommandStatus } from '../observed/commands.ts';
 import { targetOf } from '../observed/identity.ts';
 import type { Instance } from '../observed/inventory.ts';
@@ -218,17 +217,12 @@ export const nextEvictionStep = (before: Eviction, context: EvictionContext): Ev
 
 /**
  * Whether to wait for the result of the kill. The member may have left the member lists because it was restarted, and
- * only the host's answer, which arrives a little later, shows that. A restart needs that answer too, and the kill's
- * deadline leaves no time for SSM to report it.
+ * only the host's answer, which arrives a little later, shows that.
  */
-const isKillResultAwaited = (eviction: Eviction, context: EvictionContext): boolean => {
-  const { policy, fence, nowMs } = context;
+const isKillResultAwaited = (eviction: Eviction, { fence, nowMs }: EvictionContext): boolean => {
   const kill = evictionStepOf(eviction, 'kill');
   const isOpen = kill?.outcome === 'pending' || kill?.outcome === 'unknown';
-  const reportMs = policy.restart === true && !context.hostSilent ? HOST_ANSWER_MS : 0;
-  return (
-    isOpen && eviction.begunBy !== 'order' && fence === null && nowMs < kill.deadlineMs + reportMs
-  );
+  return isOpen && eviction.begunBy !== 'order' && fence === null && nowMs < kill.deadlineMs;
 };
 
 const withCommand = (eviction: Eviction, { command }: EvictionContext): Eviction => {

@@ -42,8 +42,6 @@ export interface Story {
   readonly host?: (s: number, n: number) => string | undefined;
   /** How hosts answer a kill. Unless they succeed, the member lives on. */
   readonly kill?: (s: number) => CommandStatus;
-  /** How much later than usual SSM reports the result of a kill. */
-  readonly killReportLateS?: number;
   readonly instance?: (s: number, n: number) => Partial<Instance>;
   readonly paused?: readonly [fromS: number, toS: number];
   /** By second. */
@@ -170,10 +168,7 @@ export const play = (story: Story): Told => {
       s >= paused[0] && s < paused[1]
         ? { by: 'ana', reason: 'work', atMs: w.T0, untilMs: null }
         : null;
-    const commands = [
-      ...results.filter(({ atS }) => s >= atS + ANSWER_S + (story.killReportLateS ?? 0)),
-      ...hosts.answersAt(s),
-    ];
+    const commands = [...results.filter(({ atS }) => s >= atS + ANSWER_S), ...hosts.answersAt(s)];
     const more = { rounds, orders, pause, commands, ...(story.awaitsRechecks && { rechecks: [] }) };
     return w.observationAt(w.T0 + 1_000 * s, {
       sights: {},

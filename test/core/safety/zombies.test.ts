@@ -187,16 +187,3 @@ describe('the rule for fleets of two', () => {
     ).toEqual(['20 kill 2']);
   });
 });
-
-it.each([
-  [5, 'start'],
-  [20, 'replace'],
-])('a kill that SSM reports %i s late is followed by %s', (killReportLateS, remedy) => {
-  const { acts } = play({
-    nodes: { 3: { 1: 'hung' } },
-    policy: { restart: true },
-    killReportLateS,
-    untilS: 30,
-  });
-  expect(/start|replace/.exec(acts.join())?.[0]).toBe(remedy);
-});
