@@ -13,7 +13,10 @@ import {
 export const startupSection = (report: Report): readonly string[] => {
   const { startup, commands } = report;
   const { proberImportMs } = startup;
-  const memory = peakMemory(report);
+  // The function closest to its limit stands for all that have headroom.
+  const memory = peakMemory(report)
+    .toSorted((a, b) => b.peakMb / b.limitMb - a.peakMb / a.limitMb)
+    .filter((each, index) => index === 0 || !hasHeadroom(each));
   const yes = (isMet: boolean): string => (isMet ? 'yes' : '**no**');
   const rows = [
     ...memory.map((each) => [

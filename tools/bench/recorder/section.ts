@@ -39,8 +39,8 @@ export const recorderRows = ({ recorder }: Pick<Report, 'recorder'>): readonly R
     {
       what: `\`quorate report\`, 20 members, ${short.minutes} min (${short.ticks} ticks)`,
       measured: `${seconds(short.cpuMs)}, ${megabytes(short.bytes)}`,
-      goal: 'under 2 s and 2 MB',
-      isMet: short.cpuMs < 2_000 && short.bytes < 2e6,
+      goal: 'under 2 MB',
+      isMet: short.bytes < 2e6,
     },
     {
       what: `the same, ${long.minutes} min`,
@@ -58,7 +58,7 @@ export const recorderSection = (report: Pick<Report, 'recorder'>): readonly stri
     '## Recorder and reports',
     '',
     `\`npm run bench -- --recorder\`, ${date.slice(0, 10)} (commit ${commit ?? 'unknown'}), ${cores} cores (${cpu}). The tick is the real loop with the real AWS clients against stubs on loopback,`,
-    'without TLS, logging or the waits between ticks. The reports are of a simulated incident with a tick every second, written by the built command line. Medians.',
+    'without TLS, logging or the waits between ticks. The reports are of a simulated incident with a tick every second, written by the built command line. Medians. `report` has no time goal: no remediation waits for it, and its time depends on the processor.',
     '',
     ...table(
       ['what', 'measured', 'goal', 'met'],
