@@ -14,7 +14,7 @@ export const ROWS = [
   {
     fault: 'Long pause',
     scenario: 'long-gc',
-    what: 'One JVM runs a real full garbage collection of about 20 s.',
+    what: 'One JVM runs a real full garbage collection, sized for 20 s. It can take a quarter longer.',
   },
   {
     fault: 'Out of Metaspace',

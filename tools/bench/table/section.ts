@@ -109,6 +109,6 @@ export const METHOD: readonly string[] = [
     ROWS.map(({ fault, scenario, what }) => [fault, `\`${scenario}\``, what]),
   ),
   '',
-  '- **Time to mitigation** runs from the first failed request until the first 3 s without one. If requests fail again later, that outage is added. *Not mitigated* means that they still failed at the end.',
+  '- **Time to mitigation** runs from the first failed request until the first 3 s without one. If requests fail again later, that outage is added, however slight. *Not mitigated* means that they still failed at the end.',
   '- **Logged out** counts users who lost their session, for any reason. **Locked out** counts other users whose session was still unreadable at the end.',
 ];
