@@ -235,6 +235,7 @@ const PERMIT: readonly Story[] = [
 const RESTARTING = { ...PRODUCTION, failover: 'rebuild', policy: { restart: true } } as const;
 const QUICK = { ...RESTARTING, policy: FAST } as const;
 const SOON_DROPPED = { heartbeatMs: 10_000, bootMs: 30_000 };
+const CUT = { at: at(), lastsMs: 90_000 };
 const restart = command('restart');
 
 /** test/decisions/restart.test.ts asserts what must hold in these. */
@@ -284,6 +285,21 @@ const RESTART: readonly Story[] = [
       { ...SOON_DROPPED, policy: { prefer } },
       [hang(1), hang(2), failover(30), ofProcess({ kind: 'pause', lastsMs: 3_000 })(3, 40)],
     ),
+  ),
+  story(
+    'two cut off while SSM works, the survivor pauses',
+    5,
+    { ...SOON_DROPPED, bootMs: 90_000 },
+    [
+      ...[0, 1].flatMap((node): Trouble[] => [
+        // A cut link drops no member in this world, but a pause does.
+        ofProcess({ kind: 'pause', lastsMs: CUT.lastsMs })(node + 1),
+        { ...CUT, what: 'lossy', observer: 'probe-a', node, as: 'vanished' },
+        { ...CUT, what: 'lossy', observer: 'probe-b', node, as: 'vanished' },
+      ]),
+      failover(30),
+      ofProcess({ kind: 'pause', lastsMs: 3_000 })(3, 40),
+    ],
   ),
   story('a drained member wakes as an island', 4, { ...RESTARTING, heartbeatMs: 10_000 }, [
     ofProcess({ kind: 'pause', lastsMs: 11_500 })(2),

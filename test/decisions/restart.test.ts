@@ -170,6 +170,11 @@ describe('members that hang outside the cluster during a failover', () => {
     ]);
   });
 
+  it('are told apart from members that are only cut off, whose return cancels the failover', async () => {
+    const played = await play('two cut off while SSM works, the survivor pauses');
+    expect(kinds(played)).toEqual(['scale', 'suspend', 'unsuspend']);
+  });
+
   it.each(['two dropped, failover', 'two dropped, the survivor pauses, prefer data'])(
     'are spared: %s',
     async (name) => {

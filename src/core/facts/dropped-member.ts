@@ -38,7 +38,10 @@ export const runsOutsideCluster = (
 ): boolean => {
   const { outage, report } = hostOf(state, instanceId) ?? {};
   if (condition !== 'Dead' || isResponsive === true || outage === undefined) return false;
+  const { streaks = {} } = activeGroupState(state).nodes[instanceId] ?? {};
   return (
+    // A hung process accepts connections until its backlog is full. A member that is cut off accepts none, and may be healthy.
+    Object.values(streaks).some(({ reached }) => reached) &&
     outage.port !== 'closed' &&
     report?.service === 'running' &&
     report.askedAtMs >= outage.changedAtMs &&

@@ -59,7 +59,7 @@ export interface MemberFacts
   readonly holdsUpSplit: boolean;
   /** The process that was a member still runs, answers nothing, and is no longer listed. */
   readonly hangsOutsideCluster: boolean;
-  /** It is dropped and answers nothing, and its host reports the process from before the failure. Its backlog may be full (docs/adr/0001). */
+  /** It was seen hanging, is dropped, and its host reports the process from before the failure. Its backlog may be full by now (docs/adr/0001). */
   readonly runsOutsideCluster: boolean;
   /** The members that have dropped such a process and respond, if they are a quorum (docs/adr/0019); else empty. */
   readonly droppedBy: readonly InstanceId[];

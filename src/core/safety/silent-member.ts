@@ -18,7 +18,8 @@ export const blocksUntilRechecked = (
 ): readonly SafetyBlock[] => {
   const { instanceId, wasRechecked, droppedBy, backups } = member;
   if (situation.observation.rechecks === undefined || wasRechecked) return [];
-  if (droppedBy.length > 0 && backups === 'synced') return [];
+  const hasBackups = backups === 'synced' && otherLoss(situation, member, droppedBy) === null;
+  if (droppedBy.length > 0 && hasBackups) return [];
   const reason = `${instanceId} may hold the only copy of some data, and is being asked again with a longer deadline`;
   return needsRecheck(situation, member) ? [blockedBy('I2', reason, instanceId)] : [];
 };

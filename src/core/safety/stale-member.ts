@@ -48,7 +48,4 @@ export const mayStallSurvivors = (
   !isStopping &&
   policy.prefer === 'mitigation' &&
   policy.sessions &&
-  facts.cluster.majority.some((id) => {
-    const survivor = facts.members.get(id);
-    return survivor !== undefined && (survivor.isUnstable || survivor.failingProbers > 0);
-  });
+  facts.cluster.majority.some((id) => facts.members.get(id)?.isUnstable === true);

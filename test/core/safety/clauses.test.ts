@@ -12,6 +12,7 @@ import { lastCopyRisk } from '../../../src/core/safety/last-copy.ts';
 import { refusalsOf } from '../../../src/core/safety/permit.ts';
 import { symptomOf, withRemedy } from '../../../src/core/safety/remedy.ts';
 import { blocksDuringRestart } from '../../../src/core/safety/restart-grace.ts';
+import { blocksUntilRechecked } from '../../../src/core/safety/silent-member.ts';
 import { blocksDroppedMember } from '../../../src/core/safety/stale-member.ts';
 import { activeGroupState, type State, withNode } from '../../../src/core/state.ts';
 import type { Eviction, EvictionStep } from '../../../src/core/stored/eviction.ts';
@@ -354,10 +355,14 @@ describe('a failover may kill a dropped member that no longer accepts connection
     memory(1, { worksSinceMs: NOW_MS }),
     policy({ sessions: true, prefer: 'mitigation' }),
   )(situationOf({ 3: { 1: 'hung', 10: 'dropped' } }));
+  const [streak] = Object.values(activeGroupState(unreachable.state).nodes['i-3']!.streaks);
+  const streaks = { 'probe-a': { ...streak!, reached: false } };
 
   it.each<[string, boolean, Change]>([
     ['its host reports the same process, and a survivor misses probes', true, all()],
     ['the survivors are stable', false, memory(1, { worksSinceMs: 0 })],
+    ['one prober cannot reach a survivor', false, memory(1, { worksSinceMs: 0, streaks })],
+    ['no prober has connected to it since it failed', false, memory(3, { streaks })],
     ['no sessions are copied', false, policy({ sessions: false })],
     ['the report is older, as in a reboot', false, reported({ askedAtMs: NOW_MS - 1 })],
     ['the process is new', false, reported({ startedAtMs: NOW_MS })],
@@ -373,6 +378,18 @@ describe('a failover may kill a dropped member that no longer accepts connection
   it('but may not terminate its instance', () => {
     const replace = { kind: 'replace', purpose: 'failover', instanceId: 'i-3' } as const;
     expect(refusalsOf(withFacts(unreachable), replace)).toMatchObject([{ rail: 'I15' }]);
+  });
+});
+
+describe('the recheck of a member that a quorum has dropped', () => {
+  it.each<[string, Story['nodes'], number]>([
+    ['is skipped if all others respond', { 2: { 10: PARTLY_STALLED } }, 0],
+    ['is awaited if another member is lost', { 2: { 1: 'hung', 10: 'dropped' } }, 1],
+  ])('%s', (_, others, blocks) => {
+    const nodes = { ...others, 3: { 1: 'hung', 10: 'dropped' } } as const;
+    const situation = situationOf(nodes, { size: 5, awaitsRechecks: true });
+    expect(situation.facts.members.get('i-3')?.droppedBy).not.toEqual([]);
+    expect(ask(blocksUntilRechecked, situation, third(situation))).toHaveLength(blocks);
   });
 });
 
