@@ -116,6 +116,16 @@ describe('the table', () => {
     expect(page).toContain('commit abc1234');
   });
 
+  it('shows a later outage apart from the time to mitigation', () => {
+    const run = hang('aws-only', { outageMs: 90_000 });
+    const cellOf = (mitigatedAtMs: number) => {
+      const result = { ...run.result!, faultAtMs: 30_000, mitigatedAtMs };
+      return hangCells(pageOf(reportOf({ ...run, result })))[1];
+    };
+    expect(cellOf(41_400)).toBe('11.4 s (+78.6 s) / **1,234** / 0');
+    expect(cellOf(30_000)).toBe('90.0 s / **1,234** / 0');
+  });
+
   it('names the commit of a row that was measured again', () => {
     const session = (commit: string, runs: readonly PlannedRun[]) => ({
       command: 'npm run bench',

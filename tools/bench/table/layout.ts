@@ -14,7 +14,7 @@ export const ROWS = [
   {
     fault: 'Long pause',
     scenario: 'long-gc',
-    what: 'One JVM runs a real full garbage collection, sized for 20 s. It can take a quarter longer.',
+    what: 'One JVM runs a real full garbage collection, sized for 20 s. It can take a quarter longer, which costs only the columns without Quorate.',
   },
   {
     fault: 'Out of Metaspace',

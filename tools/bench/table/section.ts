@@ -1,5 +1,6 @@
 /** Renders the comparison table, its verdict and its method. Pure. */
 import { PRODUCTION } from '../../../lab/conditions.ts';
+import type { ScenarioResult } from '../../../lab/measure/result.ts';
 import { TUNING } from '../../../lab/tuning.ts';
 import { seconds, table, thousands } from '../figures.ts';
 import { type PlayedRun, type Report, runsOf, type Session } from '../report.ts';
@@ -7,10 +8,20 @@ import { type Impact, resultOf } from './cells.ts';
 import { missesOf, TIE_PERCENT } from './goal.ts';
 import { CELLS, COLUMNS, cellsOf, DEFAULT_HEARTBEAT_S, ROWS, SETTLE_S, WATCH_S } from './layout.ts';
 
-const wordsOf = (impact: Impact | undefined): string => {
-  if (impact === undefined) return 'not measured';
-  const { outageMs, failed, loggedOut, lockedOut } = impact;
-  const time = outageMs === null ? 'not mitigated' : seconds(outageMs);
+/** Later outages are shown apart: a trickle of failures must not read as a slow mitigation. */
+const timeOf = ({ faultAtMs, mitigatedAtMs }: ScenarioResult, { outageMs }: Impact): string => {
+  if (outageMs === null) return 'not mitigated';
+  // 0 for a fault that hurts only later, such as a leak.
+  const firstMs = (mitigatedAtMs ?? 0) - (faultAtMs ?? 0);
+  return firstMs > 0 && outageMs > firstMs
+    ? `${seconds(firstMs)} (+${seconds(outageMs - firstMs)})`
+    : seconds(outageMs);
+};
+
+const wordsOf = (result: ScenarioResult | undefined): string => {
+  if (result?.impact === undefined) return 'not measured';
+  const { failed, loggedOut, lockedOut } = result.impact;
+  const time = timeOf(result, result.impact);
   const locked = lockedOut === 0 ? '' : ` (${lockedOut} locked out)`;
   return `${time} / **${thousands(failed)}** / ${loggedOut}${locked}`;
 };
@@ -27,9 +38,17 @@ const verdictOf = (runs: readonly PlayedRun[]): readonly string[] => {
 
 const distinct = (words: readonly string[]): string => [...new Set(words)].join('; ');
 
-/** The first commit stands for the table. Each later one is named with its rows. */
+const ranQuorate = ({ runs }: Session): boolean =>
+  runs.some(({ controller }) => controller === 'on');
+
+/** The first commit stands for the table. Each later one is named with its rows, if Quorate ran in them. */
 const commitsOf = (sessions: readonly Session[]): string =>
-  [...Map.groupBy(sessions, ({ machine }) => machine.commit ?? 'unknown')]
+  [
+    ...Map.groupBy(
+      sessions.filter((each, index) => index === 0 || ranQuorate(each)),
+      ({ machine }) => machine.commit ?? 'unknown',
+    ),
+  ]
     .map(([commit, ofCommit], index) => {
       const scenarios = new Set(runsOf({ sessions: ofCommit }).map(({ scenario }) => scenario));
       const faults = ROWS.filter(({ scenario }) => scenarios.has(scenario)).map(
@@ -52,7 +71,7 @@ const provenanceOf = (report: Report, runs: readonly PlayedRun[]): readonly stri
     ...(loads.length === 0
       ? []
       : [
-          `Its load average during a run, including the lab, was between ${Math.min(...loads)} and ${Math.max(...loads)}. \`tools/bench/published.json\` has every run.`,
+          `Its load average during a run, including the lab, was between ${Math.min(...loads)} and ${Math.max(...loads)}. \`tools/bench/published.json\` has each cell's run and commit.`,
         ]),
   ];
 };
@@ -78,10 +97,7 @@ export const tableSection = (report: Report): readonly string[] => {
     '',
     ...table(
       ['Fault', ...COLUMNS.map(({ head }) => head)],
-      ROWS.map((row) => [
-        row.fault,
-        ...cellsOf(row).map((cell) => wordsOf(resultOf(runs, cell)?.impact)),
-      ]),
+      ROWS.map((row) => [row.fault, ...cellsOf(row).map((cell) => wordsOf(resultOf(runs, cell)))]),
     ),
     '',
     ...verdictOf(runs),
@@ -102,13 +118,13 @@ export const METHOD: readonly string[] = [
   `- **Tuned**: a heartbeat every second with a timeout of ${TUNING.heartbeatS} s, \`-XX:+ExitOnOutOfMemoryError\`, and \`Restart=always\`.`,
   "- **In all columns**, the members' REST API is on, and Auto Scaling has health check type ELB on the application's `/health`: every 5 s, with a timeout of 2 s and thresholds of 2. The grace period is 60 s more than a boot, and the deregistration delay is 300 s unless stated.",
   `- **[Production conditions](../lab/README.md#production-conditions)** are assumed: an instance boots in ${PRODUCTION.instanceBootMs / 1_000} s, the application starts in ${PRODUCTION.appStartMs / 1_000} s, and the load balancer obeys after ${PRODUCTION.deregistrationLagMs / 1_000} s. SSM takes 1.5 s each way.`,
-  '- **Quorate** is in act mode, with `policy.restart` as `init` writes it. Its profile is `balanced` with the defaults, and `fast` when tuned.',
+  '- **Quorate** is in act mode, with `policy.restart` as `init` writes it, and `failover: act` where there is a standby. Its profile is `balanced` with the defaults, and `fast` when tuned.',
   '',
   ...table(
     ['Fault', 'Lab scenario', 'What happens'],
     ROWS.map(({ fault, scenario, what }) => [fault, `\`${scenario}\``, what]),
   ),
   '',
-  '- **Time to mitigation** runs from the first failed request until the first 3 s without one. If requests fail again later, that outage is added, however slight. *Not mitigated* means that they still failed at the end.',
+  '- **Time to mitigation** runs from the first failed request until the first 3 s without one. Later outages, however slight, follow in parentheses; for the leak and Spot they are included. *Not mitigated* means that requests still failed at the end.',
   '- **Logged out** counts users who lost their session, for any reason. **Locked out** counts other users whose session was still unreadable at the end.',
 ];
