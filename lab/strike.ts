@@ -71,7 +71,7 @@ export const letPass = async (
   { cast, faultAtMs }: Struck,
 ): Promise<void> => {
   if (scenario.passes === undefined) return;
-  await sleep(faultAtMs + scenario.passes.afterMs - Date.now());
+  await sleep(Math.max(0, faultAtMs + scenario.passes.afterMs - Date.now()));
   try {
     await scenario.passes.end(stage, cast);
     story.note('The fault clears by itself.');
