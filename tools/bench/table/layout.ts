@@ -24,7 +24,7 @@ export const ROWS = [
   {
     fault: 'Slow leak',
     scenario: 'leaking-member',
-    what: 'The same at a rate that fills it within 8 min. The 8 min are watched in addition. The deregistration delay is 10 s.',
+    what: 'The same over about 6 min. It is watched for 8 min longer. The deregistration delay is 10 s.',
   },
   {
     fault: 'Stuck threads',
