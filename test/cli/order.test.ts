@@ -222,6 +222,21 @@ describe('confirmation', () => {
     expect(asked.filter(({ functionName }) => functionName.endsWith('-command'))).toHaveLength(1);
   });
 
+  it.each([
+    ['Enter alone', ''],
+    ['blanks', ' \t'],
+    ['the start of the id', VICTIM.slice(0, -1)],
+    ['more than the id', `${VICTIM}0`],
+  ])('is not %s', async (_, typed) => {
+    const asked = await startWith();
+
+    const { exit, error } = await quorateAsked(typed, ...EVICT, '--no-wait');
+
+    expect(exit).toBe(1);
+    expect(error).toContain('refused: not confirmed');
+    expect(asked.map(({ functionName }) => functionName)).not.toContain('quorate-prod-command');
+  });
+
   it('in a pipe is --yes and nothing else', async () => {
     const asked = await startWith();
 

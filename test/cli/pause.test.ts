@@ -297,19 +297,22 @@ describe('a pause that failed', () => {
     );
   });
 
-  it('names the one of all fleets that acts on', async () => {
+  it.each([
+    ['first', 'api', 'web'],
+    ['last', 'web', 'api'],
+  ])('fails with --all and names the fleet, if the %s is not paused', async (_, broken, other) => {
     const store = await watched();
     await save(store, 'web', {});
     const file = new DatabaseSync(store.slice('file:'.length));
-    file.exec(`CREATE TRIGGER broken BEFORE UPDATE ON fleets WHEN new.fleet = 'web'
+    file.exec(`CREATE TRIGGER broken BEFORE UPDATE ON fleets WHEN new.fleet = '${broken}'
       BEGIN SELECT raise(ABORT, 'disk full'); END`);
     file.close();
 
     const { exit, out, error } = await quorate('pause', '--all', '--store', store);
 
     expect(exit).toBe(3);
-    expect(out).toMatch(/^fleet api is paused/);
-    expect(error).toMatch(/^NOT PAUSED: fleet web: .*disk full\nWithout/);
+    expect(out).toMatch(new RegExp(`^fleet ${other} is paused`));
+    expect(error).toMatch(new RegExp(`^NOT PAUSED: fleet ${broken}: .*disk full\\nWithout`));
   });
 });
 

@@ -1,6 +1,6 @@
 /** What a fresh reading says against the acts of a move, and which acts need no reading. */
 import { describe, expect, it } from 'vitest';
-import type { GroupAction } from '../../src/core/acts.ts';
+import type { GroupAction, MemberAction } from '../../src/core/acts.ts';
 import type { GroupColor, Target } from '../../src/core/observed/identity.ts';
 import type { Inventory } from '../../src/core/observed/inventory.ts';
 import type { Reading } from '../../src/core/observed/reading.ts';
@@ -171,4 +171,32 @@ it('a fence is not begun under an address that another instance has by now (I12)
   };
   expect(refusal(['54.0.0.4'])).toBeNull();
   expect(refusal(['54.0.0.3'])).toMatchObject({ rail: 'I12' });
+});
+
+describe('an instance that has got the keep tag since the plan (I5)', () => {
+  const target = { instanceId: idOf(3), address: addressOf(3) };
+  const order = { target, fence: 1, notAfterMs: 0 };
+  const refusal = (act: MemberAction, more: Parameters<typeof instance>[1]) => {
+    const value = inventoryOf([instance(1), instance(2), instance(3, more)]);
+    const fresh = {
+      sides: { blue: { ok: true, value }, green: UNREAD },
+      routing: { ok: true, value: { side: 'blue', preview: null } },
+    } as const;
+    return refusalFor(fresh, quorate(), { ...planOf(), acts: [act] });
+  };
+
+  it.each([
+    { kind: 'kill', ...order, startedBeforeMs: 0 },
+    { kind: 'fence', ...order, hosts: [idOf(1)], otherAddresses: [], untilMs: 0, seats: 3 },
+    { kind: 'stop', ...order },
+    { kind: 'start', ...order },
+    { kind: 'enterStandby', target },
+    { kind: 'replace', target, shrink: false },
+    { kind: 'terminate', target },
+  ] as MemberAction[])('gets no $kind', (act) => {
+    expect(refusal(act, {})).toBeNull();
+    expect(refusal(act, { kept: { reason: 'ana: heap dump', untilMs: null } })).toEqual(
+      expect.objectContaining({ rail: 'I5', reason: 'i-3 is kept (ana: heap dump)' }),
+    );
+  });
 });
