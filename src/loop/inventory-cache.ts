@@ -24,7 +24,7 @@ export interface ObserveContext {
   readonly pause: Observation['pause'];
   readonly orders: readonly OperatorCommand[];
   readonly cache: InventoryCache;
-  /** The rechecks that have ended since the last tick. Absent: none. */
+  /** The rechecks that have ended since the last committed tick. Absent: none. */
   readonly rechecks?: readonly Round[];
   /** Absent: the load balancer's counts are not read. */
   readonly counts?: CountsPoller;

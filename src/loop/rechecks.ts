@@ -14,6 +14,17 @@ export class Rechecks {
   #answered: readonly Round[] = [];
   #askedAtMs = -Infinity;
   #turn = 0;
+  #open = 0;
+
+  /** Whether a recheck is running, or has answers that no tick has committed. Both would be lost if the invocation ended. */
+  get isPending(): boolean {
+    return this.#open > 0 || this.#answered.length > 0;
+  }
+
+  /** The rounds that have ended, and that no tick has committed. */
+  get answered(): readonly Round[] {
+    return this.#answered;
+  }
 
   /** Asks the members that are due, through the probers in turn. Resolves when the answers are there, and never rejects. */
   async ask(context: Context, { rechecksDue = [], sides }: State): Promise<void> {
@@ -37,13 +48,13 @@ export class Rechecks {
       const rounds = await cache.look(through, side, nodes, asked);
       this.#answered = [...this.#answered, ...rounds];
     });
+    this.#open += 1;
     await Promise.all(looks);
+    this.#open -= 1;
   }
 
-  /** The rounds that have ended since the last call. */
-  take(): readonly Round[] {
-    const rounds = this.#answered;
-    this.#answered = [];
-    return rounds;
+  /** Forgets the rounds that a tick has committed. After a write conflict they stay, and the next tick gets them again. */
+  markCommitted(rounds: readonly Round[]): void {
+    this.#answered = this.#answered.filter((round) => !rounds.includes(round));
   }
 }

@@ -3,8 +3,9 @@
  *
  * The scheduler is only precise to a minute, so each invocation watches for up to two and hands over to the next. The
  * new invocation registers as successor and waits until the lease is free. The holder sees the registration at its next
- * tick, releases the lease and returns. The lease of a crashed invocation expires. At most one invocation acts, because
- * every write is conditional on the row's version.
+ * tick, releases the lease and returns. If it has rechecks running, it starts no more and keeps ticking until their
+ * answers are stored, which takes 6 s at most. The lease of a crashed invocation expires. At most one invocation acts,
+ * because every write is conditional on the row's version.
  */
 
 import type { Policy } from '../core/policy.ts';
@@ -70,7 +71,8 @@ const runTicks = async (deps: Deps, options: WatchOptions): Promise<Watched> => 
       registered ||= await register(deps, options);
       if (!registered) return { ticks, ended: 'superseded' };
       const row = await deps.store.load(options.fleet, AbortSignal.timeout(STORE_DEADLINE_MS));
-      if (row.watcher !== null && row.watcher.id !== options.id) {
+      const hasSuccessor = row.watcher !== null && row.watcher.id !== options.id;
+      if (hasSuccessor && !(rechecks.isPending && row.lease?.holder === options.id)) {
         await releaseLease(deps, options, row, held);
         return { ticks, ended: 'superseded' };
       }
@@ -83,13 +85,15 @@ const runTicks = async (deps: Deps, options: WatchOptions): Promise<Watched> => 
       const taken = leasedRowFrom(row, held, options.id);
       const state = taken.state === row.state ? await filling.recall(row.state) : taken.state;
       // No later tick of this invocation could collect the answers.
-      const waitedMs = isSingleTick ? await timed(clock, () => rechecks.ask(context, state)) : 0;
-      const now = { pause, orders, rechecks: rechecks.take(), dueAtMs: dueAtMs + waitedMs };
+      const isAwaited = isSingleTick && !rechecks.isPending;
+      const waitedMs = isAwaited ? await timed(clock, () => rechecks.ask(context, state)) : 0;
+      const now = { pause, orders, rechecks: rechecks.answered, dueAtMs: dueAtMs + waitedMs };
       const ticked = await tick({ ...context, ...now }, { ...taken, state });
       held = ticked.held;
       isOvertaken = held === null;
       known = held?.state ?? known;
-      if (!isSingleTick) void rechecks.ask(context, known);
+      if (!isOvertaken) rechecks.markCommitted(now.rechecks);
+      if (!isSingleTick && !hasSuccessor) void rechecks.ask(context, known);
       [dueAtMs] = await Promise.all([sendReport(deps, ticked.report), filling.note(known)]);
     } catch (error) {
       held = null;

@@ -1,7 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import type { JournalEntry } from '../../lab/cloud/gateway/journal.ts';
-import { RECHECK_DEADLINE_MS } from '../../src/core/judge/late-answers.ts';
 import { clientsOf, endLease, skipWithoutMoto, until } from './cloud-bench.ts';
 import { type Ladder, POLICY, startLadder, type Watch } from './ladder-bench.ts';
 
@@ -134,14 +133,9 @@ describe.skipIf(skipWithoutMoto)('an eviction on the real wire', () => {
   });
 
   it('evicts once though controllers are started all the time', async () => {
-    // A recheck ends with its controller. So the handovers begin after it and before the kill, and pause if another is needed.
-    await begin({ policy: { ...POLICY, silenceToleranceMs: 2 * RECHECK_DEADLINE_MS } });
+    await begin();
     const id = hang();
-    await watch.untilSaid(/of its tolerance left/);
-    await sleep(RECHECK_DEADLINE_MS);
-    const more = setInterval(() => {
-      if (!watch.sentences.at(-1)?.includes('being asked again')) watch.start();
-    }, 1_500);
+    const more = setInterval(() => watch.start(), 1_500);
     await replaced(id).finally(() => clearInterval(more));
     expect(watch.controllers.length).toBeGreaterThan(1);
     for (const step of STEPS) expect([step, watch.calls(step).length]).toEqual([step, 1]);
