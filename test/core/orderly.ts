@@ -61,8 +61,8 @@ export const play = (
       return {
         kind: act.kind,
         instanceId: w.instanceOf(act),
-        startedAtMs: 0,
-        finishedAtMs: 0,
+        startedAtMs: observation.nowMs,
+        finishedAtMs: observation.nowMs,
         outcome: refused.includes(act.kind)
           ? 'failed'
           : lost.includes(act.kind)

@@ -112,6 +112,7 @@ const outcomeOf = (
   plan: Extract<Plan, { kind: 'act' }>,
   was: Story['outcomes'][number],
   untouched: boolean,
+  nowMs: number,
 ): Outcome | null => {
   if (was === 'died') return null;
   if (was === 'works' && plan.lastLook) return { kind: 'stoodDown', reason: 'works', untouched };
@@ -124,8 +125,8 @@ const outcomeOf = (
       instanceId: w.instanceOf(act),
       fence: 'fence' in act ? act.fence : null,
       hosts: 'hosts' in act ? act.hosts : [],
-      startedAtMs: 0,
-      finishedAtMs: 0,
+      startedAtMs: nowMs,
+      finishedAtMs: nowMs,
       outcome: was,
       detail: was,
       commandId: null,
@@ -159,7 +160,7 @@ const told = ({ moments, illnesses, outcomes }: Story): readonly Moved[] => {
     state = stepped.state;
     if (stepped.plan.kind === 'act') {
       const was = outcomes[acts % outcomes.length] ?? 'done';
-      const came = outcomeOf(stepped.plan, was, isNew(before, stepped.state));
+      const came = outcomeOf(stepped.plan, was, isNew(before, stepped.state), nowMs);
       acts += 1;
       if (came !== null) state = settle(POLICY, state, came, nowMs);
     }

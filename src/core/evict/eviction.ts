@@ -5,6 +5,7 @@ import { clusterHasQuorum, type Diagnosis, isEvictable, quorumOf } from '../diag
 import { withEviction, withoutEviction } from '../evictions.ts';
 import { NEWER_PROCESS } from '../judge/host-reports.ts';
 import { NO_ANSWERS } from '../judge/process.ts';
+import { verdictOf } from '../judge/round.ts';
 import { STOPPED_TIMERS } from '../judge/timers.ts';
 import { instanceIn, type Observation } from '../observation.ts';
 import { type InstanceId, isSame, targetOf } from '../observed/identity.ts';
@@ -373,6 +374,7 @@ const contextOf = (tick: Tick, eviction: Eviction): EvictionContext => {
     inventory.value.outside?.includes(instanceId) === true &&
     nowMs < eviction.startedAtMs + tick.policy.ghostPatienceMs;
   const commandId = commandInFlight(eviction);
+  const verdict = verdictOf(instanceId, observation.rounds);
   return {
     policy: tick.policy,
     listed: isListed(tick, eviction),
@@ -388,6 +390,8 @@ const contextOf = (tick: Tick, eviction: Eviction): EvictionContext => {
         (instance === null && !isMissing && (known === undefined || known.condition === 'Ghost'))),
     command: commands.find((each) => each.commandId === commandId) ?? null,
     hostSilent: node?.hostSilent ?? false,
+    failsAtOnce: verdict.verdict === 'fails' && verdict.evidence === 'fault',
+    probedAtMs: observation.startedAtMs,
     peers: peersOf(tick, eviction),
     fence: state.fences.find(({ fence }) => fence === eviction.fence) ?? null,
     seats: activeGroupState(state).seats.length,

@@ -53,24 +53,21 @@ const beginStep = (
   ],
 });
 
+const withStep = (
+  eviction: Eviction,
+  name: EvictionStepName,
+  change: Partial<EvictionStep>,
+): Eviction => ({
+  ...eviction,
+  rungs: eviction.rungs.map((rung) => (rung.rung === name ? { ...rung, ...change } : rung)),
+});
+
 const withStepOutcome = (
   eviction: Eviction,
   name: EvictionStepName,
   outcome: EvictionStep['outcome'],
   detail: string,
-): Eviction => ({
-  ...eviction,
-  rungs: eviction.rungs.map((rung) => (rung.rung === name ? { ...rung, outcome, detail } : rung)),
-});
-
-const withDeadline = (
-  eviction: Eviction,
-  name: EvictionStepName,
-  deadlineMs: number,
-): Eviction => ({
-  ...eviction,
-  rungs: eviction.rungs.map((rung) => (rung.rung === name ? { ...rung, deadlineMs } : rung)),
-});
+): Eviction => withStep(eviction, name, { outcome, detail });
 
 /** Marks the termination as done. The instance is gone, whether or not Quorate terminated it. */
 export const withTerminationDone = (eviction: Eviction): Eviction =>
@@ -87,12 +84,18 @@ const hasNoAnswer = (rung: EvictionStep | undefined): boolean => rung?.outcome =
 /** Records the outcome of an AWS call in its eviction step. */
 export const withActionOutcome = (
   eviction: Eviction,
-  { kind, outcome, detail, commandId }: ActionOutcome,
+  { kind, outcome, detail, commandId, finishedAtMs }: ActionOutcome,
 ): Eviction => ({
   ...eviction,
   rungs: eviction.rungs.map((rung) =>
     rung.rung === kind && (rung.outcome === 'unknown' || rung.outcome === 'pending')
-      ? { ...rung, ...outcomeOf(kind, outcome), detail, commandId: commandId ?? rung.commandId }
+      ? {
+          ...rung,
+          ...outcomeOf(kind, outcome),
+          detail,
+          commandId: commandId ?? rung.commandId,
+          ...(kind === 'kill' && outcome === 'done' && { sentAtMs: finishedAtMs }),
+        }
       : rung,
   ),
 });
@@ -122,6 +125,10 @@ export interface EvictionContext extends Pick<Situation, 'policy'> {
   readonly command: CommandStatus | null;
   /** The victim's host cannot run SSM commands. */
   readonly hostSilent: boolean;
+  /** The victim's probes fail at once instead of timing out, as those of a killed process do. */
+  readonly failsAtOnce: boolean;
+  /** When this tick's probes began. The peers' member lists are that old, although a silent victim makes the round last longer. */
+  readonly probedAtMs: number;
   readonly peers: Peers;
   /** The fence against the victim; `null` if none was started. */
   readonly fence: Fence | null;
@@ -189,7 +196,7 @@ const firstActs = (eviction: Eviction): readonly Extract<Act, { kind: EvictionSt
 
 /** Advances an eviction that has passed its final check. */
 export const nextEvictionStep = (before: Eviction, context: EvictionContext): EvictionProgress => {
-  const known = withEvictedAt(withCommand(before, context), context);
+  const known = withEvictedAt(withCommand(withKillEffect(before, context), context), context);
   if (context.isGone) return fenceTerminatedMember(withTerminationDone(known), context);
   if (context.instance === null) return wait(known, context);
   const terminate = evictionStepOf(known, 'terminate');
@@ -205,6 +212,7 @@ export const nextEvictionStep = (before: Eviction, context: EvictionContext): Ev
     return isKillResultAwaited(known, context)
       ? wait(known, context)
       : startTermination(known, 'replace', context);
+  if (predatesKillEffect(known, context)) return wait(known, context);
   const { eviction, step } = advanceFence(known, context);
   if (step !== null) return step;
   const kill = evictionStepOf(eviction, 'kill');
@@ -232,6 +240,34 @@ const withCommand = (eviction: Eviction, { command }: EvictionContext): Eviction
   return withStepOutcome(eviction, 'kill', outcome, command.detail);
 };
 
+/** Records when a kill that SSM has accepted shows its effect: first at the victim's port, and again in its host's result. */
+const withKillEffect = (
+  eviction: Eviction,
+  { command, failsAtOnce, nowMs }: EvictionContext,
+): Eviction => {
+  const kill = evictionStepOf(eviction, 'kill');
+  const isFirstSign = failsAtOnce && kill?.effectSeenAtMs === undefined;
+  return kill?.outcome === 'pending' && (isFirstSign || command?.status === 'succeeded')
+    ? withStep(eviction, 'kill', { effectSeenAtMs: nowMs })
+    : eviction;
+};
+
+/** Peers drop a member this long after its connections have closed (measured). */
+const PEERS_DROP_MS = 400;
+
+/**
+ * Whether the member lists that name the victim were read too early to show the kill's effect. A fence would then be sent against a member that
+ * has already left, and would prevent its restart.
+ */
+const predatesKillEffect = (
+  eviction: Eviction,
+  { fence, listedLast, probedAtMs }: EvictionContext,
+): boolean => {
+  const kill = evictionStepOf(eviction, 'kill');
+  if (kill?.effectSeenAtMs === undefined || kill.outcome === 'failed') return false;
+  return fence === null && listedLast && probedAtMs < kill.effectSeenAtMs + PEERS_DROP_MS;
+};
+
 const withEvictedAt = (eviction: Eviction, { listed, nowMs }: EvictionContext): Eviction =>
   listed === false && eviction.evictedAtMs === null
     ? { ...eviction, evictedAtMs: nowMs }
@@ -248,7 +284,8 @@ const retryFirstSteps = (
 ): EvictionProgress => {
   const { policy, fence, nowMs } = context;
   const isLost = hasNoAnswer(kill) && nowMs < kill.startedAtMs + policy.killDeadlineMs;
-  const eviction = isLost ? withDeadline(before, 'kill', nowMs + policy.killDeadlineMs) : before;
+  const deadlineMs = nowMs + policy.killDeadlineMs;
+  const eviction = isLost ? withStep(before, 'kill', { deadlineMs }) : before;
   const acts = firstActs(eviction).filter(({ kind }) =>
     kind === 'kill' ? isLost : hasNoAnswer(evictionStepOf(eviction, kind)),
   );
@@ -362,10 +399,12 @@ const isFenceDue = (
 ): boolean => {
   const kill = evictionStepOf(eviction, 'kill');
   if (hostSilent || kill === undefined || kill.outcome === 'failed') return true;
-  // A kill that SSM has not accepted yet is retried first, because SSM would not accept the fence either. For a kill
-  // that was accepted late, `fenceAfterMs` counts from then, as its deadline does.
-  const earlierMs = hasNoAnswer(kill) ? 0 : policy.killDeadlineMs - policy.fenceAfterMs;
-  return nowMs >= kill.deadlineMs - earlierMs;
+  // The fence is tried before the instance is replaced, however late SSM accepted the kill.
+  if (nowMs >= kill.deadlineMs) return true;
+  // A kill that SSM has not accepted yet is retried first, because SSM would not accept the fence either.
+  if (hasNoAnswer(kill)) return false;
+  const plannedAtMs = kill.deadlineMs - policy.killDeadlineMs;
+  return nowMs >= (kill.sentAtMs ?? plannedAtMs) + policy.fenceAfterMs;
 };
 
 /** Adds the fence step, or records why it is skipped. */

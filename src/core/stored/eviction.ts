@@ -71,6 +71,10 @@ const EvictionStep = v.looseObject({
   detail: v.string(),
   /** The SSM command id of a kill. */
   commandId: v.nullable(v.string()),
+  /** When SSM accepted the kill. Absent until then, and in rows of earlier versions. */
+  sentAtMs: v.exactOptional(Ms),
+  /** When the kill first showed at the victim's port, or when its host confirmed it. */
+  effectSeenAtMs: v.exactOptional(Ms),
 });
 export type EvictionStep = DataOf<typeof EvictionStep>;
 export type EvictionStepName = EvictionStep['rung'];

@@ -63,8 +63,8 @@ const play = (
       return {
         kind: act.kind,
         instanceId: w.instanceOf(act),
-        startedAtMs: 0,
-        finishedAtMs: 0,
+        startedAtMs: observation.nowMs,
+        finishedAtMs: observation.nowMs,
         outcome: 'done',
         detail: '',
         commandId,

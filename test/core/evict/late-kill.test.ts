@@ -1,4 +1,4 @@
-/** A kill that SSM takes only after some tries, because AWS throttles. */
+/** Kills that are late: SSM accepts them only after some tries, or they take effect just as the fence becomes due. */
 import { describe, expect, it } from 'vitest';
 import type { ActionOutcome, Plan } from '../../../src/core/acts.ts';
 import { settle } from '../../../src/core/settle.ts';
@@ -40,7 +40,9 @@ const asked = (
     const atMs = T0 + s * 1_000;
     const stepped = step(POLICY, state, w.observationAt(atMs, withVictim(w.hung)));
     plans[s] = stepped.plan;
-    const outcomes = w.actsOf(stepped.plan).includes('kill') ? [answer(s)] : [];
+    const outcomes = w.actsOf(stepped.plan).includes('kill')
+      ? [{ ...answer(s), finishedAtMs: atMs }]
+      : [];
     state = settle(POLICY, stepped.state, { kind: 'acted', confirmed: false, outcomes }, atMs);
   }
   return plans;
@@ -63,5 +65,53 @@ describe('a kill that was taken late', () => {
     const kinds = [13, 14, 15, 16, 17].map((s) => w.actsOf(plans[s]).join());
     expect(kinds).toEqual(['kill', 'kill', '', '', '']);
     expect(w.actsOf(plans[18])).toEqual(['fence']);
+  });
+});
+
+describe('the fence after a kill that was planned at 11 s', () => {
+  const sentAt = (atS: number): State => {
+    const finishedAtMs = T0 + atS * 1_000;
+    const outcomes = [deregistered, { ...taken, finishedAtMs }];
+    const { state } = firstAct(withVictim(w.hung))!;
+    return settle(POLICY, state, { kind: 'acted', confirmed: true, outcomes }, finishedAtMs);
+  };
+  /** The first actions, and their second. Each round begins a second before its tick, as with a silent member. */
+  const firstActs = (before: State, sceneAt: (s: number) => w.Scene): string | null => {
+    let state = before;
+    for (let s = 14; s <= 20; s += 1) {
+      const startedAtMs = T0 + (s - 1) * 1_000;
+      const observation = w.observationAt(T0 + s * 1_000, sceneAt(s));
+      const stepped = step(POLICY, state, { ...observation, startedAtMs, dueAtMs: startedAtMs });
+      if (stepped.plan.kind === 'act') return `${s} ${w.actsOf(stepped.plan).join()}`;
+      state = stepped.state;
+    }
+    return null;
+  };
+  const hangs = withVictim(w.hung);
+  const commands = [w.result(3, 'command-1', { status: 'succeeded', detail: 'killed' })];
+
+  it.each([
+    [11, '15 fence'],
+    [12, '16 fence'],
+    // The kill's deadline, after which the instance would be replaced.
+    [13.5, '17 fence'],
+  ])('counts from SendCommand at %d s', (atS, expected) => {
+    expect(firstActs(sentAt(atS), () => hangs)).toBe(expected);
+  });
+
+  describe.each([
+    ['connections close', withVictim(w.zombie)],
+    ['port refuses', withVictim(w.killed)],
+    ['host confirms the kill', { ...hangs, more: { commands } }],
+  ])("when the victim's %s in the round in which it is due", (_, effect) => {
+    it('is not sent if later lists are without the victim', () => {
+      const dropped = { ...withVictim(w.killed, [1, 2]), more: { commands } };
+      const sceneAt = (s: number) => (s < 15 ? hangs : s === 15 ? effect : dropped);
+      expect(firstActs(sentAt(11), sceneAt)).toBe('17 replace');
+    });
+
+    it('is sent once later lists still name the victim', () => {
+      expect(firstActs(sentAt(11), (s) => (s < 15 ? hangs : effect))).toBe('17 fence');
+    });
   });
 });

@@ -13,8 +13,8 @@ const { T0, POLICY, actsOf: acts, firstAct, withVictim } = w;
 
 const done = (kind: ActionOutcome['kind']): ActionOutcome => ({
   kind,
-  startedAtMs: T0,
-  finishedAtMs: T0,
+  startedAtMs: T0 + 11_000,
+  finishedAtMs: T0 + 11_000,
   outcome: 'done',
   detail: '',
   commandId: kind === 'kill' ? 'command-1' : null,
