@@ -6,6 +6,7 @@ import { isGoing } from './cure.ts';
 import { type Marks, measure, type Setting } from './measure/measure.ts';
 import { railsBroken } from './measure/rails.ts';
 import type { ScenarioResult } from './measure/result.ts';
+import { slowKillMsOf } from './measure/slow-kill.ts';
 import { tolerancesOf } from './measure/tolerances.ts';
 import { mayRestart, type Outcome, type Run } from './run.ts';
 import { containerProblems } from './stage/containers.ts';
@@ -75,8 +76,10 @@ export const judge = async (
       }),
     },
   });
+  const slowKillMs = slowKillMsOf(stage.region.ssm.all(), cast.victim.instanceId);
   return {
     ...measured,
+    ...(slowKillMs !== null && { slowKillMs }),
     ...scenario.measured?.(),
     ...rightsOf(stage),
     ...(options.controller === 'on' && { functions: memoryOf(stage) }),

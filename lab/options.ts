@@ -100,6 +100,11 @@ const conditionOptions = (): readonly Option[] => [
   ),
 ];
 
+export const ssmDelayOption = (): Option =>
+  new Option('--ssm-delay <ms>', 'SSM delay, applied to dispatch and again to the result')
+    .argParser(count)
+    .default(1_500);
+
 const hostOption = (): Option =>
   new Option(
     '--host <kind>',
@@ -157,12 +162,7 @@ export const readLabOptions = (argv: readonly string[]): LabOptions => {
       "Hazelcast's max.no.heartbeat.seconds (default: the scenario's value, or 300 as in the incident)",
       count,
     )
-    .option(
-      '--ssm-delay <ms>',
-      'SSM delay, applied to dispatch and again to the result',
-      count,
-      1_500,
-    )
+    .addOption(ssmDelayOption())
     .option('--elb', 'Auto Scaling replaces instances that fail the ELB health check')
     .option('--rest-off', "disable the members' REST API (Hazelcast's default)")
     .option(
@@ -180,7 +180,12 @@ export const readLabOptions = (argv: readonly string[]): LabOptions => {
       count,
     )
     .option('--json <file>', 'write the result as JSON (an array for several runs)')
-    .option('--port <n>', 'for "cloud": the endpoint port on 127.0.0.1', count, PLAN.endpointPort)
+    .option(
+      '--port <n>',
+      'for "cloud": the endpoint port on 127.0.0.1; 0 takes a free one',
+      count,
+      PLAN.endpointPort,
+    )
     .option('--untuned', 'for "cloud": use untuned settings, to try quorate audit')
     .option('--unprepared', 'for "cloud": no tags and closed security groups, to try quorate init')
     .exitOverride((error) => process.exit(error.exitCode === 0 ? 0 : 2));

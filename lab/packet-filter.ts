@@ -1,6 +1,7 @@
 /** What security groups allow, enforced where the VPC's router forwards: by nftables, in the lab's own network namespace. */
 import { mustRun, reasonOf } from './command.ts';
 import type { Allowed, Doors } from './parts.ts';
+import { missingNftables } from './tools.ts';
 
 /**
  * A filter that lets everything through, and says so, where this machine has none.
@@ -13,7 +14,8 @@ export const createPacketFilter = async (
     await enforce({ secured: [], out: [], in: [] });
     return async (doors) => await enforce(doors, admitsPing);
   } catch (error) {
-    console.log(`security groups let everything through: no packet filter (${reasonOf(error)})`);
+    const why = missingNftables().length > 0 ? 'nftables is not installed' : reasonOf(error);
+    console.log(`The lab does not enforce security groups on this machine: ${why}.`);
     return async () => {};
   }
 };

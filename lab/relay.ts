@@ -1,8 +1,15 @@
 /** Passes connections on, as they are: into the lab's namespaces, which share nothing but files with the machine. */
 import { connect, createServer, type ListenOptions, type NetConnectOpts } from 'node:net';
 
-/** Ends with this process. @throws Error when it cannot listen. */
-export const startRelay = async (from: ListenOptions, to: NetConnectOpts): Promise<void> => {
+/**
+ * Ends with this process.
+ * @returns the TCP port on which it listens; `null` for a socket file
+ * @throws Error when it cannot listen
+ */
+export const startRelay = async (
+  from: ListenOptions,
+  to: NetConnectOpts,
+): Promise<number | null> => {
   const server = createServer((near) => {
     const far = connect(to);
     const end = (): void => {
@@ -19,4 +26,6 @@ export const startRelay = async (from: ListenOptions, to: NetConnectOpts): Promi
     server.once('error', reject);
     server.listen(from, resolve);
   });
+  const address = server.address();
+  return typeof address === 'string' ? null : (address?.port ?? null);
 };

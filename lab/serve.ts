@@ -41,8 +41,8 @@ export const serve = async (options: LabOptions): Promise<number> => {
   // What is inside ends by itself then, and this process after it, with the folder.
   process.once('SIGINT', () => {});
   try {
-    await startRelay({ host: HOST, port }, { path: socket });
-    const endpoint = `http://${HOST}:${port}`;
+    const bound = await startRelay({ host: HOST, port }, { path: socket });
+    const endpoint = `http://${HOST}:${bound}`;
     const told: Served = {
       logs,
       socket,

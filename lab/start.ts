@@ -1,11 +1,13 @@
 /**
- * `npm start [-- SCENARIO]`: an incident, first without Quorate, then with it. Exits with 0 only when Quorate remediated it.
+ * `npm start [-- SCENARIO --ssm-delay MS]`: an incident, first without Quorate, then with it. Exits with 0 only when Quorate remediated it.
  * Where the lab cannot run, it says why and replays a recorded run instead.
  */
 import { spawnSync } from 'node:child_process';
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
+import { Command } from 'commander';
 import { reasonOf } from './command.ts';
+import { ssmDelayOption } from './options.ts';
 import { createPackages } from './packages.ts';
 import { PATHS } from './paths.ts';
 import { canRehearse, type RunOptions, rehearseWithFiles } from './rehearse.ts';
@@ -22,9 +24,8 @@ the AWS wire protocol, in local namespaces: nothing reaches a network or an AWS 
 It takes ${standby === undefined ? 'two to three' : 'three to four'} minutes.
 `;
 
-const OPTIONS: Omit<RunOptions, 'controller' | 'heartbeatS' | 'build'> = {
+const OPTIONS: Omit<RunOptions, 'controller' | 'heartbeatS' | 'ssmDelayMs' | 'build'> = {
   profile: 'balanced',
-  ssmDelayMs: 1_500,
   isRestOff: true,
   isBrief: true,
   seed: 1,
@@ -41,7 +42,15 @@ const runDemo = ({ standby }: Scenario): number => {
 };
 
 const main = async (): Promise<number> => {
-  const name = process.argv[2] ?? DEFAULT_SCENARIO;
+  const command = new Command('npm start --')
+    .description('Plays a fault on real Hazelcast, first without Quorate and then with it.')
+    .argument('[scenario]', 'one of: npm run lab -- list', DEFAULT_SCENARIO)
+    .addOption(ssmDelayOption())
+    .showHelpAfterError()
+    .exitOverride(({ exitCode }) => process.exit(exitCode === 0 ? 0 : 2))
+    .parse();
+  const [name = DEFAULT_SCENARIO] = command.args;
+  const { ssmDelay: ssmDelayMs } = command.opts<{ readonly ssmDelay: number }>();
   const scenario = findScenario(name);
   if (scenario === undefined) {
     console.error(unknownScenario(name));
@@ -51,7 +60,7 @@ const main = async (): Promise<number> => {
   console.log(introductionTo(scenario));
   const { profile } = OPTIONS;
   const build = await createPackages().for({ controller: 'on', profile, ...packageOf(name) });
-  const options = { ...OPTIONS, heartbeatS: heartbeatOf(name) };
+  const options = { ...OPTIONS, ssmDelayMs, heartbeatS: heartbeatOf(name) };
   const off = await rehearseWithFiles(name, { ...options, controller: 'off', build: null });
   const on = await rehearseWithFiles(name, { ...options, controller: 'on', build });
   createStory(process.stdout).comparison(off.result, on.result);

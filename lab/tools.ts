@@ -130,44 +130,55 @@ const missingNamespaces = (): readonly MissingTool[] => {
   return [{ tool: 'kernel networking', why, get: { remedy: KERNEL_REMEDY } }];
 };
 
+/** Linux, with the programs that the host scripts use. */
+export const missingHostTools = (): readonly MissingTool[] => {
+  if (process.platform !== 'linux') {
+    const get = { remedy: 'use a Linux machine or VM' };
+    return [{ tool: 'Linux', why: `this is ${process.platform}`, get }];
+  }
+  return [
+    ...missingPrograms('util-linux', ['unshare', 'nsenter', 'setpriv', 'flock'], 'utilLinux'),
+    ...missingPrograms('iproute2', ['ip', 'ss'], 'iproute2'),
+  ];
+};
+
+export const missingPython = (): readonly MissingTool[] =>
+  findPython() === null
+    ? [
+        {
+          tool: `Python >= 3.${PYTHON_MINOR_MIN} with venv`,
+          why: 'no python3 that is new enough and has venv and ensurepip',
+          get: { package: 'python' },
+        },
+      ]
+    : [];
+
 /**
  * Everything that is missing to run the lab here; empty when nothing is. Takes about a second.
  * Must be asked outside the lab.
  */
 export const missingTools = (): readonly MissingTool[] => {
-  if (process.platform !== 'linux') {
-    const get = { remedy: 'use a Linux machine or VM' };
-    return [{ tool: 'Linux', why: `this is ${process.platform}`, get }];
-  }
-  const programs = [
-    ...missingPrograms('util-linux', ['unshare', 'nsenter', 'setpriv', 'flock'], 'utilLinux'),
-    ...missingPrograms('iproute2', ['ip', 'ss'], 'iproute2'),
-  ];
+  const programs = missingHostTools();
+  if (process.platform !== 'linux') return programs;
   return [
     // The trial needs the programs.
-    ...(programs.length > 0 ? [] : missingNamespaces()),
-    ...programs,
+    ...(programs.length > 0 ? programs : missingNamespaces()),
     ...missingPrograms('Maven', ['mvn'], 'maven'),
     ...missingJdk(),
-    ...(findPython() === null
-      ? [
-          {
-            tool: `Python >= 3.${PYTHON_MINOR_MIN} with venv`,
-            why: 'no python3 that is new enough and has venv and ensurepip',
-            get: { package: 'python' } as const,
-          },
-        ]
-      : []),
+    ...missingPython(),
   ];
 };
+
+export const missingAwsCli = (): readonly MissingTool[] =>
+  missingPrograms('AWS CLI', ['aws'], 'awsCli');
+
+export const missingNftables = (): readonly MissingTool[] =>
+  missingPrograms('nftables', ['nft'], 'nftables');
 
 /** Members' hosts refuse a peer by routes, nftables or iptables: a test of all three ways needs both filters. */
 export const missingFilters = (): readonly MissingTool[] =>
   process.platform === 'linux'
-    ? [
-        ...missingPrograms('iptables', ['iptables'], 'iptables'),
-        ...missingPrograms('nftables', ['nft'], 'nftables'),
-      ]
+    ? [...missingPrograms('iptables', ['iptables'], 'iptables'), ...missingNftables()]
     : [];
 
 /** The path of a Chromium for the tests of the report page. */

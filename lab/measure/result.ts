@@ -52,6 +52,8 @@ const resultSchema = v.strictObject({
   replacedAtMs: maybeMs,
   /** Quorate has started the victims on their own hosts, and the fleet has recovered with them. */
   restartedAtMs: v.exactOptional(ms),
+  /** From SendCommand until SSM had the result of the victim's kill, if that took longer than `FENCE_AFTER_MS` (slow-kill.ts). */
+  slowKillMs: v.exactOptional(ms),
   /** The desired number of nodes is healthy and in service. */
   recoveredAtMs: maybeMs,
   /** All calls from the scenario's start; `perSecond` as measured. */

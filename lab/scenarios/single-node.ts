@@ -274,7 +274,7 @@ const isSplit = ({ truth }: Stage, { victim, peers }: Cast): boolean => {
 
 export const SINGLE_NODE: readonly Scenario[] = [
   killedMember,
-  hungMember,
+  { ...hungMember, mayReplaceAfterSlowKill: true },
   oneOfTwo,
   hungMemberElb,
   hungMaster,

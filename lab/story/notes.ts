@@ -1,6 +1,9 @@
-/** What a result has beyond its table: the conditions of the run, a measured pause, and the known breaches of the users' judge. */
+/** What a result has beyond its table: the conditions of the run, a slow kill, a measured pause, and the known breaches of the users' judge. */
 import type { ScenarioResult } from '../measure/result.ts';
+import { FENCE_AFTER_MS } from '../measure/slow-kill.ts';
 import { describeBreach } from '../user-judge/view.ts';
+import { isReplacedAfterSlowKill } from '../verdict.ts';
+import { seconds } from './text.ts';
 
 const inSeconds = (ms: number): string => `${ms / 1_000} s`;
 
@@ -11,6 +14,14 @@ const conditionNotes = ({ conditions }: ScenarioResult): readonly string[] =>
         `Conditions: instance boot ${inSeconds(conditions.instanceBootMs)}, application start ${inSeconds(conditions.appStartMs)}, ` +
           `deregistration lag ${inSeconds(conditions.deregistrationLagMs)}, registration lag ${inSeconds(conditions.registrationLagMs)}.`,
       ];
+
+const slowKillNotes = (result: ScenarioResult): readonly string[] =>
+  result.slowKillMs !== undefined && isReplacedAfterSlowKill(result)
+    ? [
+        `The kill was slow: SSM had its result after ${seconds(result.slowKillMs)}, and a restart is certain only within ` +
+          `${inSeconds(FENCE_AFTER_MS)}. Quorate replaced the instance instead, which this scenario accepts if no session is lost.`,
+      ]
+    : [];
 
 /** A breach that is not known fails the run, so it is printed with the run's other problems (verdict.ts). */
 const breachNotes = ({ breaches }: ScenarioResult): readonly string[] => {
@@ -24,6 +35,7 @@ const breachNotes = ({ breaches }: ScenarioResult): readonly string[] => {
 
 export const notesOf = (result: ScenarioResult): readonly string[] => [
   ...conditionNotes(result),
+  ...slowKillNotes(result),
   ...(result.gcPauseMs === undefined
     ? []
     : [`The full collection took ${inSeconds(result.gcPauseMs)}, by the JVM's counters.`]),

@@ -92,6 +92,10 @@ const MEANS: Readonly<Record<string, string>> = {
   carry: ' the sessions by',
 };
 
+const PEER_COMMANDS: readonly string[] = ['fence', 'lift'];
+/** SSM only accepts these. What a host makes of them shows later. */
+const SSM_COMMANDS: readonly string[] = [...PEER_COMMANDS, 'kill', 'killIfSilent', 'stop', 'start'];
+
 const OUTCOMES: Readonly<Record<string, Format>> = { done: 'green', failed: 'red' };
 
 /** Aligned lines: clock, label, text wrapped beside it. */
@@ -160,6 +164,7 @@ export const createStory = (out: Out, options: StoryOptions = {}): Story => {
   const usersLine = createUsersLine(terminal, options.fullPerSecond ?? 60);
   let legendTold = false;
   const players = new Map<string, Player>();
+  let lastAct = '';
   let said = { sentence: '', again: 0 };
 
   const who = (instanceId: string): string => {
@@ -199,14 +204,21 @@ export const createStory = (out: Out, options: StoryOptions = {}): Story => {
       const fresh = news(text, said.sentence);
       tellRepeats();
       said.sentence = text;
-      const told = fresh === text ? text : `${terminal.unicode ? '…' : '...'} ${fresh}`;
+      // The label already reads "Quorate", which is also the condition of a healthy cluster.
+      const whole = text.replace(/^Quorate: /, '');
+      const told = fresh === text ? whole : `${terminal.unicode ? '…' : '...'} ${fresh}`;
       page.tell('quorate', withShortIds(told), { atMs });
     },
     fault: (name, instanceId) =>
       page.tell('fault', `${name}: ${who(instanceId)}`, { format: 'red' }),
     act: ({ atMs, kind, target, outcome, detail }) => {
+      // One fence takes a command for each group of peers, and more if they do not answer.
+      const isRepeat = PEER_COMMANDS.includes(kind) && lastAct === `${kind} ${target} ${outcome}`;
+      lastAct = `${kind} ${target} ${outcome}`;
+      if (isRepeat) return;
+      const result = outcome === 'done' && SSM_COMMANDS.includes(kind) ? 'sent' : outcome;
       const why = detail === undefined || detail === '' ? '' : ` (${withShortIds(detail)})`;
-      page.tell('act', `${kind}${MEANS[kind] ?? ''}: ${who(target)}, ${outcome}${why}`, {
+      page.tell('act', `${kind}${MEANS[kind] ?? ''}: ${who(target)}, ${result}${why}`, {
         ...(atMs === undefined ? {} : { atMs }),
         format: OUTCOMES[outcome] ?? 'yellow',
       });

@@ -102,10 +102,8 @@ const ROWS: readonly Row[] = [
 const LABEL_WIDTH = Math.max(...ROWS.map((row) => row.label.length));
 const GAP = 3;
 
-const setting = ({ heartbeatS, ssmDelayMs, realMembers }: ScenarioResult): string => {
-  const members = realMembers > 0 ? `${realMembers} real Hazelcast members` : 'simulated members';
-  return `${members}, heartbeat timeout ${heartbeatS} s, SSM delay ${ssmDelayMs / 1000} s + ${ssmDelayMs / 1000} s`;
-};
+const setting = ({ heartbeatS, ssmDelayMs }: ScenarioResult): string =>
+  `real Hazelcast, heartbeat timeout ${heartbeatS} s, SSM delay ${ssmDelayMs / 1000} s each way`;
 
 const controllerWords = ({ controller, profile, toleranceMs }: ScenarioResult): string => {
   if (controller === 'on') return `controller on, ${profile}, tolerance ${toleranceMs / 1000} s`;
@@ -199,8 +197,8 @@ export const comparisonLines = (
   '',
   ...tableLines(
     [
-      { head: 'controller off', result: off },
-      { head: 'controller on', result: on },
+      { head: 'without Quorate', result: off },
+      { head: 'with Quorate', result: on },
     ],
     terminal,
   ),

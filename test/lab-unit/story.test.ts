@@ -78,10 +78,19 @@ describe('the live story', () => {
       `-- 0.0 s - The fault ${'-'.repeat(79)}`,
       '   9.3 s  who      i-0a1b2c3d (zone a, 10.77.1.4, master)',
       '   9.3 s  fault    hung-master: i-0a1b2c3d (zone a, 10.77.1.4, master)',
-      '  12.0 s  act      kill by SSM: i-0a1b2c3d (zone a, 10.77.1.4, master), done',
+      '  12.0 s  act      kill by SSM: i-0a1b2c3d (zone a, 10.77.1.4, master), sent',
       '  12.0 s  act      replace by Auto Scaling: i-0fffffff, unknown (reply lost)',
       '',
     ]);
+  });
+
+  it('tells a fence once, however many commands it takes', () => {
+    const text = told((story) => {
+      for (const kind of ['fence', 'fence', 'fence', 'replace', 'lift', 'lift']) {
+        story.act({ kind, target: VICTIM, outcome: 'done' });
+      }
+    });
+    expect(text.match(/(?<=act +)\w+/g)).toEqual(['fence', 'replace', 'lift']);
   });
 
   it('draws what users saw, against a full second of calls', () => {
@@ -131,7 +140,7 @@ describe('the live story', () => {
       'QuorumLost: 1 of 3; a is Dead for 1.0 s; failover: verify done',
       '... failover: carry done; 5 left',
       'QuorumLost: 1 of 3; a is Dead for 3.0 s',
-      'Quorate: 3 of 3; failover: carry done',
+      '3 of 3; failover: carry done',
       '',
     ]);
   });
@@ -191,7 +200,7 @@ describe('the tables', () => {
     const text = told((story) => story.comparison(OFF, RESULT));
     const rows = text.split('\n').filter((line) => /^ {2}\w.* {3}\S.* {3}\S/.test(line));
     expect(new Set(rows.map((row) => row.length)).size).toBe(1);
-    expect(text).toMatch(/controller off +controller on\n/);
+    expect(text).toMatch(/without Quorate +with Quorate\n/);
     const words = text.replaceAll(/\s+/g, ' ');
     expect(words).toContain(
       'Without Quorate: 2,412 failed requests, and requests still fail when the run ends.',

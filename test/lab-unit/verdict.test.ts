@@ -26,6 +26,17 @@ describe('what a run promises', () => {
     ]);
   });
 
+  it('is a replacement after a kill that was measured as slow, if it loses no session', () => {
+    const slow = cured(13_000, { restart: true, slowKillMs: 12_000 });
+    expect(shortcomings(slow)).toEqual([]);
+    expect(shortcomings({ ...slow, sessions: { ...slow.sessions, lost: 1 } })).toHaveLength(1);
+    for (const other of [{ replacedAtMs: null }, { scenario: 'hung-master' }]) {
+      expect(shortcomings({ ...slow, ...other })).toEqual([
+        'the member was not restarted on its host',
+      ]);
+    }
+  });
+
   it('allows a drain only for a member that pauses, and never its eviction', () => {
     const acts = [{ tMs: 1, kind: 'deregister', target: 'i-1', outcome: 'done' }];
     const paused = cured(6_000, { ...spared, acts, scenario: 'short-pause' });
