@@ -10,7 +10,7 @@ import { parseArgs } from 'node:util';
 import { judgedLook } from '../src/adapters/hazelcast/judged-look.ts';
 import type { Target } from '../src/core/observed/identity.ts';
 import type { MemberProbeHistory } from '../src/core/observed/probes.ts';
-import { speakAsMember } from '../test/adapters/client-member.ts';
+import { createMember } from '../test/adapters/client-member.ts';
 import { fleetAt } from '../test/adapters/nodes.ts';
 import { NO_QUESTIONS } from '../test/questions.ts';
 import { startCluster } from '../test/versions/cluster.ts';
@@ -115,12 +115,13 @@ const standIns = async (
     }));
     const list = JSON.stringify({ members, connectionCount: 1, allConnectionCount: count });
     const state = `Hazelcast-NodeState: ACTIVE\r\nHazelcast-ClusterState: ACTIVE\r\nHazelcast-ClusterSize: ${count}\r\n`;
+    const speakAsMember = createMember({ uuid, members: all });
     const server = createServer((socket) => {
       socket.on('error', () => undefined);
       if (n % 10 === 9) return;
       socket.once('data', (first: Buffer) => {
         if (first.toString('latin1', 0, 3) === 'CP2') {
-          speakAsMember(socket, first, { uuid, members: all });
+          speakAsMember(socket, first);
           return;
         }
         const isHead = first.toString('latin1', 0, 4) === 'HEAD';

@@ -12,7 +12,7 @@ import type { Sight } from '../../src/findings/sight.ts';
 import type { LookRequest } from '../../src/loop/ports.ts';
 import { NO_QUESTIONS } from '../questions.ts';
 import { makeCertificate } from './certificate.ts';
-import { speakAsMember, type Told } from './client-member.ts';
+import { createMember, type Told } from './client-member.ts';
 import { listen } from './listen.ts';
 import { fleetAt } from './nodes.ts';
 
@@ -37,11 +37,12 @@ const start = async (
 ): Promise<{ fleet: Fleet; asked: string[] }> => {
   const sockets = new Set<Socket>();
   const asked: string[] = [];
+  const speakAsMember = createMember(told);
   const serve = (socket: Socket): void => {
     sockets.add(socket);
     socket.on('error', () => undefined);
     socket.once('data', (chunk: Buffer) => {
-      if (chunk.toString('latin1', 0, 3) === 'CP2') return speakAsMember(socket, chunk, told);
+      if (chunk.toString('latin1', 0, 3) === 'CP2') return speakAsMember(socket, chunk);
       asked.push(chunk.toString('latin1').split(' HTTP/')[0] ?? '');
       socket.destroy();
     });

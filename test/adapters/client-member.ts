@@ -47,8 +47,17 @@ const answer = (asked: Message, fields: Buffer, values: readonly Value[] = []): 
   return shorter;
 };
 
-const event = (asked: Message, type: number, values: readonly Value[]): Buffer =>
-  encode({ type, fields: intBytes(1), values }, correlationOf(asked));
+const event = (type: number, values: readonly Value[]): Buffer =>
+  encode({ type, fields: intBytes(1), values }, 0);
+
+/** After the frame's length and flags, and the message's type. */
+const CORRELATION_AT = 10;
+
+const inReplyTo = (asked: Message, message: Buffer): Buffer => {
+  const bytes = Buffer.from(message);
+  bytes.writeBigInt64LE(BigInt(correlationOf(asked)), CORRELATION_AT);
+  return bytes;
+};
 
 const memberValue = ({ host, uuid }: Told['members'][number]): Value => [
   Buffer.concat([uuidBytes(uuid), Buffer.from([0])]),
@@ -58,7 +67,19 @@ const memberValue = ({ host, uuid }: Told['members'][number]): Value => [
   [],
 ];
 
-const answersTo = (asked: Message, told: Told): readonly Buffer[] => {
+const viewsOf = ({ members }: Told) => ({
+  members: event(0x00_03_02, [members.map(memberValue)]),
+  partitions: event(0x00_03_03, [
+    members.map((_, at) => intBytes(at)),
+    Buffer.concat(members.map((each) => uuidBytes(each.uuid))),
+  ]),
+});
+
+const answersTo = (
+  asked: Message,
+  told: Told,
+  views: ReturnType<typeof viewsOf>,
+): readonly Buffer[] => {
   const { uuid, members, status = 0, state = 0 } = told;
   switch (typeOf(asked)) {
     case 0x00_01_00: {
@@ -68,12 +89,9 @@ const answersTo = (asked: Message, told: Told): readonly Buffer[] => {
     }
     case 0x00_03_00:
       return [
-        event(asked, 0x00_03_02, [members.map(memberValue)]),
+        inReplyTo(asked, views.members),
         answer(asked, NOTHING),
-        event(asked, 0x00_03_03, [
-          members.map((_, at) => intBytes(at)),
-          Buffer.concat(members.map((each) => uuidBytes(each.uuid))),
-        ]),
+        inReplyTo(asked, views.partitions),
       ];
     case 0x20_0e_00:
       return [answer(asked, Buffer.concat([Buffer.from([state]), Buffer.alloc(8)]))];
@@ -91,14 +109,22 @@ const answersTo = (asked: Message, told: Told): readonly Buffer[] => {
   }
 };
 
-/** @param first what has arrived already, with the three bytes that name the protocol */
-export const speakAsMember = (socket: Socket, first: Buffer, told: Told): void => {
-  const read = createReader();
-  const hear = (chunk: Buffer): void => {
-    const messages = chunk.length === 0 ? [] : read(chunk);
-    if (typeof messages === 'string') socket.destroy();
-    else for (const message of messages) socket.write(Buffer.concat(answersTo(message, told)));
+/**
+ * Encodes the member list at once, before any probe has begun. The member runs in the prober's process, and encoding 10,000 entries
+ * takes 0.5 s of CPU, which the prober would notice as a stall of its own.
+ *
+ * @returns what serves one connection; `first` has arrived already, with the three bytes that name the protocol
+ */
+export const createMember = (told: Told): ((socket: Socket, first: Buffer) => void) => {
+  const views = viewsOf(told);
+  return (socket, first) => {
+    const read = createReader();
+    const hear = (chunk: Buffer): void => {
+      const messages = chunk.length === 0 ? [] : read(chunk);
+      if (typeof messages === 'string') socket.destroy();
+      else for (const each of messages) socket.write(Buffer.concat(answersTo(each, told, views)));
+    };
+    hear(first.subarray(3));
+    socket.on('data', hear);
   };
-  hear(first.subarray(3));
-  socket.on('data', hear);
 };

@@ -1,13 +1,21 @@
 import { once } from 'node:events';
-import type { Server } from 'node:net';
+import { createServer, type Server } from 'node:net';
 
 /** Listens on a free port of the loopback. @returns the port. */
-export const listen = async (server: Server): Promise<number> => {
-  server.listen(0, '127.0.0.1');
+export const listen = async (server: Server, host = '127.0.0.1'): Promise<number> => {
+  server.listen(0, host);
   await once(server, 'listening');
   const address = server.address();
   if (address === null || typeof address === 'string') throw new Error('not a TCP server');
   return address.port;
+};
+
+/** A port that is free on every address, for servers that must share one. The kernel chooses it. */
+export const freePort = async (): Promise<number> => {
+  const server = createServer();
+  const port = await listen(server, '0.0.0.0');
+  await once(server.close(), 'close');
+  return port;
 };
 
 /** The environment every SDK client of a test takes its region, endpoint and credentials from. */

@@ -4,9 +4,10 @@ import { connect } from 'node:net';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { startBalancer } from '../../lab/balancer/balancer.ts';
 import type { Balancer, BalancerSpec, TargetGroupSpec } from '../../lab/parts.ts';
+import { freePort } from '../adapters/listen.ts';
 import { eventually, startTarget, type TargetServer } from './target.ts';
 
-const PORT = 18_080;
+const PORT = await freePort();
 const LISTEN = ['127.0.40.250', '127.0.40.251'];
 const IDLE_MS = 1_500;
 
@@ -126,7 +127,7 @@ describe('health and turns', () => {
     const one = group('g8', [a]);
     balancer.configure(only(one));
     await becomes(a, 'healthy');
-    const closedPort = PORT + 1;
+    const closedPort = await freePort();
     balancer.configure(only({ ...one, healthCheck: { ...one.healthCheck, port: closedPort } }));
     await becomes(a, 'unhealthy Target.FailedHealthChecks');
     expect(await servers(2)).toEqual(new Set([a.address]));

@@ -19,7 +19,6 @@ import type { Finding } from '../../src/audit/judge.ts';
 import { isThorough } from '../versions/selection.ts';
 import { endRegion, startRegion, type Told, userEnvironment } from './region.ts';
 
-const PORT = 5_612;
 const QUORATE = resolve('bin/quorate.js');
 const PATIENCE = { timeout: 60_000, interval: 500 };
 /** By then Quorate has looked at the fleet since. */
@@ -33,7 +32,7 @@ describe.skipIf(!isThorough || missingTools().length > 0)('an audit in a real re
   let told: Told = {};
 
   beforeAll(async () => {
-    ({ region, told } = await startRegion(PORT, '--untuned'));
+    ({ region, told } = await startRegion('--untuned'));
     Object.assign(environment, told);
   }, 240_000);
   afterAll(async () => {

@@ -17,7 +17,6 @@ import type { statusReport } from '../../src/report/status-report.ts';
 import { isThorough } from '../versions/selection.ts';
 import { endRegion, startRegion, userEnvironment } from './region.ts';
 
-const PORT = 5_614;
 const QUORATE = resolve('bin/quorate.js');
 const PATIENCE = { timeout: 240_000, interval: 2_000 };
 const SERVICE = 'api-server.service';
@@ -76,7 +75,7 @@ describe.skipIf(!canRun())('acting by hand in shadow mode', { timeout: 600_000 }
   const inService = async () => await group("Instances[?LifecycleState=='InService'].InstanceId");
 
   const deployAndSendRequests = async (): Promise<void> => {
-    const started = await startRegion(PORT);
+    const started = await startRegion();
     region = started.region;
     Object.assign(environment, started.told);
     const ownGroup = ['--security-group', started.told['securityGroup'] ?? ''];

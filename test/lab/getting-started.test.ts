@@ -20,7 +20,6 @@ import { createStack } from '../contract/stacks.ts';
 import { isThorough } from '../versions/selection.ts';
 import { endRegion, startRegion, userEnvironment } from './region.ts';
 
-const PORT = 5_613;
 const STEP_MS = 240_000;
 const SOON = { timeout: 120_000, interval: 2_000 };
 
@@ -57,7 +56,7 @@ describe.skipIf(!isThorough || missingTools().length > 0)('Getting started', () 
     const signal = AbortSignal.timeout(STEP_MS);
     await mustRun('npm', ['pack', '--pack-destination', base], { signal });
     for (const command of commandsWith('npm install')) await typed(command);
-    const started = await startRegion(PORT, '--unprepared');
+    const started = await startRegion('--unprepared');
     ({ region } = started);
     environment['AWS_ENDPOINT_URL'] = started.told['AWS_ENDPOINT_URL'] ?? '';
     environment['AWS_REGION'] = started.told['AWS_REGION'] ?? '';

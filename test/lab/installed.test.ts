@@ -24,7 +24,6 @@ import { isThorough } from '../versions/selection.ts';
 import { endRegion, startRegion, type Told, userEnvironment } from './region.ts';
 import { sameAsSourceCases } from './same-as-source.ts';
 
-const PORT = 5_611;
 const STEP_MS = 240_000;
 /** To see, to cure, to boot another instance; on a busy machine. Each look starts npm and a second Node. */
 const CURED = { timeout: 120_000, interval: 3_000 };
@@ -107,7 +106,7 @@ describe.skipIf(missingTools().length > 0)('Quorate in a repository of its own',
   let told: Told;
 
   beforeAll(async () => {
-    ({ region, told } = await startRegion(PORT));
+    ({ region, told } = await startRegion());
     environment['AWS_ENDPOINT_URL'] = told['AWS_ENDPOINT_URL'] ?? '';
     environment['AWS_REGION'] = told['AWS_REGION'] ?? '';
     await shortenDrain();

@@ -13,7 +13,6 @@ import { readFleetsFile } from '../../src/config/read-fleets.ts';
 import { isThorough } from '../versions/selection.ts';
 import { endRegion, startRegion, userEnvironment } from './region.ts';
 
-const PORT = 5_619;
 const STEP_MS = 240_000;
 const SOON = { timeout: 120_000, interval: 2_000 };
 
@@ -61,7 +60,7 @@ describe.skipIf(!isThorough || missingTools().length > 0)('members without a uni
     'pass init, deploy, doctor and replace on a %s host',
     { timeout: 600_000 },
     async (host, port, owner) => {
-      const started = await startRegion(PORT, '--unprepared', '--host', host);
+      const started = await startRegion('--unprepared', '--host', host);
       ({ region } = started);
       Object.assign(environment, started.told);
 

@@ -8,10 +8,9 @@ import { createInterface } from 'node:readline';
 export type Told = Readonly<Record<string, string>>;
 
 export const startRegion = async (
-  port: number,
   ...options: readonly string[]
 ): Promise<{ region: ChildProcess; told: Told }> => {
-  const lab = [process.execPath, 'lab/main.ts', 'cloud', '--port', `${port}`, ...options];
+  const lab = [process.execPath, 'lab/main.ts', 'cloud', '--port', '0', ...options];
   // It ends with this process, however that ends; and as a group, as by Ctrl+C.
   const region = spawn('setpriv', ['--pdeathsig', 'KILL', ...lab], {
     stdio: ['ignore', 'pipe', 'inherit'],

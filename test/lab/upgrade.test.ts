@@ -13,7 +13,6 @@ import { isThorough } from '../versions/selection.ts';
 import { endRegion, startRegion, userEnvironment } from './region.ts';
 
 const PREVIOUS = { commit: 'b196375', version: '0.2.0' };
-const PORT = 5_617;
 const STEP_MS = 300_000;
 /** An invocation of the other version holds the lease for up to a minute. */
 const OVERLAP_MS = 65_000;
@@ -69,7 +68,7 @@ describe.skipIf(!isThorough || missingTools().length > 0)(`a fleet of ${PREVIOUS
     await typed(`git archive ${PREVIOUS.commit} | tar -x -C ${previous}`, '.');
     await typed('npm ci && npm pack --silent --pack-destination ..', previous);
     await install(PREVIOUS.version);
-    const started = await startRegion(PORT, '--unprepared');
+    const started = await startRegion('--unprepared');
     ({ region } = started);
     environment['AWS_ENDPOINT_URL'] = started.told['AWS_ENDPOINT_URL'] ?? '';
     environment['AWS_REGION'] = started.told['AWS_REGION'] ?? '';

@@ -66,6 +66,13 @@ export interface Cluster {
   stop(): Promise<void>;
 }
 
+/**
+ * Members must know each other's port before they start, so they cannot bind port 0. Instead the address depends on the test process, which
+ * keeps the tests of two checkouts apart.
+ */
+export const loopbackAddress = (net: number, host: number): string =>
+  `127.${net}.${process.pid % 256}.${host}`;
+
 /** By which only the members of one cluster find each other's hosts. */
 export const hostNameOf = (address: string): string => `${address.replaceAll('.', '-')}.internal`;
 
@@ -76,7 +83,7 @@ export const startCluster = async (
   { size, heapMb } = SHAPE,
 ): Promise<Cluster> => {
   const folder = await mkdtemp(join(tmpdir(), `quorate-${release.version}-`));
-  const addresses = Array.from({ length: size }, (_, n) => `127.${net}.0.${n + 1}`);
+  const addresses = Array.from({ length: size }, (_, n) => loopbackAddress(net, n + 1));
   const { java, classPath } = await prepareRelease(release);
   const hosts = join(folder, 'hosts');
   const names = addresses.map((address) => `${address} ${hostNameOf(address)}`);

@@ -10,7 +10,7 @@ import { findGeneration } from '../../../src/courier/vault/find.ts';
 import { keep } from '../../../src/courier/vault/keep.ts';
 import { generationSource } from '../../../src/courier/vault/source.ts';
 import { createMemoryVault } from '../../fakes/memory-vault.ts';
-import { eventually } from '../cluster.ts';
+import { eventually, loopbackAddress } from '../cluster.ts';
 import { isMissing } from '../selection.ts';
 import { applicationOf, Device, Session } from './records.ts';
 import { startRelay } from './relay.ts';
@@ -122,7 +122,7 @@ describe.skipIf(isMissing)('between two real clusters', () => {
     const keys = keysOf('stalled');
     await Promise.all(keys.map(async (key) => await source.set(key, 'before', 0, 0)));
     const [first, ...others] = sides.old.members;
-    const relay = await startRelay(`127.${NET}.9.9`, first!.address);
+    const relay = await startRelay(loopbackAddress(NET, 99), first!.address);
     onTestFinished(relay.stop);
     const relayed = { members: [relay, ...others] };
     const carrying = startCourier({ old: relayed, fresh: sides.fresh }, 3, ['stalled']);

@@ -9,7 +9,7 @@ import { checkSide, connectKept } from '../../../src/adapters/hazelcast/courier/
 import type { Side } from '../../../src/adapters/hazelcast/courier/members.ts';
 import { describeWrongMapNames } from '../../../src/core/map-sizes.ts';
 import type { Entry } from '../../../src/courier/ports.ts';
-import { eventually } from '../cluster.ts';
+import { eventually, loopbackAddress } from '../cluster.ts';
 import { isMissing, isThorough } from '../selection.ts';
 import { type Framework, HAZELCAST_WM, type Shop, SPRING_SESSION, startShop } from './shops.ts';
 import { sideOf, startCourier } from './sides.ts';
@@ -59,8 +59,16 @@ const startShops = async ({ framework, environment, hasStore }: SetUp) => {
     folder,
     environment: { ...environment, ...(hasStore && { SESSION_STORE: folder }) },
   };
-  const old = await startShop(framework, { ...shared, address: '127.92.0.1', cluster: 'old' });
-  const fresh = await startShop(framework, { ...shared, address: '127.93.0.1', cluster: 'fresh' });
+  const old = await startShop(framework, {
+    ...shared,
+    address: loopbackAddress(92, 1),
+    cluster: 'old',
+  });
+  const fresh = await startShop(framework, {
+    ...shared,
+    address: loopbackAddress(93, 1),
+    cluster: 'fresh',
+  });
   onTestFinished(async () => {
     await Promise.all([old.stop(), fresh.stop()]);
     await rm(folder, { recursive: true, force: true });
