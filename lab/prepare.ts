@@ -40,6 +40,10 @@ export const prepare = async (
   });
 };
 
+/** Makes only the Python environment, for tests of the AWS wire protocol. @throws Error with pip's own words */
+export const prepareMoto = async (): Promise<void> =>
+  await exclusively(async () => await makeIfChanged(ENVIRONMENT, console.log));
+
 export interface MavenProject {
   /** The folder with `pom.xml`. */
   readonly source: string;

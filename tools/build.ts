@@ -37,7 +37,7 @@ export const buildFunctions = async (dir: string): Promise<readonly Bundle[]> =>
   return await bundle(names, dir);
 };
 
-/** `npm test` builds once, and names the result in `BUILT_FUNCTIONS`. */
+/** The test runner builds once, and names the result in `BUILT_FUNCTIONS`. */
 export const buildAll = async (fleets: WatchedFleets, dir: string): Promise<void> => {
   const built = process.env['BUILT_FUNCTIONS'];
   if (built !== undefined && built !== dir) return await copyFunctions(built, fleets, dir);

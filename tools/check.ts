@@ -9,7 +9,7 @@ import {
 } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
-import { availableParallelism, constants, setPriority } from 'node:os';
+import { availableParallelism } from 'node:os';
 import { delimiter, join, resolve } from 'node:path';
 import type { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
@@ -17,7 +17,7 @@ import { text } from 'node:stream/consumers';
 const CHECKOUT = resolve(import.meta.dirname, '..');
 const BIN = join(CHECKOUT, 'node_modules/.bin');
 
-export interface Checked {
+interface Checked {
   readonly name: string;
   readonly ok: boolean;
   readonly seconds: number;
@@ -57,16 +57,16 @@ const CHECKS: readonly { readonly name: string; readonly start: () => Tool }[] =
 ];
 
 /** All checks, two at a time on two cores. Never rejects: a tool that cannot be started has failed. */
-export const checkAll = async (): Promise<readonly Checked[]> => {
+const checkAll = async (): Promise<readonly Checked[]> => {
   const waiting = [...CHECKS];
   const done: Checked[] = [];
   const worker = async (): Promise<void> => {
     for (let next = waiting.shift(); next !== undefined; next = waiting.shift()) {
-      const checked = await check(next.name, next.start);
+      const result = await check(next.name, next.start);
       console.log(
-        `${checked.ok ? 'ok    ' : 'failed'} ${checked.name} ${checked.seconds.toFixed(1)} s`,
+        `${result.ok ? 'ok    ' : 'failed'} ${result.name} ${result.seconds.toFixed(1)} s`,
       );
-      done.push(checked);
+      done.push(result);
     }
   };
   await Promise.all(Array.from({ length: Math.max(2, availableParallelism()) }, worker));
@@ -78,8 +78,6 @@ export const checkAll = async (): Promise<readonly Checked[]> => {
 const check = async (name: string, start: () => Tool): Promise<Checked> => {
   const startedMs = performance.now();
   const child = start();
-  // Beside them run members and tests with deadlines, or people work.
-  if (child.pid !== undefined) setPriority(child.pid, constants.priority.PRIORITY_LOW);
   const outputs = Promise.all([text(child.stdout), text(child.stderr)]);
   const failure = once(child, 'close').then(
     ([code]) => (code === 0 ? null : `exit code ${code}`),
@@ -91,7 +89,5 @@ const check = async (name: string, start: () => Tool): Promise<Checked> => {
   return { name, ok: why === null, seconds, output: `${output}\n${why ?? ''}`.trim() };
 };
 
-if (import.meta.main) {
-  const checked = await checkAll();
-  process.exitCode = checked.every(({ ok }) => ok) ? 0 : 1;
-}
+const checked = await checkAll();
+process.exitCode = checked.every(({ ok }) => ok) ? 0 : 1;

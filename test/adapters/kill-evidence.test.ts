@@ -101,8 +101,7 @@ describe.skipIf(jdk === null)('the evidence of a kill (needs Linux and a JDK)', 
     });
   });
 
-  // The script waits one second for these frames, which an overloaded machine may miss.
-  it("has the frames from the JVM's own output when jcmd gives none", { retry: 2 }, async () => {
+  it("has the frames from the JVM's own output when jcmd gives none", async () => {
     // The path of the log may not resolve outside the member's mount namespace.
     rmSync(await startMember());
     const jcmd = `#!/bin/sh\nuntil grep -q '^JNI global' /proc/$1/fd/1; do sleep 0.05; done\n`;

@@ -33,10 +33,13 @@ const start = (...args: readonly string[]): ChildProcess => {
 
 describe('the quorate command', () => {
   it('runs from the checkout, and its exit code is the answer', () => {
-    const sound = spawnSync('npx', ['quorate', 'check', 'fleets.example.yml'], {
-      encoding: 'utf8',
-    });
-    const wrong = spawnSync('npx', ['quorate', 'check', 'package.json'], { encoding: 'utf8' });
+    // npx would run `prepare`, which builds lib/ again. A checkout runs its source and does not need that.
+    const env = { ...process.env, npm_config_ignore_scripts: 'true' };
+    const check = (file: string) =>
+      spawnSync('npx', ['quorate', 'check', file], { encoding: 'utf8', env });
+
+    const sound = check('fleets.example.yml');
+    const wrong = check('package.json');
 
     expect([sound.status, sound.stdout]).toEqual([0, expect.stringContaining('is fine: 1 fleet')]);
     expect([wrong.status, wrong.stderr]).toEqual([1, expect.stringContaining('unknown field')]);

@@ -35,7 +35,7 @@ describe.skipIf(skipWithoutMoto)('deploy --dry-run', { timeout: 400_000 }, () =>
       AWS_EC2_METADATA_DISABLED: 'true',
       SLS_AWS_MONITORING_FREQUENCY: '100',
       NODE_COMPILE_CACHE: join(inject('scratch'), 'compiled'),
-      BUILT_FUNCTIONS: join(builtFunctions().folder, 'dist'),
+      BUILT_FUNCTIONS: builtFunctions(),
     };
     const signal = AbortSignal.timeout(DEADLINE_MS);
     const { exitCode, stdout, stderr } = await run(process.execPath, args, {

@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
-import { runScript } from '../../tools/run-script.ts';
+import { runScript } from '../../tools/test/run-script.ts';
 
 const run = async (code: string, withinMs: number) =>
-  await runScript(['-e', code], { isShownAtOnce: false, exits: { result: /^result$/m, withinMs } });
+  await runScript(['-e', code], { exits: { result: /^result$/m, withinMs } });
 const DEADLOCK_AT_EXIT = `process.on('exit', () => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0));`;
 
 it('keeps the result of a script that never exits', async () => {

@@ -1,4 +1,4 @@
-/** tools/test.ts trusts the reporter's last line, so every kind of failure must be counted in it. Real vitest runs the files. */
+/** The test runner trusts the reporter's last line, so every kind of failure must be counted in it. Real vitest runs the files. */
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -28,6 +28,7 @@ it('counts a failed test, import and suite hook, and names their files', {
   );
 
   expect(stdout).toContain('\n1 passed, 3 failed, 1 skipped\n');
+  expect(stdout).toContain('\nskipped test: hook.test.js > suite > is skipped\n');
   const named = [...stdout.matchAll(/^failed file: .*\/(.+)$/gm)].map(([, name]) => name);
   expect(new Set(named)).toEqual(new Set(['fails.test.js', 'hook.test.js', 'import.test.js']));
 });

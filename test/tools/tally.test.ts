@@ -1,36 +1,45 @@
-import { relative } from 'node:path';
-import { expect, it, vi } from 'vitest';
-import { closingLines, retried } from '../../tools/tally.ts';
+import { expect, it } from 'vitest';
+import { closingLines, type JobResult } from '../../tools/test/tally.ts';
 
-const FILE = relative('.', import.meta.filename);
-const failure = { passed: 4, failed: 1, skipped: 0, files: [FILE], names: [`${FILE} > a test`] };
-const passing = () =>
-  vi.fn(async () => await Promise.resolve({ passed: 5, failed: 0, skipped: 0 }));
+const passed: JobResult = {
+  job: 'unit',
+  passed: 5,
+  failed: 0,
+  skipped: [],
+  failures: [],
+  seconds: 41.6,
+};
+const leftOut = (job: string): JobResult => ({ ...passed, job, passed: 0, missing: ['Linux'] });
 
-it.each(['unit', 'decisions'])('never retries the project %s', async (project) => {
-  const again = passing();
-  expect(await retried(project, failure, again)).toBe(failure);
-  expect(again).not.toHaveBeenCalled();
+it('names each failed test just above the closing line, which counts all jobs', () => {
+  const failed = { ...passed, job: 'hosts', failed: 1, failures: ['test/a.test.ts > kills'] };
+  expect(closingLines([passed, failed])).toEqual([
+    'ok      unit     42 s  5 passed, 0 failed',
+    'FAILED  hosts    42 s  5 passed, 1 failed',
+    '',
+    'Failed: test/a.test.ts > kills',
+    '10 passed, 1 failed',
+  ]);
 });
 
-it('counts and names a retry just above the closing line', async () => {
-  const tally = await retried('contract', failure, passing());
-  expect(closingLines(new Map([['contract', tally]])).slice(-3)).toEqual([
-    'Passed only when retried (1):',
-    `  ${FILE} > a test`,
+it('names the jobs that could not run in one line', () => {
+  expect(closingLines([passed, leftOut('hosts'), leftOut('eviction')]).slice(-2)).toEqual([
+    'Left out for lack of Linux: hosts, eviction',
     '5 passed, 0 failed',
   ]);
 });
 
-it('names a file that failed in a hook', async () => {
-  expect((await retried('lab', { ...failure, names: [] }, passing())).retries).toEqual([FILE]);
+it('names every file with a test that skipped itself', () => {
+  const skipped = ['a > needs a JDK', 'a > too', 'b > needs root'];
+  expect(closingLines([{ ...passed, skipped }]).slice(-3)).toEqual([
+    'Skipped: a > needs a JDK (and 1 more in this file)',
+    'Skipped: b > needs root',
+    '5 passed, 0 failed, 3 skipped',
+  ]);
 });
 
-it('keeps a failure that happens twice', async () => {
-  expect(await retried('lab', failure, async () => await Promise.resolve(failure))).toBe(failure);
-});
-
-it('keeps a failure whose test is skipped the second time', async () => {
-  const skipping = async () => await Promise.resolve({ passed: 4, failed: 0, skipped: 1 });
-  expect(await retried('lab', failure, skipping)).toBe(failure);
+it('shows that a job failed before it passed', () => {
+  expect(closingLines([{ ...passed, earlierFailures: 2 }])[0]).toContain(
+    'earlier failures on this source: 2',
+  );
 });

@@ -9,12 +9,12 @@ import type { CommandTime } from './report.ts';
 
 const CHECKOUT = resolve(import.meta.dirname, '../..');
 /** A command that hangs is stopped: three times the larger goal. */
-const DEADLINE_MS = 1_440_000;
+const DEADLINE_MS = 900_000;
 
 /** What is promised: on 2 cores, after the first download. */
 export const COMMANDS = {
   start: { args: ['start'], goalMs: 180_000 },
-  test: { args: ['test'], goalMs: 480_000 },
+  test: { args: ['test'], goalMs: 300_000 },
 } as const;
 
 export const timeCommand = async (name: keyof typeof COMMANDS): Promise<CommandTime> => {

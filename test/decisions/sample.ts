@@ -1,0 +1,43 @@
+/** With `STORIES=sample`, as in `npm test`, only the shortest pinned story of each outcome is played. The others keep their lines. */
+import { readdirSync, readFileSync } from 'node:fs';
+import { basename, join } from 'node:path';
+
+const FOLDER = join(import.meta.dirname, 'pinned');
+
+/** Each pinned line, by its file and its story's name. */
+const PINNED: ReadonlyMap<string, string> = new Map(
+  readdirSync(FOLDER).flatMap((file) =>
+    readFileSync(join(FOLDER, file), 'utf8')
+      .trimEnd()
+      .split('\n')
+      .map((line) => [`${basename(file, '.txt')} ${line.split(' | ')[0]}`, line] as const),
+  ),
+);
+
+/** The kinds of actions, the loss, the blocking rules and the ending; not the times, counts, targets or messages. */
+const outcomeOf = (line: string): string => {
+  const [, actions = '', , , ...rest] = line.split(' | ');
+  const kinds = new Set(actions.match(/(?<=\d )[a-z]\w+(?= )/g));
+  return [...[...kinds].toSorted(), ...rest.map((each) => each.replace(/\d+ [s%]/g, ''))].join();
+};
+
+/** The time of the story's last action or message. */
+const secondsOf = (line: string): number =>
+  Math.max(0, ...(line.match(/\d+\.\d(?= )/g) ?? []).map(Number));
+
+/** Of several entries with one key, a map keeps the last. */
+const shortestOfOutcome = new Map(
+  [...PINNED.values()]
+    .toSorted((a, b) => secondsOf(b) - secondsOf(a))
+    .map((line) => [outcomeOf(line), line]),
+);
+
+export const pinnedLineOf = (file: string, name: string): string | undefined =>
+  PINNED.get(`${file} ${name}`);
+
+/** A new story has no line yet, and is always played. */
+export const isSampled = (file: string, name: string): boolean => {
+  const line = pinnedLineOf(file, name);
+  if (process.env['STORIES'] !== 'sample' || line === undefined) return true;
+  return shortestOfOutcome.get(outcomeOf(line)) === line;
+};

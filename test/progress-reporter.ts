@@ -1,0 +1,35 @@
+/** Prints a line every ten seconds, which reads the same on a terminal and in a log. */
+import type { Reporter, TestModule, TestSpecification } from 'vitest/node';
+
+const EVERY_MS = 10_000;
+
+export default class Progress implements Reporter {
+  readonly #running = new Set<string>();
+  #ended = 0;
+  #timer: NodeJS.Timeout | undefined;
+
+  onTestRunStart(files: ReadonlyArray<TestSpecification>): void {
+    const startedAtMs = performance.now();
+    this.#timer = setInterval(() => {
+      const seconds = Math.round((performance.now() - startedAtMs) / 1_000);
+      const [longest] = this.#running;
+      const running = longest === undefined ? '' : `, running ${longest}`;
+      process.stdout.write(
+        `  ${seconds} s: ${this.#ended} of ${files.length} files done${running}\n`,
+      );
+    }, EVERY_MS).unref();
+  }
+
+  onTestModuleQueued({ relativeModuleId }: TestModule): void {
+    this.#running.add(relativeModuleId);
+  }
+
+  onTestModuleEnd({ relativeModuleId }: TestModule): void {
+    this.#running.delete(relativeModuleId);
+    this.#ended += 1;
+  }
+
+  onTestRunEnd(): void {
+    clearInterval(this.#timer);
+  }
+}

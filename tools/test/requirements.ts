@@ -1,0 +1,68 @@
+/** What a test job can need of the machine: how to find what is missing, and what to download or build first. */
+import { join } from 'node:path';
+import { mustRun } from '../../lab/command.ts';
+import { PATHS } from '../../lab/paths.ts';
+import { prepare, prepareMoto } from '../../lab/prepare.ts';
+import {
+  type MissingTool,
+  missingAwsCli,
+  missingBrowser,
+  missingFilters,
+  missingHostTools,
+  missingPython,
+  missingTools,
+  setUp,
+} from '../../lab/tools.ts';
+import { CHECKOUT } from './projects.ts';
+
+/** Where the functions are built, once for all jobs of a run. Jobs get this path in `BUILT_FUNCTIONS`. */
+export const BUILT_FUNCTIONS = join(PATHS.work, 'functions');
+
+const buildFunctions = async (): Promise<void> => {
+  const args = ['tools/build.ts', '--fleets', 'fleets.example.yml', '--out', BUILT_FUNCTIONS];
+  await mustRun(process.execPath, args, { cwd: CHECKOUT, signal: AbortSignal.timeout(600_000) });
+};
+
+interface Provider {
+  readonly missing?: () => readonly MissingTool[];
+  readonly prepare?: () => Promise<void>;
+}
+
+const REQUIREMENTS = {
+  functions: { prepare: buildFunctions },
+  linux: { missing: missingHostTools },
+  moto: { missing: () => [...missingHostTools(), ...missingPython()], prepare: prepareMoto },
+  lab: { missing: missingTools, prepare: async () => await prepare() },
+  filters: { missing: missingFilters },
+  browser: { missing: missingBrowser },
+  awsCli: { missing: missingAwsCli },
+} satisfies Record<string, Provider>;
+
+export type Requirement = keyof typeof REQUIREMENTS;
+
+/**
+ * Installs missing packages where no password is needed, and then downloads and builds.
+ * @returns what is still missing
+ * @throws Error with the words of the download or build that failed
+ */
+export type Provide = (needs: readonly Requirement[]) => Promise<readonly MissingTool[]>;
+
+/** Each requirement is provided once, when the first job needs it. */
+export const createProvider = (): Provide => {
+  const provided = new Map<Requirement, Promise<readonly MissingTool[]>>();
+  return async (needs) => {
+    for (const need of needs) {
+      const result = provided.get(need) ?? provide(REQUIREMENTS[need]);
+      provided.set(need, result);
+      const missing = await result;
+      if (missing.length > 0) return missing;
+    }
+    return [];
+  };
+};
+
+const provide = async (provider: Provider): Promise<readonly MissingTool[]> => {
+  const missing = setUp(provider.missing ?? (() => []));
+  if (missing.length === 0) await provider.prepare?.();
+  return missing;
+};

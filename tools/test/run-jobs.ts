@@ -1,0 +1,103 @@
+/** Runs test jobs one after the other, and each of them once. Tests with real deadlines must have the machine to themselves. */
+import { reasonOf } from '../../lab/command.ts';
+import { describeMissing } from '../../lab/tools.ts';
+import { filesOf, isVitestJob, type Job } from './jobs.ts';
+import { BUILT_FUNCTIONS, createProvider, type Provide } from './requirements.ts';
+import { type Options, runScript } from './run-script.ts';
+import { closingLines, hasFailed, type JobResult } from './tally.ts';
+
+export interface RunOptions {
+  /** A job that lacks a tool fails. Otherwise it is left out. */
+  readonly isStrict: boolean;
+  /** Gets each result at once, with all that the job printed. It returns the result to report. */
+  readonly store?: (result: JobResult, log: string) => JobResult;
+}
+
+/** The line with which test/tally-reporter.ts ends a run. */
+const TALLY = /^(\d+) passed, (\d+) failed(?:, \d+ skipped)?\n/m;
+/** Vitest allows its own teardown 10 s; the rest is for a busy machine. */
+const EXIT_WITHIN_MS = 60_000;
+const REPORTERS = ['minimal', './test/progress-reporter.ts', './test/tally-reporter.ts'];
+
+/** The exit code of a process that Ctrl+C has ended. */
+export const INTERRUPTED = 130;
+
+/** A failed job does not stop the later ones. @returns `null` if the run was interrupted */
+export const runJobs = async (
+  jobs: readonly Job[],
+  { isStrict, store = (result) => result }: RunOptions,
+): Promise<readonly JobResult[] | null> => {
+  const interruption = new AbortController();
+  for (const name of ['SIGINT', 'SIGTERM']) process.once(name, () => interruption.abort());
+  const { signal } = interruption;
+  const provide = createProvider();
+  const results: JobResult[] = [];
+  for (const [index, job] of jobs.entries()) {
+    console.log(`\n=== [${index + 1}/${jobs.length}] ${job.name}: ${job.title}`);
+    let log = '';
+    const onOutput = (text: string): void => {
+      log += text;
+      process.stdout.write(text);
+    };
+    const startedAtMs = performance.now();
+    const counts = await runJob(job, { provide, isStrict, signal, onOutput });
+    if (signal.aborted) return null;
+    const seconds = (performance.now() - startedAtMs) / 1_000;
+    results.push(store({ job: job.name, ...counts, seconds }, log));
+  }
+  return results;
+};
+
+/** Prints the table. @returns the exit code */
+export const report = (results: readonly JobResult[]): number => {
+  console.log(`\n${closingLines(results).join('\n')}`);
+  return results.some(hasFailed) ? 1 : 0;
+};
+
+type Counts = Omit<JobResult, 'job' | 'seconds'>;
+
+const NONE: Counts = { passed: 0, failed: 0, skipped: [], failures: [] };
+
+interface JobContext extends Required<Pick<Options, 'signal' | 'onOutput'>> {
+  readonly provide: Provide;
+  readonly isStrict: boolean;
+}
+
+const runJob = async (job: Job, { provide, isStrict, ...context }: JobContext): Promise<Counts> => {
+  const { needs = [] } = job;
+  try {
+    const missing = await provide(needs);
+    if (missing.length > 0) {
+      context.onOutput(`${describeMissing(missing)}\n`);
+      return { ...NONE, failed: isStrict ? 1 : 0, missing: missing.map(({ tool }) => tool) };
+    }
+  } catch (error) {
+    context.onOutput(`${reasonOf(error)}\n`);
+    return { ...NONE, failed: 1 };
+  }
+  if (context.signal.aborted) return NONE;
+  const built = needs.includes('functions') && { BUILT_FUNCTIONS };
+  const options = { ...context, environment: { ...built, ...job.environment } };
+  if (isVitestJob(job)) return await runVitest([job.project, ...filesOf(job)], options);
+  const { isComplete } = await runScript(job.script, options);
+  return isComplete ? { ...NONE, passed: 1 } : { ...NONE, failed: 1 };
+};
+
+/** A run that ends badly without a failed test, or without its result, counts as one failure. */
+const runVitest = async (selection: readonly string[], options: Options): Promise<Counts> => {
+  const reporters = REPORTERS.map((reporter) => `--reporter=${reporter}`);
+  const args = ['node_modules/vitest/vitest.mjs', 'run', ...reporters, '--project', ...selection];
+  const exits = { result: TALLY, withinMs: EXIT_WITHIN_MS };
+  const { isComplete, output } = await runScript(args, { ...options, exits });
+  const tally = TALLY.exec(output);
+  const [passed = 0, failed = 0] = tally?.slice(1).map(Number) ?? [];
+  const isBroken = tally === null || (!isComplete && failed === 0);
+  const named = (pattern: RegExp): string[] =>
+    [...output.matchAll(pattern)].map(([, name = '']) => name);
+  return {
+    passed,
+    failed: failed + (isBroken ? 1 : 0),
+    skipped: named(/^skipped test: (.+)$/gm),
+    failures: named(/^failed test: (.+)$/gm),
+  };
+};

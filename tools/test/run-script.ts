@@ -1,0 +1,67 @@
+/** Runs one test job in a process of its own, which cannot hold up the others for ever. */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { CHECKOUT } from './projects.ts';
+
+/** Against a job that hangs; the longest one takes about 15 minutes on two cores. */
+const RUN_TIMEOUT_MS = 2_400_000;
+/** How long the output of a script that has exited may take to arrive. */
+const OUTPUT_WITHIN_MS = 5_000;
+
+export interface Options {
+  readonly environment?: Readonly<Record<string, string>>;
+  /** Gets both output streams as they come. */
+  readonly onOutput?: (text: string) => void;
+  /** Interrupts the script, as Ctrl+C does. */
+  readonly signal?: AbortSignal;
+  /**
+   * Node can deadlock while it exits (https://github.com/nodejs/node/issues/54918). A script whose output matches `result`
+   * has done its work, and is killed if it has not exited `withinMs` later.
+   */
+  readonly exits?: { readonly result: RegExp; readonly withinMs: number };
+}
+
+export interface Outcome {
+  /** The script exited with 0, or printed its result and then did not exit. */
+  readonly isComplete: boolean;
+  /** The standard output. */
+  readonly output: string;
+}
+
+export const runScript = async (
+  args: readonly string[],
+  { environment, onOutput = () => {}, signal, exits }: Options,
+): Promise<Outcome> => {
+  const child = spawn(process.execPath, args, {
+    cwd: CHECKOUT,
+    stdio: ['ignore', 'pipe', 'pipe'],
+    timeout: RUN_TIMEOUT_MS,
+    killSignal: 'SIGKILL',
+    env: { ...(process.stdout.isTTY && { FORCE_COLOR: '1' }), ...process.env, ...environment },
+  });
+  const interrupt = (): void => void child.kill('SIGINT');
+  signal?.addEventListener('abort', interrupt);
+  let output = '';
+  let deadline: NodeJS.Timeout | undefined;
+  let didNotExit = false;
+  child.stderr.setEncoding('utf8').on('data', onOutput);
+  child.stdout.setEncoding('utf8').on('data', (chunk: string) => {
+    output += chunk;
+    onOutput(chunk);
+    if (deadline !== undefined || exits === undefined || !exits.result.test(output)) return;
+    deadline = setTimeout(() => {
+      didNotExit = child.kill('SIGKILL');
+    }, exits.withinMs);
+  });
+  const closed = new Promise((resolve) => child.once('close', resolve));
+  await once(child, 'exit');
+  // A process that the script left behind may hold its output streams open.
+  await Promise.race([closed, sleep(OUTPUT_WITHIN_MS, null, { ref: false })]);
+  for (const stream of [child.stdout, child.stderr]) stream.destroy();
+  clearTimeout(deadline);
+  signal?.removeEventListener('abort', interrupt);
+  if (didNotExit) onOutput('killed, as it did not exit after its result\n');
+  else if (child.signalCode !== null) onOutput(`ended by ${child.signalCode}\n`);
+  return { isComplete: didNotExit || child.exitCode === 0, output };
+};

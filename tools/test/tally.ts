@@ -1,0 +1,72 @@
+/** The results of test jobs, and the table with which a run ends. Pure. */
+import * as v from 'valibot';
+
+/** `npm run test:full` stores this. */
+export const JobResult = v.object({
+  job: v.string(),
+  passed: v.number(),
+  failed: v.number(),
+  /** The tests that skipped themselves, as `FILE > NAME`. */
+  skipped: v.array(v.string()),
+  /** The failed tests, likewise. A job can also fail without one, in a hook or a build. */
+  failures: v.array(v.string()),
+  seconds: v.number(),
+  /** The tools without which the job could not run. */
+  missing: v.exactOptional(v.array(v.string())),
+  /** How often the job has failed on the same source before this result. */
+  earlierFailures: v.exactOptional(v.number()),
+});
+export type JobResult = v.InferOutput<typeof JobResult>;
+
+export const hasFailed = ({ failed }: JobResult): boolean => failed > 0;
+
+const countsOf = (results: readonly JobResult[]): string => {
+  const sum = (count: (result: JobResult) => number): number =>
+    results.reduce((total, each) => total + count(each), 0);
+  const skipped = sum((each) => each.skipped.length);
+  const counts = `${sum((each) => each.passed)} passed, ${sum((each) => each.failed)} failed`;
+  return skipped > 0 ? `${counts}, ${skipped} skipped` : counts;
+};
+
+const rowOf = (result: JobResult, width: number): string => {
+  const { job, seconds, missing, earlierFailures = 0 } = result;
+  const mark = hasFailed(result) ? 'FAILED' : missing === undefined ? 'ok' : '-';
+  const name = `${mark.padEnd(8)}${job.padEnd(width)}`;
+  if (missing !== undefined) return `${name}${' '.repeat(10)}not run`;
+  const earlier =
+    earlierFailures > 0 ? ` (earlier failures on this source: ${earlierFailures})` : '';
+  return `${name}${`${Math.round(seconds)} s`.padStart(8)}  ${countsOf([result])}${earlier}`;
+};
+
+const skippedLines = (results: readonly JobResult[]): readonly string[] => {
+  const byFile = Map.groupBy(
+    results.flatMap(({ skipped }) => skipped),
+    (test) => test.split(' > ')[0],
+  );
+  // The title of a test that can skip itself says what it needs.
+  return [...byFile.values()].map(
+    ([first, ...more]) =>
+      `Skipped: ${first}${more.length > 0 ? ` (and ${more.length} more in this file)` : ''}`,
+  );
+};
+
+const leftOutLines = (results: readonly JobResult[]): readonly string[] => {
+  const leftOut = results.filter(({ missing }) => missing !== undefined);
+  if (leftOut.length === 0) return [];
+  const tools = new Set(leftOut.flatMap(({ missing = [] }) => missing));
+  const jobs = leftOut.map(({ job }) => job);
+  return [`Left out for lack of ${[...tools].join(', ')}: ${jobs.join(', ')}`];
+};
+
+/** The last line is `N passed, N failed`, which CI systems read. */
+export const closingLines = (results: readonly JobResult[]): readonly string[] => {
+  const width = Math.max(...results.map(({ job }) => job.length));
+  return [
+    ...results.map((result) => rowOf(result, width)),
+    '',
+    ...skippedLines(results),
+    ...leftOutLines(results),
+    ...results.flatMap(({ failures }) => failures.map((test) => `Failed: ${test}`)),
+    countsOf(results),
+  ];
+};
