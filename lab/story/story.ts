@@ -164,7 +164,7 @@ export const createStory = (out: Out, options: StoryOptions = {}): Story => {
   const usersLine = createUsersLine(terminal, options.fullPerSecond ?? 60);
   let legendTold = false;
   const players = new Map<string, Player>();
-  let lastAct = '';
+  let lastPeerCommand = '';
   let said = { sentence: '', again: 0 };
 
   const who = (instanceId: string): string => {
@@ -213,9 +213,11 @@ export const createStory = (out: Out, options: StoryOptions = {}): Story => {
       page.tell('fault', `${name}: ${who(instanceId)}`, { format: 'red' }),
     act: ({ atMs, kind, target, outcome, detail }) => {
       // One fence takes a command for each group of peers, and more if they do not answer.
-      const isRepeat = PEER_COMMANDS.includes(kind) && lastAct === `${kind} ${target} ${outcome}`;
-      lastAct = `${kind} ${target} ${outcome}`;
-      if (isRepeat) return;
+      if (PEER_COMMANDS.includes(kind)) {
+        const command = `${kind} ${target} ${outcome}`;
+        if (command === lastPeerCommand) return;
+        lastPeerCommand = command;
+      }
       const result = outcome === 'done' && SSM_COMMANDS.includes(kind) ? 'sent' : outcome;
       const why = detail === undefined || detail === '' ? '' : ` (${withShortIds(detail)})`;
       page.tell('act', `${kind}${MEANS[kind] ?? ''}: ${who(target)}, ${result}${why}`, {

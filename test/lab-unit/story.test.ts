@@ -86,11 +86,11 @@ describe('the live story', () => {
 
   it('tells a fence once, however many commands it takes', () => {
     const text = told((story) => {
-      for (const kind of ['fence', 'fence', 'fence', 'replace', 'lift', 'lift']) {
+      for (const kind of ['fence', 'fence', 'fence', 'lift', 'replace', 'lift']) {
         story.act({ kind, target: VICTIM, outcome: 'done' });
       }
     });
-    expect(text.match(/(?<=act +)\w+/g)).toEqual(['fence', 'replace', 'lift']);
+    expect(text.match(/(?<=act +)\w+/g)).toEqual(['fence', 'lift', 'replace']);
   });
 
   it('draws what users saw, against a full second of calls', () => {

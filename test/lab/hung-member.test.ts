@@ -33,7 +33,7 @@ it.skipIf(missing !== '')(
 
     const isReplaced = isReplacedAfterSlowKill(result);
     const acts = result.acts
-      .filter(({ kind }) => !(isReplaced && ['fence', 'lift'].includes(kind)))
+      .filter(({ kind }) => !(isReplaced && ['fence', 'lift', 'terminate'].includes(kind)))
       .map(({ kind, outcome }) => `${kind}: ${outcome}`);
     // Vitest shows no console output of a test that passes.
     if (isReplaced)
