@@ -1,4 +1,4 @@
-/** `npm test`, `npm run test:quick` and `.ci/run`: the jobs of a tier and of the tiers below it (test/jobs.ts). */
+/** `npm test`, `npm run test:quick` and `.ci/run`: the jobs of a tier and of the tiers below it (tools/test/jobs.ts). */
 import { Command, Option } from 'commander';
 import { jobsUpTo } from './test/jobs.ts';
 import { INTERRUPTED, report, runJobs } from './test/run-jobs.ts';

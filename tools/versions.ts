@@ -1,5 +1,5 @@
 /**
- * `npm run test:versions -- [--only VERSION]...`: the jobs of the tier `versions` (test/jobs.ts). With releases named, only the adapter's
+ * `npm run test:versions -- [--only VERSION]...`: the jobs of the tier `versions` (tools/test/jobs.ts). With releases named, only the adapter's
  * contract with real members of those releases. Downloads what is missing. Exit 1 when a case failed.
  */
 import { parseArgs } from 'node:util';

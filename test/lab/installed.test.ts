@@ -143,7 +143,7 @@ describe.skipIf(missingTools().length > 0)('Quorate in a repository of its own',
       .toSorted();
   };
 
-  /** Scenarios show the same to each `npm test`, without the installation. */
+  /** hung-member.test.ts shows the same in `npm test`, without the installation. */
   const cures = async (isFine: () => Promise<number | null>): Promise<void> => {
     const before = await serving();
     const victim = memberOf(region);

@@ -1,4 +1,4 @@
-/** cfn-lint checks templates against CloudFormation's own schemas. The test installs it from PyPI. `npm test` has package/validator.test.ts instead. */
+/** cfn-lint checks templates against CloudFormation's own schemas. The test installs it from PyPI. package/validator.test.ts needs no download. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, inject, it } from 'vitest';

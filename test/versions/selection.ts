@@ -10,10 +10,10 @@ if (isMissing) console.warn(`real members are skipped:\n${describeMissing(missin
 
 const named = process.env['VERSIONS']?.split(',');
 
-/** Whether all set-ups are played, in ten minutes and more: `npm run test:versions`, and not every `npm test`. */
+/** Whether all set-ups are played, in ten minutes and more: `npm run test:versions` does that. */
 export const isThorough = named !== undefined;
 
-/** Those that `npm run test:versions` names. @param everyday the versions that `npm test` plays */
+/** Those that `npm run test:versions` names. @param everyday the versions that `test:full -- --fast` plays */
 export const chosen = (everyday: readonly string[]): readonly Release[] =>
   RELEASES.filter(({ version }) => (named ?? everyday).includes(version));
 

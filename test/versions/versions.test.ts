@@ -1,4 +1,4 @@
-/** `npm run test:versions`: every line of Hazelcast; `npm test`: the incident's, and the newest. */
+/** `npm run test:versions`: every line of Hazelcast; `test:full -- --fast`: the incident's, and the newest. */
 import { describe } from 'vitest';
 import { describeRelease } from './contract.ts';
 import { RELEASES } from './lines.ts';

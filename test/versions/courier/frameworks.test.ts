@@ -29,7 +29,7 @@ interface SetUp {
   readonly hasStore?: boolean;
 }
 
-/** `npm test` plays this one, which has both of the set-ups that are hardest to copy. */
+/** `test:full -- --fast` plays this one, which has both of the set-ups that are hardest to copy. */
 const EVERYDAY: SetUp = {
   name: 'Spring Session in OBJECT format, with a shared write-behind MapStore',
   framework: SPRING_SESSION,
