@@ -4,7 +4,7 @@
  * The scheduler is only precise to a minute, so each invocation watches for up to two and hands over to the next. The
  * new invocation registers as successor and waits until the lease is free. The holder sees the registration at its next
  * tick, releases the lease and returns. If it has rechecks running, it starts no more and keeps ticking until their
- * answers are stored, which takes 6 s at most. The lease of a crashed invocation expires. At most one invocation acts,
+ * answers are stored. The lease of a crashed invocation expires. At most one invocation acts,
  * because every write is conditional on the row's version.
  */
 

@@ -5,7 +5,7 @@ import { clusterHasQuorum, type Diagnosis, isEvictable, quorumOf } from '../diag
 import { withEviction, withoutEviction } from '../evictions.ts';
 import { NEWER_PROCESS } from '../judge/host-reports.ts';
 import { NO_ANSWERS } from '../judge/process.ts';
-import { verdictOf } from '../judge/round.ts';
+import { findingsOf } from '../judge/round.ts';
 import { STOPPED_TIMERS } from '../judge/timers.ts';
 import { instanceIn, type Observation } from '../observation.ts';
 import { type InstanceId, isSame, targetOf } from '../observed/identity.ts';
@@ -30,6 +30,7 @@ import {
 } from '../stored/eviction.ts';
 import type { WitnessedKill } from '../stored/restart.ts';
 import { isPartialMasterFence, peerIds, peersOf } from './fence.ts';
+import { killSignOf } from './kill-effect.ts';
 import {
   type EvictionContext,
   type EvictionProgress,
@@ -374,7 +375,7 @@ const contextOf = (tick: Tick, eviction: Eviction): EvictionContext => {
     inventory.value.outside?.includes(instanceId) === true &&
     nowMs < eviction.startedAtMs + tick.policy.ghostPatienceMs;
   const commandId = commandInFlight(eviction);
-  const verdict = verdictOf(instanceId, observation.rounds);
+  const command = commands.find((each) => each.commandId === commandId) ?? null;
   return {
     policy: tick.policy,
     listed: isListed(tick, eviction),
@@ -388,9 +389,9 @@ const contextOf = (tick: Tick, eviction: Eviction): EvictionContext => {
         inventory.value.departed.includes(instanceId) ||
         // The instance has been missing from so many inventories that it is a `Ghost`, or is no longer tracked.
         (instance === null && !isMissing && (known === undefined || known.condition === 'Ghost'))),
-    command: commands.find((each) => each.commandId === commandId) ?? null,
+    command,
     hostSilent: node?.hostSilent ?? false,
-    failsAtOnce: verdict.verdict === 'fails' && verdict.evidence === 'fault',
+    killSign: killSignOf(findingsOf(instanceId, observation.rounds), command),
     probedAtMs: observation.startedAtMs,
     peers: peersOf(tick, eviction),
     fence: state.fences.find(({ fence }) => fence === eviction.fence) ?? null,

@@ -38,6 +38,7 @@ import {
   rollBackFence,
   stateOfFence,
 } from './fence.ts';
+import { killEffectAfter, predatesKillEffect } from './kill-effect.ts';
 
 /** Starts an eviction step, and replaces the record of an earlier attempt. */
 const beginStep = (
@@ -125,9 +126,9 @@ export interface EvictionContext extends Pick<Situation, 'policy'> {
   readonly command: CommandStatus | null;
   /** The victim's host cannot run SSM commands. */
   readonly hostSilent: boolean;
-  /** The victim's probes fail at once instead of timing out, as those of a killed process do. */
-  readonly failsAtOnce: boolean;
-  /** When this tick's probes began. The peers' member lists are that old, although a silent victim makes the round last longer. */
+  /** What this tick shows of the kill's effect (kill-effect.ts). */
+  readonly killSign: string | null;
+  /** When this tick's probes began, and the peers' member lists were read. */
   readonly probedAtMs: number;
   readonly peers: Peers;
   /** The fence against the victim; `null` if none was started. */
@@ -212,7 +213,7 @@ export const nextEvictionStep = (before: Eviction, context: EvictionContext): Ev
     return isKillResultAwaited(known, context)
       ? wait(known, context)
       : startTermination(known, 'replace', context);
-  if (predatesKillEffect(known, context)) return wait(known, context);
+  if (areNewerListsAwaited(known, context)) return wait(known, context);
   const { eviction, step } = advanceFence(known, context);
   if (step !== null) return step;
   const kill = evictionStepOf(eviction, 'kill');
@@ -240,33 +241,15 @@ const withCommand = (eviction: Eviction, { command }: EvictionContext): Eviction
   return withStepOutcome(eviction, 'kill', outcome, command.detail);
 };
 
-/** Records when a kill that SSM has accepted shows its effect: first at the victim's port, and again in its host's result. */
-const withKillEffect = (
-  eviction: Eviction,
-  { command, failsAtOnce, nowMs }: EvictionContext,
-): Eviction => {
-  const kill = evictionStepOf(eviction, 'kill');
-  const isFirstSign = failsAtOnce && kill?.effectSeenAtMs === undefined;
-  return kill?.outcome === 'pending' && (isFirstSign || command?.status === 'succeeded')
-    ? withStep(eviction, 'kill', { effectSeenAtMs: nowMs })
-    : eviction;
-};
+const withKillEffect = (eviction: Eviction, { killSign, nowMs }: EvictionContext): Eviction =>
+  withStep(eviction, 'kill', killEffectAfter(evictionStepOf(eviction, 'kill'), killSign, nowMs));
 
-/** Peers drop a member this long after its connections have closed (measured). */
-const PEERS_DROP_MS = 400;
-
-/**
- * Whether the member lists that name the victim were read too early to show the kill's effect. A fence would then be sent against a member that
- * has already left, and would prevent its restart.
- */
-const predatesKillEffect = (
+/** Whether the lists that still name the victim must be read again before a fence or a replacement begins. */
+const areNewerListsAwaited = (
   eviction: Eviction,
   { fence, listedLast, probedAtMs }: EvictionContext,
-): boolean => {
-  const kill = evictionStepOf(eviction, 'kill');
-  if (kill?.effectSeenAtMs === undefined || kill.outcome === 'failed') return false;
-  return fence === null && listedLast && probedAtMs < kill.effectSeenAtMs + PEERS_DROP_MS;
-};
+): boolean =>
+  fence === null && listedLast && predatesKillEffect(evictionStepOf(eviction, 'kill'), probedAtMs);
 
 const withEvictedAt = (eviction: Eviction, { listed, nowMs }: EvictionContext): Eviction =>
   listed === false && eviction.evictedAtMs === null
@@ -399,12 +382,12 @@ const isFenceDue = (
 ): boolean => {
   const kill = evictionStepOf(eviction, 'kill');
   if (hostSilent || kill === undefined || kill.outcome === 'failed') return true;
-  // The fence is tried before the instance is replaced, however late SSM accepted the kill.
-  if (nowMs >= kill.deadlineMs) return true;
   // A kill that SSM has not accepted yet is retried first, because SSM would not accept the fence either.
-  if (hasNoAnswer(kill)) return false;
+  if (hasNoAnswer(kill)) return nowMs >= kill.deadlineMs;
   const plannedAtMs = kill.deadlineMs - policy.killDeadlineMs;
-  return nowMs >= (kill.sentAtMs ?? plannedAtMs) + policy.fenceAfterMs;
+  // A slow SendCommand must not move the fence past the kill's deadline, when the instance would be replaced without one.
+  const latestMs = Math.max(kill.deadlineMs, plannedAtMs + policy.fenceAfterMs);
+  return nowMs >= Math.min((kill.sentAtMs ?? plannedAtMs) + policy.fenceAfterMs, latestMs);
 };
 
 /** Adds the fence step, or records why it is skipped. */

@@ -73,8 +73,8 @@ const EvictionStep = v.looseObject({
   commandId: v.nullable(v.string()),
   /** When SSM accepted the kill. Absent until then, and in rows of earlier versions. */
   sentAtMs: v.exactOptional(Ms),
-  /** When the kill first showed at the victim's port, or when its host confirmed it. */
-  effectSeenAtMs: v.exactOptional(Ms),
+  /** The strongest sign so far that the kill has worked, and the latest time at which that can have happened (evict/kill-effect.ts). */
+  effect: v.exactOptional(v.looseObject({ sign: v.string(), atMs: Ms })),
 });
 export type EvictionStep = DataOf<typeof EvictionStep>;
 export type EvictionStepName = EvictionStep['rung'];

@@ -76,12 +76,16 @@ describe('the fence after a kill that was planned at 11 s', () => {
     return settle(POLICY, state, { kind: 'acted', confirmed: true, outcomes }, finishedAtMs);
   };
   /** The first actions, and their second. Each round begins a second before its tick, as with a silent member. */
-  const firstActs = (before: State, sceneAt: (s: number) => w.Scene): string | null => {
+  const firstActs = (
+    before: State,
+    sceneAt: (s: number) => w.Scene,
+    policy = POLICY,
+  ): string | null => {
     let state = before;
     for (let s = 14; s <= 20; s += 1) {
       const startedAtMs = T0 + (s - 1) * 1_000;
       const observation = w.observationAt(T0 + s * 1_000, sceneAt(s));
-      const stepped = step(POLICY, state, { ...observation, startedAtMs, dueAtMs: startedAtMs });
+      const stepped = step(policy, state, { ...observation, startedAtMs, dueAtMs: startedAtMs });
       if (stepped.plan.kind === 'act') return `${s} ${w.actsOf(stepped.plan).join()}`;
       state = stepped.state;
     }
@@ -99,19 +103,44 @@ describe('the fence after a kill that was planned at 11 s', () => {
     expect(firstActs(sentAt(atS), () => hangs)).toBe(expected);
   });
 
+  it('is never sent if fenceAfter is longer than killDeadline', () => {
+    expect(firstActs(sentAt(11), () => hangs, { ...POLICY, fenceAfterMs: 30_000 })).toBe(
+      '17 replace',
+    );
+  });
+
+  it('is sent at the next tick of a fleet that ticks once a minute', () => {
+    const policy = {
+      ...POLICY,
+      tickEveryMs: 60_000,
+      suspectTickEveryMs: 60_000,
+      blindGapMs: 150_000,
+    };
+    const observation = w.observationAt(T0 + 71_000, {
+      ...withVictim(w.killed),
+      more: { commands },
+    });
+    expect(w.actsOf(step(policy, sentAt(11), observation).plan)).toEqual(['fence']);
+  });
+
   describe.each([
-    ['connections close', withVictim(w.zombie)],
-    ['port refuses', withVictim(w.killed)],
-    ['host confirms the kill', { ...hangs, more: { commands } }],
-  ])("when the victim's %s in the round in which it is due", (_, effect) => {
+    ['a hung victim closes its connections', hangs, withVictim(w.zombie)],
+    ['a hung victim refuses connections', hangs, withVictim(w.killed)],
+    [
+      'a victim that closed its connections refuses them',
+      withVictim(w.zombie),
+      withVictim(w.killed),
+    ],
+    ['the host confirms the kill', hangs, { ...hangs, more: { commands } }],
+  ])('when %s in the round in which it is due', (_, before, effect) => {
     it('is not sent if later lists are without the victim', () => {
       const dropped = { ...withVictim(w.killed, [1, 2]), more: { commands } };
-      const sceneAt = (s: number) => (s < 15 ? hangs : s === 15 ? effect : dropped);
+      const sceneAt = (s: number) => (s < 15 ? before : s === 15 ? effect : dropped);
       expect(firstActs(sentAt(11), sceneAt)).toBe('17 replace');
     });
 
     it('is sent once later lists still name the victim', () => {
-      expect(firstActs(sentAt(11), (s) => (s < 15 ? hangs : effect))).toBe('17 fence');
+      expect(firstActs(sentAt(11), (s) => (s < 15 ? before : effect))).toBe('17 fence');
     });
   });
 });
