@@ -1,4 +1,5 @@
 /** `npm run test:full`: every job. Each result is stored with its commit at once, so an interrupted run resumes. */
+import { mkdirSync } from 'node:fs';
 import { join, matchesGlob, relative } from 'node:path';
 import { Command } from 'commander';
 import { PATHS } from '../lab/paths.ts';
@@ -7,7 +8,7 @@ import { CHECKOUT } from './test/projects.ts';
 import { INTERRUPTED, report, runJobs } from './test/run-jobs.ts';
 import { scenarioJobs } from './test/scenario-jobs.ts';
 import { readResult, revisionOf, storeResult } from './test/stored-results.ts';
-import { hasFailed, type JobResult } from './test/tally.ts';
+import { type JobResult, statusOf } from './test/tally.ts';
 
 interface Options {
   readonly fast?: true;
@@ -45,9 +46,6 @@ const chooseJobs = ({ fast, only }: Options, folder: string): readonly Job[] => 
   return all.filter(({ name }) => only.some((pattern) => matchesGlob(name, pattern)));
 };
 
-const statusOf = (result: JobResult | null): string =>
-  result === null ? 'not run' : hasFailed(result) ? 'FAILED' : 'ok';
-
 const list = (jobs: readonly Job[], folder: string): void => {
   const width = Math.max(...jobs.map(({ name }) => name.length)) + 2;
   for (const { name, tier, title } of jobs) {
@@ -77,7 +75,14 @@ const main = async (): Promise<number> => {
     console.log(
       `${jobs.length - due.length} of ${jobs.length} jobs have already passed on this source.`,
     );
-  const store = (result: JobResult, log: string): JobResult => storeResult(folder, result, log);
+  mkdirSync(folder, { recursive: true });
+  const store = (result: JobResult, log: string): JobResult => {
+    if (currentRevision() === revision) return storeResult(folder, result, log);
+    console.error(
+      `\nThe source changed during ${result.job}, so its result is not stored. Start long runs in a separate clone.`,
+    );
+    return process.exit(2);
+  };
   if ((await runJobs(due, { isStrict: true, store })) === null) {
     console.log(
       '\nInterrupted. Finished jobs are stored, and the next run continues with the others.',

@@ -24,7 +24,7 @@ const known = RELEASES.map(({ version }) => version);
 const wanted = [...values.only, ...positionals];
 const unknown = wanted.find((version) => !known.includes(version));
 if (unknown === undefined) {
-  const results = await runJobs(jobsFor(wanted), { isStrict: process.env['CI'] === 'true' });
+  const results = await runJobs(jobsFor(wanted), { isStrict: true });
   process.exitCode = results === null ? INTERRUPTED : report(results);
 } else {
   console.error(`--only ${unknown}: there are ${known.join(', ')}`);

@@ -14,8 +14,8 @@ const leftOut = (job: string): JobResult => ({ ...passed, job, passed: 0, missin
 it('names each failed test just above the closing line, which counts all jobs', () => {
   const failed = { ...passed, job: 'hosts', failed: 1, failures: ['test/a.test.ts > kills'] };
   expect(closingLines([passed, failed])).toEqual([
-    'ok      unit     42 s  5 passed, 0 failed',
-    'FAILED  hosts    42 s  5 passed, 1 failed',
+    'ok       unit     42 s  5 passed, 0 failed',
+    'FAILED   hosts    42 s  5 passed, 1 failed',
     '',
     'Failed: test/a.test.ts > kills',
     '10 passed, 1 failed',
@@ -41,5 +41,11 @@ it('names every file with a test that skipped itself', () => {
 it('shows that a job failed before it passed', () => {
   expect(closingLines([{ ...passed, earlierFailures: 2 }])[0]).toContain(
     'earlier failures on this source: 2',
+  );
+});
+
+it('does not call a job ok whose tests all skipped themselves', () => {
+  expect(closingLines([{ ...passed, passed: 0, skipped: ['a > needs root'] }])[0]).toMatch(
+    /^not run /,
   );
 });

@@ -252,6 +252,12 @@ const EVERY_VERSION = {
   INSTALL_FROM: 'git',
 };
 
+const EXTRA_NEEDS: Readonly<Record<string, readonly Requirement[]>> = {
+  'test/lab/by-hand.test.ts': ['awsCli'],
+  'test/lab/getting-started.test.ts': ['filters'],
+  'test/lab/hosts.test.ts': ['filters'],
+};
+
 /** One job for each file, because each takes minutes. */
 const versionJobs = (
   project: 'versions' | 'lab',
@@ -261,12 +267,7 @@ const versionJobs = (
     name: `${project}.${basename(file, '.test.ts')}`,
     title: `${file}, all cases`,
     tier: 'versions',
-    needs: [
-      'lab',
-      'filters',
-      'functions',
-      ...(file.includes('by-hand') ? ['awsCli' as const] : []),
-    ],
+    needs: ['lab', 'functions', ...(EXTRA_NEEDS[file] ?? [])],
     project,
     files: [file.replace(/^test\/|\.test\.ts$/g, '')],
     environment: EVERY_VERSION,

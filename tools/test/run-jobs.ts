@@ -28,8 +28,11 @@ export const runJobs = async (
   { isStrict, store = (result) => result }: RunOptions,
 ): Promise<readonly JobResult[] | null> => {
   const interruption = new AbortController();
-  for (const name of ['SIGINT', 'SIGTERM']) process.once(name, () => interruption.abort());
+  for (const name of ['SIGINT', 'SIGTERM']) process.on(name, () => interruption.abort());
   const { signal } = interruption;
+  signal.addEventListener('abort', () =>
+    console.log('\nStopping. A download or build that has begun ends first.'),
+  );
   const provide = createProvider();
   const results: JobResult[] = [];
   for (const [index, job] of jobs.entries()) {

@@ -1,7 +1,7 @@
 /** The results of `npm run test:full`, in one folder for each state of the source. */
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as v from 'valibot';
 import { parseJson } from '../../src/text/parse-json.ts';
@@ -42,7 +42,6 @@ export const storeResult = (folder: string, result: JobResult, log: string): Job
   const failedBefore = before !== null && hasFailed(before) && before.missing === undefined;
   const earlierFailures = (before?.earlierFailures ?? 0) + (failedBefore ? 1 : 0);
   const stored = { ...result, ...(earlierFailures > 0 && { earlierFailures }) };
-  mkdirSync(folder, { recursive: true });
   const logName = hasFailed(result) ? `failure-${earlierFailures + 1}.log` : 'log';
   writeFileSync(fileOf(folder, result.job, logName), log);
   const file = fileOf(folder, result.job, 'json');

@@ -20,6 +20,12 @@ export type JobResult = v.InferOutput<typeof JobResult>;
 
 export const hasFailed = ({ failed }: JobResult): boolean => failed > 0;
 
+/** A job whose tests all skipped themselves has checked nothing, and so has not passed. */
+export const statusOf = (result: JobResult | null): 'ok' | 'FAILED' | 'not run' => {
+  if (result !== null && hasFailed(result)) return 'FAILED';
+  return result === null || result.passed === 0 ? 'not run' : 'ok';
+};
+
 const countsOf = (results: readonly JobResult[]): string => {
   const sum = (count: (result: JobResult) => number): number =>
     results.reduce((total, each) => total + count(each), 0);
@@ -30,9 +36,8 @@ const countsOf = (results: readonly JobResult[]): string => {
 
 const rowOf = (result: JobResult, width: number): string => {
   const { job, seconds, missing, earlierFailures = 0 } = result;
-  const mark = hasFailed(result) ? 'FAILED' : missing === undefined ? 'ok' : '-';
-  const name = `${mark.padEnd(8)}${job.padEnd(width)}`;
-  if (missing !== undefined) return `${name}${' '.repeat(10)}not run`;
+  const name = `${statusOf(result).padEnd(9)}${job.padEnd(width)}`;
+  if (missing !== undefined) return `${name}${' '.repeat(10)}needs ${missing.join(', ')}`;
   const earlier =
     earlierFailures > 0 ? ` (earlier failures on this source: ${earlierFailures})` : '';
   return `${name}${`${Math.round(seconds)} s`.padStart(8)}  ${countsOf([result])}${earlier}`;
