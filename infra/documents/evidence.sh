@@ -71,7 +71,9 @@ request_thread_dump() { # pid
   grep -q '^SigCgt:.*[4-7c-f]$' "/proc/$1/status" || return 0
   if [ -f "/proc/$1/fd/1" ]; then
     : >"$log-$1-stacks.new"
-    (follow_output "$1" "$(stat -Lc %s "/proc/$1/fd/1")" &) 8<"/proc/$1/fd/1"
+    # The size is read before the signal. In the background it could be read after the dump, which would then be missed.
+    output_size=$(stat -Lc %s "/proc/$1/fd/1")
+    (follow_output "$1" "$output_size" &) 8<"/proc/$1/fd/1"
   else
     : >"$log-$1-journal"
   fi

@@ -104,7 +104,11 @@ describe.skipIf(jdk === null)('the evidence of a kill (needs Linux and a JDK)', 
   it("has the frames from the JVM's own output when jcmd gives none", async () => {
     // The path of the log may not resolve outside the member's mount namespace.
     rmSync(await startMember());
-    const jcmd = `#!/bin/sh\nuntil grep -q '^JNI global' /proc/$1/fd/1; do sleep 0.05; done\n`;
+    // As on a busy host, reading the log's size takes longer than the JVM needs for its dump.
+    const sized = join(host.root, 'sized');
+    const stat = `#!/bin/sh\nPATH=/usr/bin:/bin\ncase "$*" in *%s*/fd/1) sleep 0.5; stat "$@"; touch '${sized}' ;; *) stat "$@" ;; esac\n`;
+    writeFileSync(join(host.root, 'bin/stat'), stat, { mode: 0o755 });
+    const jcmd = `#!/bin/sh\nuntil [ -e '${sized}' ] && grep -q '^JNI global' /proc/$1/fd/1; do sleep 0.05; done\n`;
     writeFileSync(join(host.root, 'bin/jcmd'), jcmd, { mode: 0o755 });
     expect(await kill()).toMatchObject({ stacks: [STACK] });
   });
