@@ -43,7 +43,8 @@ export default defineConfig({
         isolate: false,
         testTimeout: 120_000,
       }),
-      project('fence', { ...SERIAL, testTimeout: 120_000 }),
+      // Each file has namespaces of its own, and waits for timeouts most of the time.
+      project('fence', { ...PARALLEL, maxWorkers: 2, isolate: true, testTimeout: 120_000 }),
       project('versions', SERIAL),
       project('lab', SERIAL),
     ],

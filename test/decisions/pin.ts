@@ -3,12 +3,12 @@ import { knownFailureOf } from '../../lab/user-judge/known-failures.ts';
 import { describeBreach } from '../../lab/user-judge/view.ts';
 import { drive, failuresOf } from '../properties/drive.ts';
 import { lineOf } from './line.ts';
-import { isSampled, pinnedLineOf } from './sample.ts';
+import { isPlayed, pinnedLineOf } from './sample.ts';
 import type { Story } from './story.ts';
 
 /** Plays the stories through the real loop, and compares them with pinned/FILE.txt. */
 export const pin = (file: string, stories: readonly Story[]): void => {
-  const played = stories.filter(({ name }) => isSampled(file, name));
+  const played = stories.filter(({ name }) => isPlayed(file, name));
 
   describe(`${played.length} of ${stories.length} stories`, () => {
     const unknown: string[] = [];

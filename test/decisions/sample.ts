@@ -1,4 +1,7 @@
-/** With `STORIES=sample`, as in `npm test`, only the shortest pinned story of each outcome is played. The others keep their lines. */
+/**
+ * `STORIES=sample`, as in `npm test`, plays only the shortest pinned story of each outcome, and `STORIES=rest` only the others. A story
+ * that is not played keeps its line.
+ */
 import { readdirSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 
@@ -36,8 +39,10 @@ export const pinnedLineOf = (file: string, name: string): string | undefined =>
   PINNED.get(`${file} ${name}`);
 
 /** A new story has no line yet, and is always played. */
-export const isSampled = (file: string, name: string): boolean => {
+export const isPlayed = (file: string, name: string): boolean => {
   const line = pinnedLineOf(file, name);
-  if (process.env['STORIES'] !== 'sample' || line === undefined) return true;
-  return shortestOfOutcome.get(outcomeOf(line)) === line;
+  const part = process.env['STORIES'];
+  if (line === undefined || (part !== 'sample' && part !== 'rest')) return true;
+  const isInSample = shortestOfOutcome.get(outcomeOf(line)) === line;
+  return isInSample === (part === 'sample');
 };

@@ -44,14 +44,13 @@ const QUICK: readonly Job[] = [
 const TEST: readonly Job[] = [
   {
     name: 'timelines',
-    title: 'diagnosis, eviction and failover in simulated time',
+    title: 'diagnosis and eviction in simulated time',
     tier: 'test',
     project: 'unit',
     files: [
-      'core/{evict,reversible}/*',
-      'core/safety/remedy',
+      'core/evict/!(filling)',
+      'core/reversible/*',
       'core/judge/!(lossy-way|moved|unreadable)',
-      'failover/failover',
     ],
   },
   {
@@ -110,11 +109,11 @@ const CI: readonly Job[] = [
   },
   {
     name: 'stories',
-    title: 'all pinned stories',
+    title: 'the other pinned stories',
     tier: 'ci',
     project: 'decisions',
     files: ['decisions/*'],
-    environment: { STORIES: 'all' },
+    environment: { STORIES: 'rest' },
   },
   {
     name: 'failover',
@@ -149,7 +148,8 @@ const FULL: readonly Job[] = [
     project: 'unit',
     files: [
       'properties/*',
-      'failover/!(failover)',
+      'failover/*',
+      'core/{evict/filling,safety/remedy}',
       'core/judge/{lossy-way,moved,unreadable}',
       'loop/{telling,pages,alerts,back-off,outage}',
       'recording/*',

@@ -1,5 +1,7 @@
 /** Runs test jobs one after the other, and each of them once. Tests with real deadlines must have the machine to themselves. */
+import { join } from 'node:path';
 import { reasonOf } from '../../lab/command.ts';
+import { PATHS } from '../../lab/paths.ts';
 import { describeMissing } from '../../lab/tools.ts';
 import { filesOf, isVitestJob, type Job } from './jobs.ts';
 import { BUILT_FUNCTIONS, createProvider, type Provide } from './requirements.ts';
@@ -17,6 +19,8 @@ export interface RunOptions {
 const TALLY = /^(\d+) passed, (\d+) failed(?:, \d+ skipped)?\n/m;
 /** Vitest allows its own teardown 10 s; the rest is for a busy machine. */
 const EXIT_WITHIN_MS = 60_000;
+/** Every job starts processes that load the same TypeScript. The cache saves each of them about a second (measured). */
+const NODE_COMPILE_CACHE = join(PATHS.work, 'compile-cache');
 const REPORTERS = ['minimal', './test/progress-reporter.ts', './test/tally-reporter.ts'];
 
 /** The exit code of a process that Ctrl+C has ended. */
@@ -80,7 +84,7 @@ const runJob = async (job: Job, { provide, isStrict, ...context }: JobContext): 
   }
   if (context.signal.aborted) return NONE;
   const built = needs.includes('functions') && { BUILT_FUNCTIONS };
-  const options = { ...context, environment: { ...built, ...job.environment } };
+  const options = { ...context, environment: { NODE_COMPILE_CACHE, ...built, ...job.environment } };
   if (isVitestJob(job)) return await runVitest([job.project, ...filesOf(job)], options);
   const { isComplete } = await runScript(job.script, options);
   return isComplete ? { ...NONE, passed: 1 } : { ...NONE, failed: 1 };
