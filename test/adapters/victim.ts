@@ -124,7 +124,7 @@ const runScript = async (
 export const LISTENER = `
   if (process.env.NAME) process.title = process.env.NAME;
   const server = require('node:net').createServer((socket) => socket.end());
-  server.listen(Number(process.argv[1]), '127.0.0.1', () => console.log(server.address().port));
+  server.listen(Number(process.argv[1]), '127.0.0.1', () => console.log(String(server.address().port)));
   process.on('SIGTERM', () => {});
 `;
 

@@ -93,7 +93,16 @@ const runJob = async (job: Job, { provide, isStrict, ...context }: JobContext): 
 /** A run that ends badly without a failed test, or without its result, counts as one failure. */
 const runVitest = async (selection: readonly string[], options: Options): Promise<Counts> => {
   const reporters = REPORTERS.map((reporter) => `--reporter=${reporter}`);
-  const args = ['node_modules/vitest/vitest.mjs', 'run', ...reporters, '--project', ...selection];
+  // Vitest writes to a pipe here. FORCE_COLOR would also reach the programs whose output the tests read.
+  const colour = process.stdout.isTTY ? '--color' : '--no-color';
+  const args = [
+    'node_modules/vitest/vitest.mjs',
+    'run',
+    colour,
+    ...reporters,
+    '--project',
+    ...selection,
+  ];
   const exits = { result: TALLY, withinMs: EXIT_WITHIN_MS };
   const { isComplete, output } = await runScript(args, { ...options, exits });
   const tally = TALLY.exec(output);

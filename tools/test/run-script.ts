@@ -8,11 +8,6 @@ import { CHECKOUT } from './projects.ts';
 const RUN_TIMEOUT_MS = 2_400_000;
 /** How long the output of a script that has exited may take to arrive. */
 const OUTPUT_WITHIN_MS = 5_000;
-/** The script writes to a pipe, so it cannot see where its output ends up. */
-const colours = (): Readonly<Record<string, string>> => {
-  if ('NO_COLOR' in process.env || 'FORCE_COLOR' in process.env) return {};
-  return process.stdout.isTTY ? { FORCE_COLOR: '1' } : { NO_COLOR: '1' };
-};
 
 export interface Options {
   readonly environment?: Readonly<Record<string, string>>;
@@ -43,7 +38,7 @@ export const runScript = async (
     stdio: ['ignore', 'pipe', 'pipe'],
     timeout: RUN_TIMEOUT_MS,
     killSignal: 'SIGKILL',
-    env: { ...colours(), ...process.env, ...environment },
+    env: { ...process.env, ...environment },
   });
   const interrupt = (): void => void child.kill('SIGINT');
   signal?.addEventListener('abort', interrupt);
