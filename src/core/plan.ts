@@ -42,6 +42,7 @@ import { planRebuild } from './failover/rebuild.ts';
 import { maintainRetainedGroup } from './failover/retained.ts';
 import { planSessionSnapshot, withSnapshotReport } from './failover/sessions.ts';
 import { hasTrafficLeft } from './following.ts';
+import { operationsOf } from './operations.ts';
 import { decideOperatorCommand } from './orders.ts';
 import { withCrashRestarts } from './restart/begin.ts';
 import { restartOf, unfinishedRestarts } from './restart/records.ts';
@@ -57,7 +58,7 @@ import {
 import { refusalsOf, withPermit } from './safety/permit.ts';
 import { withJoins } from './safety/rate-limit.ts';
 import { blocksAnyAction } from './safety/rules.ts';
-import { activeGroupState, evictionsOf, isUnderWay, type State } from './state.ts';
+import { activeGroupState, evictionsOf, type State } from './state.ts';
 import { type Failover, PHASES_ALLOWING_EVICTION } from './stored/failover.ts';
 import { hasRecentFailures } from './stored/side.ts';
 
@@ -288,10 +289,8 @@ const nextCheck = (situation: Situation): number => {
   const isBusy =
     activeGroupState(state).loss !== null ||
     isDoubtful ||
-    isUnderWay(state) ||
-    state.handover !== undefined ||
-    state.witnessedKill !== undefined ||
-    unfinishedRestarts(state).length > 0 ||
+    // A refresh is held for minutes, and nothing in it is timed to the second.
+    operationsOf(state).some(({ kind }) => kind !== 'refreshHold') ||
     state.fences.length > 0;
   if (suspicions.length === 0 && !isBusy) return startedAtMs + policy.tickEveryMs;
   const fastTickAtMs = Math.max(nowMs, startedAtMs + policy.suspectTickEveryMs);

@@ -90,10 +90,6 @@ export interface State extends DataOf<typeof StoredFleetState> {
 export const evictionsOf = ({ evictions }: Pick<State, 'evictions'>): readonly Eviction[] =>
   evictions;
 
-/** An eviction, a graceful replacement or a failover is in progress. */
-export const isUnderWay = (state: State): boolean =>
-  state.evictions.length > 0 || state.retirement !== null || state.failover !== null;
-
 export const INITIAL_STATE: State = {
   active: 'blue',
   sides: { blue: EMPTY_GROUP_STATE, green: EMPTY_GROUP_STATE },

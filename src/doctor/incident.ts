@@ -1,7 +1,10 @@
 /** Decides whether an incident is in progress. During one, doctor sends no command to a host and exercises nothing. */
+
 import { NO_QUORUM_CONDITIONS } from '../core/incidents/incident.ts';
-import { activeGroupState, evictionsOf, type State } from '../core/state.ts';
+import { awaitsTermination, operationsOf } from '../core/operations.ts';
+import { activeGroupState, type State } from '../core/state.ts';
 import { isStale } from '../report/status.ts';
+import { OPERATION_NAMES } from '../text/operations.ts';
 
 /**
  * A cluster that is `Blind` or `Unknown` does not count, because that is what a mistake in the setup looks like. Neither
@@ -11,10 +14,8 @@ import { isStale } from '../report/status.ts';
  */
 export const incidentIn = (state: State | null, nowMs: number): string | null => {
   if (state === null) return null;
-  if (state.failover !== null) return 'a failover is in progress';
-  if (state.retirement !== null) return 'a replacement is in progress';
-  if (evictionsOf(state).some(({ evictedAtMs }) => evictedAtMs === null))
-    return 'an eviction is in progress';
+  const operation = operationsOf(state).find((each) => !awaitsTermination(each));
+  if (operation !== undefined) return `${OPERATION_NAMES[operation.kind]} is in progress`;
   if (isStale({ state, nowMs })) return null;
   const { cluster } = activeGroupState(state);
   if (NO_QUORUM_CONDITIONS.includes(cluster)) return `the cluster has no quorum (${cluster})`;

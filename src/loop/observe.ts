@@ -3,7 +3,6 @@
  * inventory error, an unknown command status.
  */
 
-import { isHolding } from '../core/departures/refresh.ts';
 import { followedIn, withFollowedGroup } from '../core/following.ts';
 import { impactOf } from '../core/incidents/impact.ts';
 import {
@@ -19,8 +18,8 @@ import { type GroupColor, oppositeGroup } from '../core/observed/identity.ts';
 import { INVENTORY_MAX_AGE_MS, type Inventory } from '../core/observed/inventory.ts';
 import type { Round } from '../core/observed/probes.ts';
 import type { Reading } from '../core/observed/reading.ts';
-import { unfinishedRestarts } from '../core/restart/records.ts';
-import { activeGroupState, evictionsOf, type State } from '../core/state.ts';
+import { operationsOf } from '../core/operations.ts';
+import { activeGroupState, type State } from '../core/state.ts';
 import type { FailoverPhase } from '../core/stored/failover.ts';
 import { GONE_AFTER_MS, type GroupState } from '../core/stored/side.ts';
 import { type ObserveContext, targetsOf } from './inventory-cache.ts';
@@ -95,13 +94,9 @@ export const observe = async (context: ObserveContext, stored: State): Promise<O
 const VERIFYING: readonly FailoverPhase[] = ['verify', 'switch'];
 
 const needsFreshInventory = (state: State): boolean =>
-  evictionsOf(state).length > 0 ||
-  state.retirement !== null ||
-  state.handover !== undefined ||
-  unfinishedRestarts(state).length > 0 ||
+  // The host decides on a witnessed kill, so nothing that AWS reports can change it.
+  operationsOf(state).some(({ kind }) => kind !== 'witnessedKill') ||
   state.aside.some(({ isEarly }) => isEarly) ||
-  isHolding(state.refreshHold) ||
-  state.failover !== null ||
   activeGroupState(state).loss !== null ||
   hasSuspectMember(activeGroupState(state)) ||
   // A page must not be based on a single reading of the target health.

@@ -1,20 +1,14 @@
 /** What happens to a node next, and when. Derived from the plan, so that it cannot disagree with what is done. */
+
 import type { Plan, SafetyBlock } from '../core/acts.ts';
 import { type Diagnosis, EVICTABLE } from '../core/diagnosis.ts';
 import { type InstanceId, isSame } from '../core/observed/identity.ts';
-import { unfinishedRestarts } from '../core/restart/records.ts';
+import { operationsOf } from '../core/operations.ts';
 import { seconds } from '../core/seconds.ts';
 import { evictionsOf } from '../core/state.ts';
-import type { Eviction } from '../core/stored/eviction.ts';
-import type { WitnessedKill } from '../core/stored/restart.ts';
 import type { FleetEvaluation } from '../loop/evaluate-once.ts';
-import {
-  describeAside,
-  describeFailover,
-  describeRestart,
-  heldWords,
-  PHASES,
-} from '../text/tick-words.ts';
+import { describeOperation } from '../text/operations.ts';
+import { describeAside, describeFailover, heldWords } from '../text/tick-words.ts';
 import { asTyped } from './orders.ts';
 
 export const whatIsNext = (
@@ -24,7 +18,6 @@ export const whatIsNext = (
 ): string => {
   const { before, observation, stepped } = look;
   const { instanceId } = node;
-  const { retirement } = before;
   // A kill that the host has decided on becomes an eviction without an action.
   const eviction = evictionsOf(before.witnessedKill ? stepped.state : before).find(isSame(node));
   // What is still done about a member that is out, such as to keep its peers from taking it back, is no news.
@@ -35,16 +28,15 @@ export const whatIsNext = (
       stepped.state.summary?.restarting?.includes(instanceId) === true
         ? '; then it is restarted on its host'
         : '';
-    return `${inFlightWords(eviction)}${then}${heldBack(holds, observation.nowMs)}`;
+    return `${describeOperation({ kind: 'eviction', record: eviction })}${then}${heldBack(holds, observation.nowMs)}`;
   }
-  const restart = unfinishedRestarts(stepped.state).find(isSame(node));
-  if (restart !== undefined) return describeRestart(restart);
-  const { witnessedKill } = stepped.state;
-  if (witnessedKill?.instanceId === instanceId) return describeWitnessedKill(witnessedKill);
-  if (retirement?.instanceId === instanceId) {
-    const phase = PHASES[retirement.phase];
-    return `being replaced gracefully: ${phase}${heldBack(holds, observation.nowMs)}`;
-  }
+  // A replacement that only this evaluation would begin is not in progress yet.
+  const operation = operationsOf({ ...stepped.state, retirement: before.retirement }).find(
+    (each) => each.kind !== 'eviction' && each.instanceId === instanceId,
+  );
+  // Only a graceful replacement waits for the blocks against the member's removal.
+  if (operation !== undefined)
+    return `${describeOperation(operation)}${heldBack(operation.kind === 'replacement' ? holds : [], observation.nowMs)}`;
   if (before.failover !== null) {
     return `${describeFailover(before.failover, before.sides, { carried: null, nowMs: observation.nowMs })}${heldBack(holds, observation.nowMs)}`;
   }
@@ -66,9 +58,6 @@ export const whatIsNext = (
     ? ripening(look, node, holds)
     : `the command to ${asTyped(order).kind} it is decided at the next tick`;
 };
-
-export const describeWitnessedKill = ({ instanceId }: WitnessedKill): string =>
-  `the host of ${instanceId} was asked to kill it if it stays silent`;
 
 const actsOn = (plan: Plan, instanceId: InstanceId): string | null => {
   if (plan.kind !== 'act') return null;
@@ -96,12 +85,6 @@ const ripening = (
   return holds.length === 0 || !EVICTABLE.includes(condition)
     ? `nothing while it is ${condition}, ${again}`
     : `nothing${heldBack(holds, nowMs)}`;
-};
-
-const inFlightWords = ({ fence, rungs, evictedAtMs }: Eviction): string => {
-  const last = rungs.at(-1);
-  const rung = last === undefined ? 'nothing done yet' : `${last.rung} ${last.outcome}`;
-  return `eviction ${fence} is in progress: ${rung}${evictedAtMs === null ? '' : ', removed from all member lists'}`;
 };
 
 const heldBack = (holds: readonly SafetyBlock[], nowMs: number): string =>

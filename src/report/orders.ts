@@ -1,4 +1,5 @@
 /** Orders by people, and their results. */
+
 import * as v from 'valibot';
 import { expectedLossOf } from '../core/failover/copy-problems.ts';
 import type { OperatorCommand } from '../core/observed/commands.ts';
@@ -7,7 +8,7 @@ import { activeGroupState, evictionsOf } from '../core/state.ts';
 import type { Eviction } from '../core/stored/eviction.ts';
 import { type Failover, reasonToUndo } from '../core/stored/failover.ts';
 import type { Row } from '../loop/ports.ts';
-import { describeRestart, FAILOVER_WORDS, PHASES } from '../text/tick-words.ts';
+import { describeOperation, FAILOVER_PHASES, REPLACEMENT_PHASES } from '../text/operations.ts';
 import { list } from './list.ts';
 
 const OrderStory = v.object({
@@ -94,10 +95,10 @@ export const ordersOf = (fleet: string, { state, orders }: Row): OrdersReport =>
     retirement:
       retirement === null
         ? null
-        : { instanceId: retirement.instanceId, phase: PHASES[retirement.phase] },
+        : { instanceId: retirement.instanceId, phase: REPLACEMENT_PHASES[retirement.phase] },
     restarts: unfinishedRestarts(state ?? {}).map((restart) => ({
       instanceId: restart.instanceId,
-      words: describeRestart(restart),
+      words: describeOperation({ kind: 'restart', record: restart }),
     })),
     failover: storyOf(state?.failover ?? null),
     lastTickMs: state === null ? null : activeGroupState(state).lastTickMs,
@@ -118,7 +119,7 @@ const storyOf = (failover: Failover | null): FailoverStory | null => {
   if (failover === null) return null;
   const { fence, orderId, path, phase, startedAtMs } = failover;
   const expected = expectedLossOf(failover);
-  const words = FAILOVER_WORDS[phase];
+  const words = FAILOVER_PHASES[phase];
   const undoneFor = reasonToUndo(failover);
   return { fence, orderId, path, phase, words, expected, undoneFor, startedAtMs };
 };

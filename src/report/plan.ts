@@ -1,20 +1,16 @@
 /** `plan`: what the next tick would do, and which rails hold what. One look, of which nothing is kept. */
+
 import * as v from 'valibot';
 import { blocksOf, type Plan } from '../core/acts.ts';
 import { type Diagnosis, EVICTABLE } from '../core/diagnosis.ts';
 import { targetOf } from '../core/observed/identity.ts';
-import { unfinishedRestarts } from '../core/restart/records.ts';
+import { operationsOf, remediationsOf } from '../core/operations.ts';
 import { isPaused } from '../core/safety/operator-intent.ts';
-import { evictionsOf, type State } from '../core/state.ts';
 import { step } from '../core/step.ts';
 import { CLUSTER_CONDITIONS } from '../core/stored/side.ts';
 import type { FleetEvaluation } from '../loop/evaluate-once.ts';
-import {
-  describeRestart,
-  describeSuspicion,
-  describeTick,
-  describeVault,
-} from '../text/tick-words.ts';
+import { describeOperation } from '../text/operations.ts';
+import { describeSuspicion, describeTick, describeVault } from '../text/tick-words.ts';
 import { caveatsOf } from './caveats.ts';
 import { list } from './list.ts';
 import { ManualPlan } from './manual.ts';
@@ -113,25 +109,8 @@ export const planOf = (look: FleetEvaluation, manual: ManualPlan | null = null):
 const verdictOf = ({ stepped }: FleetEvaluation): Verdict => {
   const verdict = verdictOfCluster(stepped.cluster.condition);
   const { plan, state } = stepped;
-  const isBusy =
-    (plan.kind !== 'watch' && !isUpkeep(plan)) ||
-    evictionsOf(state).length > 0 ||
-    unfinishedRestarts(state).length > 0 ||
-    state.retirement !== null ||
-    state.failover !== null;
+  const isBusy = (plan.kind !== 'watch' && !isUpkeep(plan)) || remediationsOf(state).length > 0;
   return verdict === 'fine' && isBusy ? 'unhealthy' : verdict;
-};
-
-/** What goes on by itself between two steps. */
-const underWay = (state: State): string | null => {
-  const eviction = evictionsOf(state).at(-1);
-  if (state.failover !== null) return `failover ${state.failover.fence} is under way`;
-  if (eviction !== undefined) {
-    return `eviction ${eviction.fence} of ${eviction.instanceId} is under way`;
-  }
-  const [restart] = unfinishedRestarts(state);
-  if (restart !== undefined) return describeRestart(restart);
-  return state.retirement === null ? null : `${state.retirement.instanceId} is being replaced`;
 };
 
 const stepOf = ({
@@ -145,7 +124,7 @@ const stepOf = ({
       const isBlind = verdictOfCluster(cluster.condition) === 'unknown';
       const reason = isBlind
         ? 'the cluster cannot be evaluated'
-        : (underWay(state) ?? 'no step is due');
+        : operationsOf(state).map(describeOperation).join('; ') || 'no step is due';
       return { acts: [], reason, lastLook: false, holds: [] };
     }
     case 'hold':

@@ -7,6 +7,7 @@ import { EVICTABLE } from '../core/diagnosis.ts';
 import { inFlightOf } from '../core/evictions.ts';
 import { confirmedImpacts, impactOf, isOutage } from '../core/incidents/impact.ts';
 import { isPartlyServed, requestsFailingSince } from '../core/judge/request-failures.ts';
+import { operationsOf } from '../core/operations.ts';
 import { unfinishedRestarts } from '../core/restart/records.ts';
 import { isLeftToAutoScaling } from '../core/reversible/protection.ts';
 import { ruleName } from '../core/safety/names.ts';
@@ -15,8 +16,8 @@ import { activeGroupState, evictionsOf, type State } from '../core/state.ts';
 import type { Failover } from '../core/stored/failover.ts';
 import type { Summary } from '../core/stored/history.ts';
 import type { ClusterCondition, GroupState } from '../core/stored/side.ts';
-import { describeDeparture } from '../text/departure-words.ts';
 import { describeImpact, IMPACT_WORDS } from '../text/impact-words.ts';
+import { describeOperation } from '../text/operations.ts';
 import { outsiderWords } from '../text/tick-words.ts';
 import { isStale, type Status } from './status.ts';
 
@@ -195,11 +196,15 @@ const restartingOf = (state: State): Situation | null => {
 };
 
 const departingOf = (state: State): Situation | null => {
-  const now = describeDeparture(state);
+  const departure = operationsOf(state).find(
+    ({ kind }) => kind === 'handover' || kind === 'refreshHold',
+  );
   const isStuck =
     state.handover?.problem !== undefined || state.refreshHold?.failed[0] !== undefined;
   const hasOtherBlocks = (state.summary?.holds ?? []).length > 0 && !isStuck;
-  return now === null || hasOtherBlocks ? null : { now, you: isStuck ? INVESTIGATE : null };
+  return departure === undefined || hasOtherBlocks
+    ? null
+    : { now: describeOperation(departure), you: isStuck ? INVESTIGATE : null };
 };
 
 const unseenOf = (state: State): Situation | null => {

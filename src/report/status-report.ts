@@ -3,7 +3,7 @@
 import { clusterHasQuorum } from '../core/diagnosis.ts';
 import { confirmedImpacts, impactOf } from '../core/incidents/impact.ts';
 import { oppositeGroup } from '../core/observed/identity.ts';
-import { unfinishedRestarts } from '../core/restart/records.ts';
+import { awaitsTermination, remediationsOf } from '../core/operations.ts';
 import { activeGroupState, evictionsOf, type State } from '../core/state.ts';
 import type { ClusterCondition } from '../core/stored/side.ts';
 import { canaryCaveat, keptWords } from './caveats.ts';
@@ -14,7 +14,7 @@ import { type Verdict, verdictOfCluster } from './verdict.ts';
 export const statusVerdict = (told: Status): Verdict => {
   if (told.state === null || isStale(told)) return 'unknown';
   const { state, nowMs } = told;
-  const { retirement, failover, summary } = state;
+  const { summary } = state;
   const verdict = isOnlyDraining(state)
     ? 'fine'
     : verdictOfCluster(activeGroupState(state).cluster);
@@ -22,9 +22,9 @@ export const statusVerdict = (told: Status): Verdict => {
   const hasImpact =
     impacts.some(({ kind }) => kind !== 'blind') ||
     (impactOf(summary, 'quorum') !== undefined && impactOf(summary, 'blind') === undefined);
-  const isEvicting = evictionsOf(state).length > 0 && !isOnlyDraining(state);
-  const isBusy =
-    isEvicting || unfinishedRestarts(state).length > 0 || (retirement ?? failover) !== null;
+  const isBusy = remediationsOf(state).some(
+    (each) => !(awaitsTermination(each) && isOnlyDraining(state)),
+  );
   return hasImpact || (verdict === 'fine' && isBusy) ? 'unhealthy' : verdict;
 };
 

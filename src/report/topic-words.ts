@@ -12,7 +12,6 @@ import { seconds } from '../core/seconds.ts';
 import { activeGroupState, evictionsOf, type State } from '../core/state.ts';
 import type { NodeCondition } from '../core/stored/side.ts';
 import type { Report } from '../loop/ports.ts';
-import { describeProblem, refreshCommands } from '../text/departure-words.ts';
 import {
   describeUnserved,
   IMPACT_WORDS,
@@ -20,11 +19,12 @@ import {
   UNROUTED_WORDS,
 } from '../text/impact-words.ts';
 import {
-  describeCause,
-  describeEviction,
-  FAILOVER_WORDS,
-  outsiderWords,
-} from '../text/tick-words.ts';
+  describeOperation,
+  describeProblem,
+  FAILOVER_PHASES,
+  refreshCommands,
+} from '../text/operations.ts';
+import { describeCause, outsiderWords } from '../text/tick-words.ts';
 import type { Section } from './runbook.ts';
 import { type Command, INVESTIGATE, RETIRE, replaceSlow } from './situation.ts';
 
@@ -329,7 +329,7 @@ export const WORDS: Readonly<
     why: [failover?.because ?? ''],
     users: failover?.isPlanned === true ? 'are served' : 'requests fail until it is done',
     besides: `expected loss: ${failover === null ? 'unknown' : expectedLossOf(failover)}`,
-    quorate: `is ${FAILOVER_WORDS[failover?.phase ?? 'launch']}`,
+    quorate: `is ${FAILOVER_PHASES[failover?.phase ?? 'launch']}`,
   }),
   replacement: (told, { planned: { retirement } }) => ({
     title: `${verb(told, 'replacing', 'would replace')} ${retirement?.instanceId} gracefully`,
@@ -459,7 +459,7 @@ const responseWords = ({ atMs, nodes }: Told, { state, holds }: Message): string
   if (failover !== null) {
     const what =
       failover.path === 'move' ? `failing over to ${failover.to}` : 'rebuilding in place';
-    return `is ${what} (${FAILOVER_WORDS[failover.phase]}). Expected loss: ${expectedLossOf(failover)}`;
+    return `is ${what} (${FAILOVER_PHASES[failover.phase]}). Expected loss: ${expectedLossOf(failover)}`;
   }
   const restarts = unfinishedRestarts(state).map(({ instanceId }) => instanceId);
   if (restarts.length > 0 && holds.every(({ rail }) => rail === 'I15' || rail === 'I2'))
@@ -472,9 +472,10 @@ const responseWords = ({ atMs, nodes }: Told, { state, holds }: Message): string
     const failed = eviction.rungs.filter(({ outcome }) => outcome === 'failed');
     const steps = [...new Set(failed.map(({ rung }) => rung))].join(', ');
     const detail = failed[0]?.detail ? ` (${failed[0].detail})` : '';
-    if (failed.length > 0) return `${describeEviction(eviction)}; failed steps: ${steps}${detail}`;
+    if (failed.length > 0)
+      return `${describeOperation({ kind: 'eviction', record: eviction })}; failed steps: ${steps}${detail}`;
     const backOff = mainBlock(holds, state);
-    return `${describeEviction(eviction)}${backOff ? `; ${describeCause(backOff, atMs)}` : ''}`;
+    return `${describeOperation({ kind: 'eviction', record: eviction })}${backOff ? `; ${describeCause(backOff, atMs)}` : ''}`;
   }
   const [suspect, ...others] = state.summary?.suspects ?? [];
   if (suspect !== undefined) {

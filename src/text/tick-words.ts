@@ -15,19 +15,19 @@ import {
   type Suspicion,
   toleratedSuspicion,
 } from '../core/diagnosis.ts';
-import { finishingOf, inFlightOf } from '../core/evictions.ts';
+import { inFlightOf } from '../core/evictions.ts';
 import { latestSnapshotAgeMs } from '../core/failover/sessions.ts';
 import { impactOf, outsidersOf } from '../core/incidents/impact.ts';
 import type { Observation } from '../core/observation.ts';
 import type { ReplicationReport } from '../core/observed/failover.ts';
 import type { InstanceId } from '../core/observed/identity.ts';
 import { SILENT } from '../core/observed/probes.ts';
-import { isRestarting, unfinishedRestarts } from '../core/restart/records.ts';
+import { operationsOf } from '../core/operations.ts';
+import { isRestarting } from '../core/restart/records.ts';
 import { describeBlock, ruleName } from '../core/safety/names.ts';
 import { notOptedIn } from '../core/safety/ownership.ts';
 import { seconds } from '../core/seconds.ts';
 import { activeGroupState, type State } from '../core/state.ts';
-import type { Eviction, GracefulReplacement } from '../core/stored/eviction.ts';
 import {
   type Failover,
   type FailoverPhase,
@@ -35,33 +35,15 @@ import {
   type SnapshotState,
 } from '../core/stored/failover.ts';
 import type { StoredBlock } from '../core/stored/history.ts';
-import type { Restart } from '../core/stored/restart.ts';
 import type { DeregisteredMember } from '../core/stored/reversible-changes.ts';
 import type { GroupState } from '../core/stored/side.ts';
-import { describeDeparture } from './departure-words.ts';
 import {
   describeDepartures,
   describeOutage,
   describeUnserved,
   IMPACT_WORDS,
 } from './impact-words.ts';
-
-/** What each phase waits for. */
-export const FAILOVER_WORDS: Readonly<Record<FailoverPhase, string>> = {
-  launch: 'waiting for the standby instances',
-  replace: 'replacing the failed instances',
-  form: 'waiting for the new members to form a cluster',
-  copy: 'copying the sessions',
-  isolate: 'waiting for the unhealthy members to leave the cluster',
-  level: 'waiting for session replication to catch up',
-  restore: 'restoring the latest session snapshot',
-  verify: 'verifying the new group',
-  switch: 'waiting for the load balancer to apply the change',
-  drain: 'draining the old group',
-  retire: 'retiring the old group',
-  settle: 'restoring the Auto Scaling settings',
-  undo: 'rolling back its changes',
-};
+import { describeOperation, FAILOVER_PHASES, failoverActivity } from './operations.ts';
 
 /** @param word the courier's last report, if it is known, and the time */
 export const describeFailover = (
@@ -69,15 +51,14 @@ export const describeFailover = (
   sides: State['sides'],
   { carried, nowMs }: Pick<TickFacts, 'carried' | 'nowMs'>,
 ): string => {
-  const { fence, path, from, to, because, phase } = failover;
-  const what = path === 'move' ? `failing over from ${from} to ${to}` : 'rebuilding in place';
+  const { fence, to, because, phase } = failover;
   const why = reasonToUndo(failover) ?? because;
   const courier =
     carried?.job === fence ? `; ${describeCarried(carried)}` : describeSilence(failover, nowMs);
   // A rollback names the problem as its reason.
   const problem =
     failover.copyProblem === undefined || phase === 'undo' ? '' : `; ${failover.copyProblem}`;
-  return `failover ${fence}: ${what} (${why}): ${FAILOVER_WORDS[phase]}${countOf(failover, sides[to])}${courier}${problem}`;
+  return `failover ${fence}: ${failoverActivity(failover)} (${why}): ${FAILOVER_PHASES[phase]}${countOf(failover, sides[to])}${courier}${problem}`;
 };
 
 /** A cold start in a VPC takes seconds. */
@@ -204,14 +185,18 @@ const describePlan = (facts: TickFacts): string => {
     case 'watch':
       return inFlight === null || isLeft
         ? [
-            ...finishingOf(facts.state).map(describeEviction),
-            ...unfinishedRestarts(facts.state).map(describeRestart),
+            ...operationsOf(facts.state)
+              .filter(
+                ({ kind, record }) =>
+                  kind === 'restart' || (kind === 'eviction' && record !== inFlight),
+              )
+              .map(describeOperation),
             ...facts.state.aside
               .filter(({ instanceId }) => !isRestarting(facts.state, instanceId))
               .map((aside) => describeAside(aside, nowMs)),
             describeWatching(facts),
           ].join('; ')
-        : describeEviction(inFlight);
+        : describeOperation({ kind: 'eviction', record: inFlight });
     case 'hold':
       return mainBlockWords(facts) ?? 'blocked';
     case 'act': {
@@ -220,19 +205,6 @@ const describePlan = (facts: TickFacts): string => {
     }
   }
 };
-
-export const describeEviction = (eviction: Eviction): string =>
-  `eviction ${eviction.fence} of ${eviction.instanceId} ${progress(eviction)}`;
-
-const RESTART_PHASES: Readonly<Record<string, string>> = {
-  drain: 'draining its requests',
-  stop: 'waiting for it to stop',
-  start: 'waiting for its host to start it',
-  join: 'waiting for it to rejoin the cluster',
-};
-
-export const describeRestart = ({ instanceId, phase }: Restart): string =>
-  `restarting ${instanceId}: ${RESTART_PHASES[phase] ?? phase}`;
 
 export const describeAside = (
   { instanceId, service, untilMs, isOut, isEarly }: DeregisteredMember,
@@ -255,44 +227,15 @@ const SERVICE_WORDS: Readonly<Record<string, string>> = {
 };
 const UNTOLD = 'its host has not reported the state of the service';
 
+/** Evictions and restarts can run beside another operation, so the caller lists those. */
 const describeWatching = ({ state, carried, inventory, nowMs }: TickFacts): string => {
-  const { failover, sides, retirement } = state;
-  if (failover !== null) return describeFailover(failover, sides, { carried, nowMs });
-  if (retirement === null) {
-    return [
-      describeDeparture(state) ?? 'watching',
-      ...(inventory.ok ? notOptedIn(inventory.value) : []),
-    ].join(', but ');
-  }
-  const { instanceId, because, phase } = retirement;
-  return `replacing ${instanceId} gracefully (${because}): ${PHASES[phase]}`;
-};
-
-/** What a replacement in good order waits for. */
-export const PHASES: Readonly<Record<GracefulReplacement['phase'], string>> = {
-  spare: 'waiting for its replacement to join the cluster',
-  safe: 'waiting for backups to be in sync',
-  drain: 'draining its requests',
-  stop: 'waiting for it to stop',
-  undo: 'returning it to service and restoring the group size',
-};
-
-const progress = ({ rungs, confirmedAtMs, evictedAtMs }: Eviction): string => {
-  if (confirmedAtMs === null) return 'was interrupted and is being re-evaluated';
-  const [last] = rungs.slice(-1);
-  switch (last?.rung) {
-    case undefined:
-    case 'deregister':
-    case 'kill':
-      return evictedAtMs === null ? 'is waiting for confirmation of the kill' : 'is confirmed';
-    case 'fence':
-      return `is waiting for its peers to fence it${last.detail === '' ? '' : ` (${last.detail})`}`;
-    case 'replace':
-    case 'terminate':
-      return last.outcome === 'done'
-        ? 'is waiting for the members to drop it: its instance is gone, but they list it until their heartbeat timeout'
-        : 'is waiting for the instance to terminate';
-  }
+  const operation = operationsOf(state).find(
+    ({ kind }) => kind !== 'eviction' && kind !== 'restart',
+  );
+  if (operation?.kind === 'failover')
+    return describeFailover(operation.record, state.sides, { carried, nowMs });
+  const activity = operation === undefined ? 'watching' : describeOperation(operation);
+  return [activity, ...(inventory.ok ? notOptedIn(inventory.value) : [])].join(', but ');
 };
 
 const describeOutcome = (plan: Extract<Plan, { kind: 'act' }>, outcome: Outcome): string => {

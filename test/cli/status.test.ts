@@ -131,9 +131,8 @@ describe('quorate status', () => {
     expect(exit).toBe(1);
     expect(out).toContain(
       [
-        `retiring   ${VICTIM}, 1m 00s: waiting for its replacement to join the`,
-        '           cluster',
-        '           asked for by ops@desk: old',
+        `in flight  replacing ${VICTIM} gracefully (asked for by ops@desk:`,
+        '           old): waiting for its replacement to join the cluster, 1m 00s',
         'fenced     i-0a1b2c3d4e5f60003 by number 7: i-0a1b2c3d4e5f60001 lift asked',
         `order      replace ${VICTIM} accepted, by ops@desk, 1m 05s ago`,
         '           replace begun',

@@ -194,7 +194,7 @@ describe('explain', () => {
     );
 
     expect(node.meaning).toBe('is out of the cluster; its instance is replaced');
-    expect(node.next).toMatch(/^eviction 1 is in progress: .*, removed from all member lists$/);
+    expect(node.next).toBe('eviction 1 of i-3 has removed it from all member lists');
   });
 
   it('tells how long a member that no other one lists may take to start again', () => {
@@ -244,7 +244,7 @@ describe('explain', () => {
 
     expect(third(asked).next).toBe('at the next tick: enterStandby');
     expect(third(begun).next).toBe(
-      'being replaced gracefully: waiting for its replacement to join the cluster',
+      'replacing i-3 gracefully (asked for by ops: old): waiting for its replacement to join the cluster',
     );
   });
 

@@ -50,6 +50,7 @@ const TEST: readonly Job[] = [
     files: [
       'core/evict/!(filling)',
       'core/reversible/*',
+      'report/operations',
       'core/judge/!(lossy-way|moved|unreadable)',
     ],
   },

@@ -5,18 +5,12 @@ import { expectedLossOf } from '../../core/failover/copy-problems.ts';
 import { impactOf } from '../../core/incidents/impact.ts';
 import type { Pause } from '../../core/observed/commands.ts';
 import { isSame } from '../../core/observed/identity.ts';
+import { operationsOf } from '../../core/operations.ts';
 import { isUnfinished, unfinishedRestarts } from '../../core/restart/records.ts';
-import { activeGroupState, evictionsOf, type State } from '../../core/state.ts';
-import type {
-  Eviction,
-  EvictionStep,
-  Fence,
-  GracefulReplacement,
-} from '../../core/stored/eviction.ts';
+import { activeGroupState, type State } from '../../core/state.ts';
+import type { Eviction, EvictionStep, Fence } from '../../core/stored/eviction.ts';
 import { type Failover, reasonToUndo } from '../../core/stored/failover.ts';
-import type { Restart } from '../../core/stored/restart.ts';
 import type { NodeCondition } from '../../core/stored/side.ts';
-import { describeWitnessedKill } from '../../report/next.ts';
 import type { OrderStory } from '../../report/orders.ts';
 import { adviceWords, RETIRE, situationOf } from '../../report/situation.ts';
 import { isStale, type Status } from '../../report/status.ts';
@@ -28,15 +22,9 @@ import {
   describeOutage,
   describeUnserved,
 } from '../../text/impact-words.ts';
+import { describeOperation, FAILOVER_PHASES } from '../../text/operations.ts';
 import { quoted } from '../../text/printable.ts';
-import {
-  describeAside,
-  describeRestart,
-  describeTolerance,
-  describeVault,
-  FAILOVER_WORDS,
-  PHASES,
-} from '../../text/tick-words.ts';
+import { describeAside, describeTolerance, describeVault } from '../../text/tick-words.ts';
 import { labelled, span } from '../shared/layout.ts';
 import { paint, type Terminal } from '../shared/terminal.ts';
 import { paintCondition } from './colours.ts';
@@ -79,10 +67,9 @@ export const statusLines = (told: Told, flags: string, terminal: Terminal): read
     '',
     ...nodeLines(state, nowMs, terminal),
     '',
-    ...(isIdle(state) ? ['in flight  nothing'] : flightLines(evictionsOf(state), nowMs)),
-    ...lighterLines(state, nowMs),
-    ...retirementLines(state.retirement, nowMs),
-    ...failoverLines(state.failover, nowMs),
+    ...operationLines(state, nowMs),
+    ...endedRestartLines(state, nowMs),
+    ...earlyDrainLines(state, nowMs),
     ...retainedLines(state, flags, nowMs),
     ...suspendedLines(state),
     ...vaultLines(state, nowMs),
@@ -204,62 +191,51 @@ const nodeLines = (state: State, nowMs: number, terminal: Terminal): readonly st
   return [paint(terminal, 'dim', header), ...rows];
 };
 
-const isIdle = (state: State): boolean =>
-  evictionsOf(state).length === 0 &&
-  unfinishedRestarts(state).length === 0 &&
-  state.witnessedKill === undefined;
-
-/** The remedies that come before a replacement. */
-const lighterLines = (state: State, nowMs: number): readonly string[] => {
-  const { witnessedKill, restarts = [], aside } = state;
-  const drained = aside.filter(
-    (each) =>
-      each.isEarly === true &&
-      ![...evictionsOf(state), ...unfinishedRestarts(state)].some(isSame(each)),
-  );
-  return [
-    ...optional('in flight', witnessedKill ? describeWitnessedKill(witnessedKill) : null),
-    ...restarts.flatMap((restart) => restartLines(restart, nowMs)),
-    ...drained.flatMap((each) => labelled('drain', describeAside(each, nowMs))),
-  ];
-};
-
-const restartLines = (restart: Restart, nowMs: number): readonly string[] => {
-  const { instanceId, startedAtMs, phaseSinceMs, detail } = restart;
-  if (isUnfinished(restart))
-    return labelled('in flight', `${describeRestart(restart)}, ${span(nowMs - startedAtMs)}`);
-  const end = detail ?? 'it rejoined; a failure within the hour replaces its instance';
-  return labelled('restart', `${instanceId}, ${span(nowMs - phaseSinceMs)} ago: ${end}`);
-};
-
-const flightLines = (evictions: readonly Eviction[], nowMs: number): readonly string[] =>
-  evictions.flatMap(({ fence, instanceId, condition, startedAtMs, evictedAtMs, rungs }) => {
-    const proof = evictedAtMs === null ? '' : ', removed from all member lists';
-    return [
-      `in flight  eviction ${fence} of ${instanceId} (${condition}), ${span(nowMs - startedAtMs)}${proof}`,
-      ...rungs.flatMap((rung) => labelled('', rungText(rung, nowMs))),
-    ];
+const operationLines = (state: State, nowMs: number): readonly string[] => {
+  const operations = operationsOf(state);
+  if (operations.length === 0) return ['in flight  nothing'];
+  return operations.flatMap((operation) => {
+    const { kind, record } = operation;
+    if (kind === 'eviction') return evictionLines(record, nowMs);
+    if (kind === 'failover') return failoverLines(record, nowMs);
+    const age =
+      kind === 'restart' || kind === 'replacement' ? `, ${span(nowMs - record.startedAtMs)}` : '';
+    return labelled('in flight', `${describeOperation(operation)}${age}`);
   });
+};
 
-const retirementLines = (
-  retirement: GracefulReplacement | null,
-  nowMs: number,
-): readonly string[] => {
-  if (retirement === null) return [];
-  const { instanceId, phase, startedAtMs, because } = retirement;
+const earlyDrainLines = (state: State, nowMs: number): readonly string[] =>
+  state.aside
+    .filter(
+      (each) =>
+        each.isEarly === true &&
+        ![...state.evictions, ...unfinishedRestarts(state)].some(isSame(each)),
+    )
+    .flatMap((each) => labelled('drain', describeAside(each, nowMs)));
+
+const endedRestartLines = ({ restarts = [] }: State, nowMs: number): readonly string[] =>
+  restarts
+    .filter((each) => !isUnfinished(each))
+    .flatMap(({ instanceId, phaseSinceMs, detail }) => {
+      const end = detail ?? 'it rejoined; a failure within the hour replaces its instance';
+      return labelled('restart', `${instanceId}, ${span(nowMs - phaseSinceMs)} ago: ${end}`);
+    });
+
+const evictionLines = (eviction: Eviction, nowMs: number): readonly string[] => {
+  const { fence, instanceId, condition, startedAtMs, evictedAtMs, rungs } = eviction;
+  const proof = evictedAtMs === null ? '' : ', removed from all member lists';
   return [
-    ...labelled('retiring', `${instanceId}, ${span(nowMs - startedAtMs)}: ${PHASES[phase]}`),
-    ...labelled('', because),
+    `in flight  eviction ${fence} of ${instanceId} (${condition}), ${span(nowMs - startedAtMs)}${proof}`,
+    ...rungs.flatMap((rung) => labelled('', rungText(rung, nowMs))),
   ];
 };
 
-const failoverLines = (failover: Failover | null, nowMs: number): readonly string[] => {
-  if (failover === null) return [];
+const failoverLines = (failover: Failover, nowMs: number): readonly string[] => {
   const { fence, path, from, to, phase, phaseSinceMs, startedAtMs } = failover;
   const way = path === 'move' ? `from ${from} to ${to}` : 'in place';
   return [
     ...labelled('failover', `${fence} ${way}, ${span(nowMs - startedAtMs)}`),
-    ...labelled('', `${phase} for ${span(nowMs - phaseSinceMs)}: ${FAILOVER_WORDS[phase]}`),
+    ...labelled('', `${phase} for ${span(nowMs - phaseSinceMs)}: ${FAILOVER_PHASES[phase]}`),
     ...labelled('', reasonToUndo(failover) ?? failover.because),
     ...labelled('', `expected session loss: ${expectedLossOf(failover)}`),
   ];

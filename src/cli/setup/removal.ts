@@ -1,22 +1,21 @@
 /** What a fleet's state means for `quorate remove`: an action to wait for, or changes that nobody will undo afterwards. */
+
 import { type Fleet, fleetOn, withFollowed } from '../../config/fleet.ts';
 import { confirmedImpacts } from '../../core/incidents/impact.ts';
 import type { GroupColor } from '../../core/observed/identity.ts';
+import { operationsOf } from '../../core/operations.ts';
 import { suspensionsOf } from '../../core/reversible/suspension-records.ts';
-import { evictionsOf, isUnderWay, type State } from '../../core/state.ts';
+import type { State } from '../../core/state.ts';
 import { quoted } from '../../doctor/fixes.ts';
 import { isStale, type Status } from '../../report/status.ts';
+import { OPERATION_NAMES } from '../../text/operations.ts';
 import { commandLine, type GlobalOptions } from '../shared/options.ts';
-
-const actionIn = (state: State): string => {
-  if (evictionsOf(state).length > 0) return 'an eviction';
-  return state.failover === null ? 'a replacement' : 'a failover';
-};
 
 /** The action to wait for, and how; `null`: there is none that would ever end. */
 export const reasonToWait = (status: Status, options: GlobalOptions): string | null => {
   const { fleet, state, pause } = status;
-  if (state === null || !isUnderWay(state)) return null;
+  const [operation] = state === null ? [] : operationsOf(state);
+  if (state === null || operation === undefined) return null;
   if (isStale(status) || state.summary?.mode === 'shadow') return null;
   // The group may have been deleted already, or replaced by several others.
   const isBlind = confirmedImpacts(state.summary?.impacts ?? [], status.nowMs)[0]?.kind === 'blind';
@@ -24,7 +23,7 @@ export const reasonToWait = (status: Status, options: GlobalOptions): string | n
   // A pause stops the action, so waiting alone would never end.
   const resume = pause === null ? '' : `run ${commandLine(`resume --fleet ${fleet}`, options)}, `;
   const wait = `wait until ${commandLine('status', options)} shows none (it names what blocks one), then run ${commandLine('pause --all', options)}`;
-  return `${actionIn(state)} of fleet ${fleet} is under way: ${resume}${wait}`;
+  return `${OPERATION_NAMES[operation.kind]} of fleet ${fleet} is under way: ${resume}${wait}`;
 };
 
 /** The stack includes the role of the schedule that resumes Auto Scaling's processes, so that schedule does not help either. */
@@ -34,7 +33,11 @@ export const leftovers = (fleet: Fleet, state: State | null): readonly string[] 
   const groupOf = (side: GroupColor): string =>
     quoted(fleetOn(withFollowed(fleet, following?.group), side)?.group ?? 'GROUP');
   return [
-    ...(isUnderWay(state) ? [`${actionIn(state)} was not completed: check the instances`] : []),
+    ...new Set(
+      operationsOf(state).map(
+        ({ kind }) => `${OPERATION_NAMES[kind]} was not completed: check the instances`,
+      ),
+    ),
     ...suspensionsOf(state).map(
       ({ side, processes }) =>
         `Auto Scaling processes are suspended: aws autoscaling resume-processes --auto-scaling-group-name ${groupOf(side)} --scaling-processes ${processes.join(' ')}`,

@@ -6,6 +6,7 @@
  *
  * The last one is left to AWS. reversible/registrations.ts deregisters a member, and registers it again if it stays after all.
  */
+
 import {
   type Act,
   type ActionOutcome,
@@ -16,6 +17,7 @@ import {
   type Tick,
 } from '../acts.ts';
 import { restartRecordOf } from '../evict/restarts.ts';
+import { COMMAND_EXPIRY_MS, commandResult, stopAction } from '../host-commands.ts';
 import { ASSUMED_BACKUPS, backupsOf } from '../judge/backups.ts';
 import { findingsOf } from '../judge/round.ts';
 import { instanceIn } from '../observation.ts';
@@ -39,7 +41,6 @@ export type HandoverProblem =
 const ANSWER_MS = 8_000;
 /** A stop and the new backups of a small cluster take at least this long. */
 const TURN_MIN_MS = 8_000;
-const STOP_EXPIRY_MS = 15_000;
 
 interface Leaver {
   readonly node: Member;
@@ -153,24 +154,16 @@ const takeTurn = (tick: Tick, handover: Handover, leavers: readonly Leaver[]): P
     fence: stop.fence,
     handover: { ...handover, turn: { ...turn, stop } },
   };
-  return planned(tick, stopping, stopOf(tick, node, stop.fence));
+  return planned(tick, stopping, stopAction(tick, node, stop.fence));
 };
 
 type Turn = NonNullable<Handover['turn']>;
-
-const stopOf = ({ policy, observation }: Tick, node: Member, fence: number): Act => ({
-  kind: 'stop',
-  target: targetOf(node),
-  fence,
-  notAfterMs: observation.nowMs + STOP_EXPIRY_MS,
-  stopMs: policy.stopDeadlineMs,
-});
 
 /** A stop that fails is reported, and never followed by a kill or by another stop. */
 const followStop = (tick: Tick, known: Handover, turn: Turn): Planned => {
   const { turn: _, ...handover } = known;
   const { policy, state, nodes, observation } = tick;
-  const { nowMs, commands } = observation;
+  const { nowMs } = observation;
   const { fence = 0, atMs = 0, commandId = null } = turn.stop ?? {};
   const node = nodes.find(isSame(turn));
   const hasEnded = node === undefined || (!node.facts.isListed && !node.facts.isResponsive);
@@ -185,12 +178,13 @@ const followStop = (tick: Tick, known: Handover, turn: Turn): Planned => {
       : idlePlan(tick, { ...state, handover });
   }
   const hasFailed =
-    commands.some((each) => each.commandId === commandId && each.status === 'failed') ||
-    nowMs >= atMs + (commandId === null ? STOP_EXPIRY_MS : policy.stopDeadlineMs + STOP_EXPIRY_MS);
+    commandResult(tick, commandId)?.status === 'failed' ||
+    nowMs >=
+      atMs + (commandId === null ? COMMAND_EXPIRY_MS : policy.stopDeadlineMs + COMMAND_EXPIRY_MS);
   if (hasFailed)
     return idlePlan(tick, { ...state, handover: { ...handover, problem: 'stopFailed' } });
   return commandId === null && stopRefusals(tick, node).length === 0
-    ? planned(tick, state, stopOf(tick, node, fence))
+    ? planned(tick, state, stopAction(tick, node, fence))
     : idlePlan(tick, state);
 };
 

@@ -10,6 +10,7 @@
  * terminate a healthy member elsewhere to rebalance the zones (docs/adr/0007). None of this is urgent: unhealthy
  * members are evicted first.
  */
+
 import {
   type Act,
   type ActionOutcome,
@@ -22,6 +23,7 @@ import {
 } from '../acts.ts';
 import type { Diagnosis } from '../diagnosis.ts';
 import { mayBeLoad } from '../forecast/memory.ts';
+import { commandResult, stopAction } from '../host-commands.ts';
 import { instanceIn } from '../observation.ts';
 import { type InstanceId, isSame, targetOf } from '../observed/identity.ts';
 import { type Instance, type Inventory, isDrained, isInOwnStandby } from '../observed/inventory.ts';
@@ -226,9 +228,9 @@ const drain = (tick: Tick, retirement: GracefulReplacement, instance: Instance):
  */
 const stop = (tick: Tick, retirement: GracefulReplacement): Planned => {
   const { policy, state, nodes, observation } = tick;
-  const { nowMs, commands } = observation;
+  const { nowMs } = observation;
   const node = nodes.find(isSame(retirement));
-  const result = commands.find(({ commandId }) => commandId === retirement.commandId);
+  const result = commandResult(tick, retirement.commandId);
   const isOut = node?.condition === 'Dead' || result?.status === 'succeeded';
   const isOver =
     result?.status === 'failed' ||
@@ -242,18 +244,11 @@ const stop = (tick: Tick, retirement: GracefulReplacement): Planned => {
     return holds.length > 0 ? blockedPlan(tick, state, holds) : beginEviction(tick, node, how);
   }
   if (retirement.isAsked) return idlePlan(tick, state);
-  return planAction(tick, state, retirement, {
-    kind: 'stop',
-    target: targetOf(retirement),
-    fence: retirement.fence,
-    notAfterMs: nowMs + STOP_COMMAND_EXPIRY_MS,
-    stopMs: policy.stopDeadlineMs,
-  });
+  return planAction(tick, state, retirement, stopAction(tick, retirement, retirement.fence));
 };
 
 /** SSM dispatches a command and reports its result in 3 s; a busy host takes longer. */
 const STOP_MARGIN_MS = 10_000;
-const STOP_COMMAND_EXPIRY_MS = 15_000;
 
 const GIVEN_UP =
   'given up: no spare took its place in time, or its instance has gone, is kept, or was put back in service';

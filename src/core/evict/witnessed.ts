@@ -7,6 +7,7 @@
  *
  * Without a witness the usual tolerance applies.
  */
+
 import {
   type ActionOutcome,
   actionPlan,
@@ -15,6 +16,7 @@ import {
   type Planned,
   type Tick,
 } from '../acts.ts';
+import { commandResult } from '../host-commands.ts';
 import { backupsOf } from '../judge/backups.ts';
 import { isSame, targetOf } from '../observed/identity.ts';
 import type { Policy } from '../policy.ts';
@@ -98,9 +100,9 @@ const REPORT_MS = 30_000;
 /** The host's answer turns the record into an eviction whose kill is done, or ends it. */
 const follow = (tick: Tick, known: WitnessedKill): Planned | null => {
   const { policy, nodes, observation } = tick;
-  const { nowMs, commands } = observation;
+  const { nowMs } = observation;
   const { witnessedKill: _, ...state } = tick.state;
-  const result = commands.find(({ commandId }) => commandId === known.commandId);
+  const result = commandResult(tick, known.commandId);
   const node = nodes.find(isSame(known));
   const isEvicted = state.evictions.some(isSame(known));
   if (result?.status === 'succeeded' && node !== undefined && !isEvicted) {

@@ -6,6 +6,7 @@
  * guarantees less than replication: writes since the snapshot are lost, and users who logged out since then are logged in
  * again. So a snapshot is used only after a total loss, its age is reported first, and one that is too old is not used.
  */
+
 import {
   type Act,
   type ActionOutcome,
@@ -17,8 +18,9 @@ import {
 import type { Observation } from '../observation.ts';
 import type { ReplicationReport } from '../observed/failover.ts';
 import type { GroupColor, Target } from '../observed/identity.ts';
+import { remediationsOf } from '../operations.ts';
 import { seconds } from '../seconds.ts';
-import { isUnderWay, type State } from '../state.ts';
+import type { State } from '../state.ts';
 import type { Failover, SnapshotState } from '../stored/failover.ts';
 
 export const reportOf = ({ move }: Observation, { fence }: Failover): ReplicationReport | null => {
@@ -229,7 +231,7 @@ export const planSessionSnapshot = (tick: Tick, planned: Planned): Planned => {
   const { policy, cluster, observation } = tick;
   const { nowMs } = observation;
   const { state, plan } = planned;
-  const isIdle = plan.kind === 'watch' && !isUnderWay(state);
+  const isIdle = plan.kind === 'watch' && remediationsOf(state).length === 0;
   const isWhole = cluster.condition === 'Quorate';
   if (!isIdle || !isWhole || !isSnapshotDue(policy.vault, state, nowMs)) return planned;
   const nodes = readableMembersOf(state, state.active);

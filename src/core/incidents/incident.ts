@@ -1,4 +1,5 @@
 /** Updates the record of the current incident in each tick. The record is for reporting; no action depends on it. */
+
 import type { Diagnosed, Situation } from '../acts.ts';
 import {
   type ClusterDiagnosis,
@@ -10,8 +11,9 @@ import { requestsFailingSince } from '../judge/request-failures.ts';
 import { instanceIn } from '../observation.ts';
 import { type InstanceId, isSame } from '../observed/identity.ts';
 import { isLeaving } from '../observed/standing.ts';
+import { awaitsTermination, remediationsOf } from '../operations.ts';
 import { planNext } from '../plan.ts';
-import { isUnfinished, restartOf, unfinishedRestarts } from '../restart/records.ts';
+import { isUnfinished, restartOf } from '../restart/records.ts';
 import { activeGroupState, evictionsOf, type State } from '../state.ts';
 import { type Failover, reasonToUndo } from '../stored/failover.ts';
 import type { Affected, Incident, Summary } from '../stored/history.ts';
@@ -153,11 +155,7 @@ export const isFullyRecovered = (
 };
 
 /** A remediation is in progress. An evicted instance that is only draining does not count. */
-const isActing = (state: State): boolean =>
-  evictionsOf(state).some(({ evictedAtMs }) => evictedAtMs === null) ||
-  unfinishedRestarts(state).length > 0 ||
-  state.retirement !== null ||
-  state.failover !== null;
+const isActing = (state: State): boolean => !remediationsOf(state).every(awaitsTermination);
 
 const WORST_FIRST: readonly string[] = ['Down', 'QuorumLost', 'Split', 'Degraded', 'Forming'];
 const rankOf = (condition: string): number =>
@@ -201,13 +199,13 @@ const beginningOf = (
 const affectedIn = (tick: TickRecord, known: readonly Affected[]): readonly Affected[] => {
   const { nodes, state, observation } = tick;
   const { nowMs } = observation;
-  const acted = [
-    ...evictionsOf(state),
-    ...unfinishedRestarts(state),
-    ...(state.retirement === null ? [] : [state.retirement]),
-  ];
+  const remediations = remediationsOf(state);
   const added = nodes
-    .filter((node) => isEvictable(node, nowMs) || acted.some(isSame(node)))
+    .filter(
+      (node) =>
+        isEvictable(node, nowMs) ||
+        remediations.some(({ instanceId }) => instanceId === node.instanceId),
+    )
     .filter((node) => !known.some(isSame(node)))
     .map(({ instanceId, condition, because, suspicion }): Affected => {
       const sinceMs = suspicion?.sinceMs ?? nowMs;

@@ -8,8 +8,8 @@ import type { InstanceId, Target } from '../observed/identity.ts';
 import type { Inventory } from '../observed/inventory.ts';
 import type { ExtraProbes } from '../observed/probes.ts';
 import type { Reading } from '../observed/reading.ts';
-import { activeGroupState, evictionsOf, type State } from '../state.ts';
-import { commandInFlight } from '../stored/eviction.ts';
+import { operationsOf } from '../operations.ts';
+import { activeGroupState, type State } from '../state.ts';
 import { type FailoverPhase, PREPARING_PHASES } from '../stored/failover.ts';
 import type { GroupState } from '../stored/side.ts';
 import { isAskingForBackups } from './backups.ts';
@@ -165,40 +165,12 @@ interface OpenCommand {
   readonly instanceIds: readonly InstanceId[];
 }
 
-export const openCommands = ({
-  retirement,
-  handover,
-  witnessedKill,
-  restarts = [],
-  fences,
-  asked = [],
-  ...state
-}: Pick<
-  State,
-  'evictions' | 'asked' | 'retirement' | 'handover' | 'witnessedKill' | 'restarts' | 'fences'
->): readonly OpenCommand[] => {
-  const orders = [
-    retirement,
-    witnessedKill,
-    ...restarts,
-    handover?.turn && { ...handover.turn, ...handover.turn.stop },
-  ];
-  return [
-    ...evictionsOf(state).flatMap((eviction) => {
-      const commandId = commandInFlight(eviction);
-      return commandId === null ? [] : [{ commandId, instanceIds: [eviction.instanceId] }];
-    }),
-    ...orders.flatMap((each) =>
-      typeof each?.commandId === 'string'
-        ? [{ commandId: each.commandId, instanceIds: [each.instanceId] }]
-        : [],
-    ),
-    ...asked.flatMap(({ commandId, instanceId }) =>
-      commandId === null ? [] : [{ commandId, instanceIds: [instanceId] }],
-    ),
-    ...openFenceCommands(fences),
-  ];
-};
+export const openCommands = (state: State): readonly OpenCommand[] => [
+  ...[...operationsOf(state), ...(state.asked ?? [])].flatMap(({ commandId, instanceId }) =>
+    commandId === null || instanceId === null ? [] : [{ commandId, instanceIds: [instanceId] }],
+  ),
+  ...openFenceCommands(state.fences),
+];
 
 const openFenceCommands = (fences: State['fences']): readonly OpenCommand[] => {
   const asked = fences.flatMap(({ hosts }) => hosts.filter(({ status }) => status === 'asked'));

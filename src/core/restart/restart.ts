@@ -7,7 +7,9 @@
  *
  * The member stays deregistered until the cluster lists it (reversible/registrations.ts). Each command is safe to repeat.
  */
+
 import type { Act, MaintenanceActions, Planned, Tick } from '../acts.ts';
+import { COMMAND_EXPIRY_MS, commandResult, stopAction } from '../host-commands.ts';
 import { restartGraceOf } from '../judge/host-reports.ts';
 import { isSame, targetOf } from '../observed/identity.ts';
 import { refusalsOf } from '../safety/permit.ts';
@@ -18,8 +20,6 @@ import { isUnfinished, withRestarts } from './records.ts';
 
 /** A member that fails again within this time has its instance replaced. */
 const REMEMBERED_MS = 3_600_000;
-/** SSM dispatches a command and reports its result in 3 s; a busy host takes longer. */
-const COMMAND_MS = 15_000;
 /** Covers the restart of a controller, and a minute in which SSM throttles. */
 const START_MS = 90_000;
 const DETAIL_MAX = 160;
@@ -80,7 +80,7 @@ const advance = (tick: Tick, restart: Restart): Progress => {
     return fail(tick, restart, 'a failover has begun');
   if (!isHostFit(tick, instanceId))
     return fail(tick, restart, 'its instance is impaired or leaving');
-  const result = observation.commands.find(({ commandId }) => commandId === restart.commandId);
+  const result = commandResult(tick, restart.commandId);
   if (result?.status === 'failed') return fail(tick, restart, result.detail);
   if (phase === 'join') return awaitJoin(tick, restart);
   if (phase === 'start' && result?.status === 'succeeded') return enter(tick, restart, 'join');
@@ -116,7 +116,7 @@ const drain = (tick: Tick, restart: Restart): Progress =>
 const stop = (tick: Tick, restart: Restart): Progress => {
   const { policy, observation } = tick;
   const { instanceId, fence, commandId, phaseSinceMs } = restart;
-  if (observation.nowMs >= phaseSinceMs + policy.stopDeadlineMs + COMMAND_MS)
+  if (observation.nowMs >= phaseSinceMs + policy.stopDeadlineMs + COMMAND_EXPIRY_MS)
     return fail(tick, restart, 'the member did not stop in time');
   if (commandId !== null) return { restart };
   const isRunning = tick.facts.members.get(instanceId)?.isResponsive === true;
@@ -125,8 +125,7 @@ const stop = (tick: Tick, restart: Restart): Progress => {
     return isRunning
       ? fail(tick, restart, refusal.reason)
       : start(tick, enter(tick, restart, 'start').restart);
-  const order = { target: targetOf(restart), fence, notAfterMs: observation.nowMs + COMMAND_MS };
-  return { restart, act: { kind: 'stop', ...order, stopMs: policy.stopDeadlineMs } };
+  return { restart, act: stopAction(tick, restart, fence) };
 };
 
 const start = (tick: Tick, restart: Restart): Progress => {
@@ -136,7 +135,7 @@ const start = (tick: Tick, restart: Restart): Progress => {
   if (commandId !== null || mayFormOwnCluster(tick)) return { restart };
   return {
     restart,
-    act: { kind: 'start', target: targetOf(restart), fence, notAfterMs: nowMs + COMMAND_MS },
+    act: { kind: 'start', target: targetOf(restart), fence, notAfterMs: nowMs + COMMAND_EXPIRY_MS },
   };
 };
 

@@ -1,8 +1,9 @@
 /** Turns one tick's report of a failover into events: its beginning, each step, and its end. */
+
 import type { Act, Performed } from '../../../core/acts.ts';
 import { type Failover, reasonToUndo } from '../../../core/stored/failover.ts';
 import type { Report } from '../../../loop/ports.ts';
-import { FAILOVER_WORDS } from '../../../text/tick-words.ts';
+import { FAILOVER_PHASES } from '../../../text/operations.ts';
 import { announcements, counted, sessionsOf } from './announcements.ts';
 import type { QuorateEvent } from './event-schemas.ts';
 
@@ -47,7 +48,7 @@ const phaseEvents = (report: Report): readonly QuorateEvent[] => {
         side: null,
         instanceId: null,
         outcome: null,
-        detail: reasonToUndo(failover) ?? FAILOVER_WORDS[phase],
+        detail: reasonToUndo(failover) ?? FAILOVER_PHASES[phase],
       },
     },
   ];

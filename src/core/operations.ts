@@ -1,0 +1,80 @@
+/**
+ * The one list of what Quorate has in progress. Each kind of operation has a stored record and a planner of its own. Code that asks
+ * whether anything is in progress reads this list, so that it cannot overlook a kind.
+ */
+import { isHolding } from './departures/refresh.ts';
+import type { InstanceId } from './observed/identity.ts';
+import { unfinishedRestarts } from './restart/records.ts';
+import type { State } from './state.ts';
+import type { Handover, RefreshHold } from './stored/departures.ts';
+import { commandInFlight, type Eviction, type GracefulReplacement } from './stored/eviction.ts';
+import type { Failover } from './stored/failover.ts';
+import type { Restart, WitnessedKill } from './stored/restart.ts';
+
+interface Records {
+  readonly failover: Failover;
+  readonly eviction: Eviction;
+  readonly restart: Restart;
+  readonly witnessedKill: WitnessedKill;
+  readonly replacement: GracefulReplacement;
+  readonly handover: Handover;
+  readonly refreshHold: RefreshHold;
+}
+
+export type OperationKind = keyof Records;
+
+interface OperationOfKind<Kind extends OperationKind> {
+  readonly kind: Kind;
+  readonly record: Records[Kind];
+  /** The member that the operation acts on now; `null`: none, or the whole group. */
+  readonly instanceId: InstanceId | null;
+  /** The SSM command whose result the operation waits for. */
+  readonly commandId: string | null;
+}
+
+export type Operation = { [Kind in OperationKind]: OperationOfKind<Kind> }[OperationKind];
+
+const listed = <Kind extends OperationKind>(
+  kind: Kind,
+  record: Records[Kind] | null | undefined,
+  on?: { readonly instanceId?: InstanceId; readonly commandId?: string | null } | null,
+): readonly OperationOfKind<Kind>[] =>
+  record == null
+    ? []
+    : [{ kind, record, instanceId: on?.instanceId ?? null, commandId: on?.commandId ?? null }];
+
+/** The most disruptive operation comes first. */
+export const operationsOf = (state: State): readonly Operation[] => {
+  const { failover, evictions, witnessedKill, retirement, handover, refreshHold } = state;
+  return [
+    ...listed('failover', failover),
+    ...evictions.flatMap((each) =>
+      listed('eviction', each, { instanceId: each.instanceId, commandId: commandInFlight(each) }),
+    ),
+    ...unfinishedRestarts(state).flatMap((each) => listed('restart', each, each)),
+    ...listed('witnessedKill', witnessedKill, witnessedKill),
+    ...listed('replacement', retirement, retirement),
+    ...listed('handover', handover, { ...handover?.turn, ...handover?.turn?.stop }),
+    ...listed('refreshHold', isHolding(refreshHold) ? refreshHold : null),
+  ];
+};
+
+const IS_REMEDIATION: Readonly<Record<OperationKind, boolean>> = {
+  failover: true,
+  eviction: true,
+  restart: true,
+  replacement: true,
+  // The member is still within its tolerance. If its host kills it, the operation becomes an eviction.
+  witnessedKill: false,
+  // These two accompany a change that AWS makes to a healthy fleet.
+  handover: false,
+  refreshHold: false,
+};
+
+/** The operations that repair or replace members. A fleet with one of them is not reported as fine. */
+export const remediationsOf = (state: State): readonly Operation[] =>
+  operationsOf(state).filter(({ kind }) => IS_REMEDIATION[kind]);
+
+/** The evicted member has left the cluster, and only the termination of its instance remains. That can take minutes. */
+export const awaitsTermination = (operation: Operation): boolean =>
+  operation.kind === 'eviction' && operation.record.evictedAtMs !== null;
