@@ -1,10 +1,11 @@
 /** Invoked by an alarm: looks at once, and watches if no other invocation does. Outside the VPC, with the right to act. */
-import { systemClock } from '../src/adapters/system/clock.ts';
-import { createFunctionLog } from '../src/adapters/system/log.ts';
-import { composeFleets } from '../src/compose/controller.ts';
-import { asItIs, handled } from '../src/compose/handled.ts';
-import { placeOf, watchUntilMs } from '../src/loop/invocation.ts';
-import { wake } from '../src/wake/wake.ts';
+
+import { wake } from '../src/controller/alarms/trigger.ts';
+import { placeOf, watchUntilMs } from '../src/controller/invocation.ts';
+import { systemClock } from '../src/system/clock.ts';
+import { createFunctionLog } from '../src/system/log.ts';
+import { composeFleets } from '../src/wiring/controller.ts';
+import { asItIs, handled } from '../src/wiring/middleware.ts';
 
 const fleets = composeFleets();
 const log = createFunctionLog();

@@ -1,11 +1,11 @@
 /** Orders of people: checked, handed to the loop, and answered when it has decided. Outside the VPC, with the right to act. */
 import * as v from 'valibot';
-import { systemClock } from '../src/adapters/system/clock.ts';
-import { createFunctionLog } from '../src/adapters/system/log.ts';
-import { composeFleets } from '../src/compose/controller.ts';
-import { asItIs, handled } from '../src/compose/handled.ts';
+import { carryOut } from '../src/api/command.ts';
 import { answerExercise } from '../src/doctor/exercises.ts';
-import { carryOut } from '../src/requests/command.ts';
+import { systemClock } from '../src/system/clock.ts';
+import { createFunctionLog } from '../src/system/log.ts';
+import { composeFleets } from '../src/wiring/controller.ts';
+import { asItIs, handled } from '../src/wiring/middleware.ts';
 
 /** The caller waits for the answer: ten ticks of the loop. After that it should ask again. */
 const DECIDE_MS = 25_000;

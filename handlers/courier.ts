@@ -2,14 +2,15 @@
  * Carries sessions to the other side, and to the vault and back: inside the VPC, with the right to its own items of the state
  * table, to its fleets' part of the vault where there is one, and no other.
  */
-import { systemClock } from '../src/adapters/system/clock.ts';
-import { createFunctionLog } from '../src/adapters/system/log.ts';
-import { composeCourier, type Worked } from '../src/compose/courier.ts';
-import { handled, type Understood } from '../src/compose/handled.ts';
+
 import { bundledFleets, fleetsSource } from '../src/config/bundled-fleets.ts';
 import type { Fleet } from '../src/config/fleet.ts';
-import { type CourierRequest, readCourierRequest } from '../src/courier/event.ts';
-import { sliceUntilMs } from '../src/courier/slice.ts';
+import { type CourierRequest, readCourierRequest } from '../src/sessions/replication/event.ts';
+import { sliceUntilMs } from '../src/sessions/replication/slice.ts';
+import { systemClock } from '../src/system/clock.ts';
+import { createFunctionLog } from '../src/system/log.ts';
+import { handled, type Understood } from '../src/wiring/middleware.ts';
+import { composeCourier, type Worked } from '../src/wiring/replication.ts';
 
 interface Job {
   readonly fleet: Fleet;

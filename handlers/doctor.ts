@@ -3,11 +3,11 @@
  * the fleets, because only this role may reach hosts in shadow mode. Outside the VPC.
  */
 import * as v from 'valibot';
-import { createFunctionLog } from '../src/adapters/system/log.ts';
-import { auditFleets } from '../src/compose/audits.ts';
-import { composeDoctors } from '../src/compose/doctor.ts';
-import { asItIs, handled } from '../src/compose/handled.ts';
 import { answerDoctor, runDaily } from '../src/doctor/runs.ts';
+import { createFunctionLog } from '../src/system/log.ts';
+import { auditFleets } from '../src/wiring/audits.ts';
+import { composeDoctors } from '../src/wiring/doctor.ts';
+import { asItIs, handled } from '../src/wiring/middleware.ts';
 
 /** The event of `awakeOf` in infra/fleets.cjs. */
 const Daily = v.object({ awake: v.string() });

@@ -2,17 +2,18 @@
  * The prober: inside the VPC, without any right in AWS. It answers one closed question, how a fleet's
  * nodes look from here; which ports, paths and networks that means comes from its own bundle.
  */
-import { judgedLook } from '../src/adapters/hazelcast/judged-look.ts';
-import { preview } from '../src/adapters/hazelcast/preview.ts';
+
+import { bundledFleets, fleetsSource } from '../src/config/bundled-fleets.ts';
+import { type Fleet, fleetOn } from '../src/config/fleet.ts';
+import { judgedLook } from '../src/prober/evaluated-round.ts';
+import { preview } from '../src/prober/preview.ts';
 import {
   type PreviewReply,
   type ProberQuestion,
   REFUSED,
   readRequest,
-} from '../src/adapters/observation-wire.ts';
-import { handled, type Understood } from '../src/compose/handled.ts';
-import { bundledFleets, fleetsSource } from '../src/config/bundled-fleets.ts';
-import { type Fleet, fleetOn } from '../src/config/fleet.ts';
+} from '../src/prober/protocol.ts';
+import { handled, type Understood } from '../src/wiring/middleware.ts';
 
 type Reply = Awaited<ReturnType<typeof judgedLook>> | PreviewReply;
 interface Question {

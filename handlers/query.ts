@@ -1,8 +1,9 @@
 /** Questions of people and programs. Its role may read, invoke the probers and the check of session replication, and nothing else. */
-import { createFunctionLog } from '../src/adapters/system/log.ts';
-import { composeFleets } from '../src/compose/controller.ts';
-import { asItIs, handled } from '../src/compose/handled.ts';
-import { answerQuery } from '../src/requests/query.ts';
+
+import { answerQuery } from '../src/api/query.ts';
+import { createFunctionLog } from '../src/system/log.ts';
+import { composeFleets } from '../src/wiring/controller.ts';
+import { asItIs, handled } from '../src/wiring/middleware.ts';
 
 const fleets = composeFleets();
 

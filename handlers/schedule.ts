@@ -1,12 +1,12 @@
 /** The minute's invocation: watches one fleet until the next one takes over. Outside the VPC, with the right to act. */
 import * as v from 'valibot';
-import { createFunctionLog } from '../src/adapters/system/log.ts';
-import { composeFleets } from '../src/compose/controller.ts';
-import { handled } from '../src/compose/handled.ts';
 import { fleetsSource } from '../src/config/bundled-fleets.ts';
-import { fileInvalid } from '../src/loop/errors.ts';
-import { isStale, watchUntilMs } from '../src/loop/invocation.ts';
-import { type Watched, watch } from '../src/loop/watch.ts';
+import { fileInvalid } from '../src/controller/errors.ts';
+import { isStale, watchUntilMs } from '../src/controller/invocation.ts';
+import { type Watched, watch } from '../src/controller/loop.ts';
+import { createFunctionLog } from '../src/system/log.ts';
+import { composeFleets } from '../src/wiring/controller.ts';
+import { handled } from '../src/wiring/middleware.ts';
 
 const Tick = v.object({ fleet: v.string(), scheduledAt: v.pipe(v.string(), v.isoTimestamp()) });
 

@@ -46,7 +46,7 @@ const alarmsOf = (name) => ({
     DatapointsToAlarm: 8,
     TreatMissingData: FINE_WHEN_MISSING,
   },
-  /** The metric is sent once that has lasted (judge/request-failures.ts). */
+  /** The metric is sent once that has lasted (diagnosis/request-failures.ts). */
   'users-fail': {
     AlarmDescription: `Requests to fleet ${name} are failing, but all members are healthy. docs/runbook.md, "users fail"`,
     MetricName: 'UsersFailing',

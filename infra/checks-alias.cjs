@@ -1,6 +1,6 @@
 /**
  * IAM cannot look into a request, but it can allow one alias of a function. Through this alias the functions that change
- * something answer only checks (src/compose/handled.ts), so the doctor, query and scheduler roles cannot cause an action.
+ * something answer only checks (src/wiring/middleware.ts), so the doctor, query and scheduler roles cannot cause an action.
  */
 
 /** The same name is in src/config/checks-alias.ts. */

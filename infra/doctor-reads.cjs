@@ -1,5 +1,5 @@
 /**
- * What doctor needs to compare the stack with its template (src/adapters/aws/doctor/resource-kinds.ts). The statements only read, and
+ * What doctor needs to compare the stack with its template (src/doctor/aws/resource-kinds.ts). The statements only read, and
  * name patterns: the doctor's role cannot refer to schedules that depend on its function, and a list of every ARN would exceed IAM's limit.
  */
 

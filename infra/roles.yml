@@ -20,7 +20,7 @@ Resources:
                 Effect: Allow
                 Action: [logs:CreateLogStream, logs:PutLogEvents]
                 Resource: [!GetAtt ScheduleLogGroup.Arn, !GetAtt AlarmLogGroup.Arn, !GetAtt CommandLogGroup.Arn]
-              # dynamo-store.ts: load (GetItem); save, register, setPause (UpdateItem). courier-report.ts: the courier's item.
+              # dynamo-store.ts: load (GetItem); save, register, setPause (UpdateItem). replication-report.ts: the courier's item.
               - Sid: Remember
                 Effect: Allow
                 Action: [dynamodb:GetItem, dynamodb:UpdateItem]
@@ -43,7 +43,7 @@ Resources:
                   - elasticloadbalancing:DescribeTargetHealth
                   - ssm:DescribeInstanceInformation
                 Resource: '*'
-              # lambda-observer.ts lambdaObserver.
+              # lambda-prober.ts lambdaObserver.
               - &ask
                 Sid: Ask
                 Effect: Allow
@@ -55,7 +55,7 @@ Resources:
                 Action: [elasticloadbalancing:DeregisterTargets, elasticloadbalancing:RegisterTargets]
                 Resource: !Sub 'arn:${AWS::Partition}:elasticloadbalancing:${AWS::Region}:${AWS::AccountId}:targetgroup/*'
                 Condition: &tagged { StringEquals: { aws:ResourceTag/quorate:fleet: '${file(infra/fleets.cjs):acting}' } }
-              # host-orders.ts orderHosts, askHost: our own documents ...
+              # host-commands.ts orderHosts, askHost: our own documents ...
               - Sid: OrderDocument
                 Effect: Allow
                 Action: ssm:SendCommand
@@ -97,7 +97,7 @@ Resources:
                   - autoscaling:TerminateInstanceInAutoScalingGroup
                 Resource: !Sub 'arn:${AWS::Partition}:autoscaling:${AWS::Region}:${AWS::AccountId}:autoScalingGroup:*:autoScalingGroupName/*'
                 Condition: *tagged
-              # group-acts.ts changeGroup: Auto Scaling's hasty checks are held still while a cluster forms, and let go again; their
+              # group-actions.ts changeGroup: Auto Scaling's hasty checks are held still while a cluster forms, and let go again; their
               # marks are taken back from members that work.
               - Sid: HoldStill
                 Effect: Allow

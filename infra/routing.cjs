@@ -68,7 +68,7 @@ const changeApplication = (fleets) => {
   const led = arns.filter((arn) => listenerOf(arn) === arn);
   const ruled = arns.filter((arn) => listenerOf(arn) !== arn);
   return [
-    // routing-acts.ts preview: a rule on the listener ...
+    // routing-actions.ts preview: a rule on the listener ...
     allow('Preview', ['elasticloadbalancing:CreateRule'], listeners),
     // ... which admits only the probers' subnets (prober-source.ts; `*`: no resource level) ...
     allow(
@@ -91,7 +91,7 @@ const changeApplication = (fleets) => {
       listeners.map(rulesOf),
       taggedAs(fleets),
     ),
-    // routing-acts.ts switchTo.
+    // routing-actions.ts switchTo.
     ...(led.length === 0 ? [] : [allow('Switch', ['elasticloadbalancing:ModifyListener'], led)]),
     ...(ruled.length === 0
       ? []

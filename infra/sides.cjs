@@ -13,10 +13,10 @@ const COURIER = { 'Fn::GetAtt': ['CourierLambdaFunction', 'Arn'] };
 const leadStatements = (moving) => {
   const tagged = taggedAs(moving);
   return [
-    // group-acts.ts changeGroup.
+    // group-actions.ts changeGroup.
     allow('Scale', ['autoscaling:UpdateAutoScalingGroup'], GROUPS, tagged),
     ...changeRouting(moving),
-    // carry.ts callCourier.
+    // start-replication.ts callCourier.
     ...(moving.some(({ sessions }) => sessions !== null)
       ? [allow('Carry', ['lambda:InvokeFunction'], COURIER)]
       : []),
@@ -42,7 +42,7 @@ const INTERFACES = [
 
 const hasVault = ({ sessions }) => sessions.vault !== null;
 
-/** vault-store.ts: objects under the fleet's own prefix, with the fleet's own key, and that by way of S3 alone. */
+/** snapshot-bucket.ts: objects under the fleet's own prefix, with the fleet's own key, and that by way of S3 alone. */
 const vaultStatements = ({ name, sessions: { vault } }, place) => {
   const bucket = { 'Fn::Sub': `arn:\${AWS::Partition}:s3:::${vault.bucket}` };
   const objects = { 'Fn::Sub': `arn:\${AWS::Partition}:s3:::${vault.bucket}/quorate/${name}/*` };

@@ -2,18 +2,18 @@
  * The core gets findings. Tests tell what members answer, as probers see it: here the one becomes the other, in the way of the loop.
  */
 
-import * as core from '../src/core/judge/final-check.ts';
-import { knownOf } from '../src/core/judge/process.ts';
-import type * as seen from '../src/core/observation.ts';
-import { oppositeGroup } from '../src/core/observed/identity.ts';
-import type { Round as JudgedRound } from '../src/core/observed/probes.ts';
+import * as core from '../src/core/diagnosis/final-check.ts';
+import { knownOf } from '../src/core/diagnosis/process.ts';
+import type * as seen from '../src/core/model/observation.ts';
+import { oppositeGroup } from '../src/core/model/observed/identity.ts';
+import type { Round as JudgedRound } from '../src/core/model/observed/probes.ts';
+import { activeGroupState, type State } from '../src/core/model/state.ts';
+import type { Eviction } from '../src/core/model/stored/eviction.ts';
+import type { GroupState } from '../src/core/model/stored/group.ts';
 import type { Policy } from '../src/core/policy.ts';
-import { activeGroupState, type State } from '../src/core/state.ts';
 import * as steps from '../src/core/step.ts';
-import type { Eviction } from '../src/core/stored/eviction.ts';
-import type { GroupState } from '../src/core/stored/side.ts';
-import { judgedRound } from '../src/findings/findings.ts';
-import type { SightedRound } from '../src/findings/sight.ts';
+import type { SightedRound } from '../src/prober/evaluate/responses.ts';
+import { judgedRound } from '../src/prober/evaluate/results.ts';
 
 export type Round = SightedRound | JudgedRound;
 type Move = NonNullable<seen.Observation['move']>;

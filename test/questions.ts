@@ -1,5 +1,5 @@
 /** What a plain round asks: nothing beyond the probes of every node. */
-import type { ExtraProbes } from '../src/core/observed/probes.ts';
+import type { ExtraProbes } from '../src/core/model/observed/probes.ts';
 
 export const NO_QUESTIONS: ExtraProbes = {
   turn: 0,

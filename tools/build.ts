@@ -7,9 +7,9 @@ import { existsSync, readdirSync } from 'node:fs';
 import { mkdir } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
+import { ConfigInvalid } from '../src/controller/errors.ts';
 import { copyFunctions } from '../src/deploy/package.ts';
 import { putFleets, type WatchedFleets, watchedFleets } from '../src/deploy/watched-fleets.ts';
-import { ConfigInvalid } from '../src/loop/errors.ts';
 import { type Bundle, bundle } from './bundle.ts';
 
 const CHECKOUT = resolve(import.meta.dirname, '..');

@@ -4,8 +4,8 @@ import { gunzipSync, gzipSync } from 'node:zlib';
 import { chromium } from 'playwright-core';
 import { findBrowser } from '../lab/tools.ts';
 import { pageOf } from '../src/cli/incidents/report.ts';
-import { reportOf } from '../src/postmortem/summary.ts';
-import { readRecording } from '../src/recording/read.ts';
+import { readRecording } from '../src/incidents/recording/read.ts';
+import { reportOf } from '../src/incidents/report/summary.ts';
 
 const VIEWPORT = { width: 1200, height: 1300 };
 

@@ -11,7 +11,7 @@ export const fleetsJsonSchema = (): string => {
     // What no JSON Schema can say; `quorate check` says it.
     ignoreActions: ['check'],
   });
-  // Blocks that fleets take over: see src/config/as-meant.ts.
+  // Blocks that fleets take over: see src/config/coercion.ts.
   const whole = { title: 'Quorate fleets file', ...schema, patternProperties: { '^x-': {} } };
   return `${JSON.stringify(whole, null, 2)}\n`;
 };

@@ -7,9 +7,9 @@
  */
 import { resolve } from 'node:path';
 import { parseArgs } from 'node:util';
+import { QuorateError } from '../src/controller/errors.ts';
 import { HOME } from '../src/deploy/home.ts';
 import { copyFunctions, type Packaging, packageService } from '../src/deploy/package.ts';
-import { QuorateError } from '../src/loop/errors.ts';
 import { buildAll, chooseFleets } from './build.ts';
 
 const { values } = parseArgs({

@@ -1,4 +1,4 @@
-// Shows the selected moment of an incident report. src/postmortem/html/page-data.ts writes the data.
+// Shows the selected moment of an incident report. src/incidents/report/html/page-data.ts writes the data.
 // Text from the recording reaches the page only as text nodes.
 const byId = (id) => document.getElementById(id);
 const data = JSON.parse(byId('data').textContent);

@@ -1,4 +1,4 @@
-# The evidence summary that the kill command prints, so that it outlives the instance. src/recording/evidence.ts reads it.
+# The evidence summary that the kill command prints, so that it outlives the instance. src/incidents/recording/evidence.ts reads it.
 #
 # Only numbers, JVM keywords and stack frames are printed. Thread names, lock owners, arguments and properties can hold secrets or
 # session keys, and never leave the host.

@@ -1,15 +1,15 @@
 /** The command line: names and options here, what they do in a file each. */
 import { existsSync } from 'node:fs';
 import { Argument, Command, CommanderError } from 'commander';
+import { type Refusal, refusal } from '../api/reply.ts';
+import { ConfigInvalid, QuorateError } from '../controller/errors.ts';
 import { HOME, versionOf } from '../deploy/home.ts';
-import { ConfigInvalid, QuorateError } from '../loop/errors.ts';
-import { type Refusal, refusal } from '../requests/reply.ts';
 import { addIncidents } from './incidents/commands.ts';
 import { history } from './inspect/history.ts';
-import { explain, plan, probe } from './inspect/look.ts';
+import { explain, plan, probe } from './inspect/queries.ts';
 import { status } from './inspect/status.ts';
+import { addOrders, LOCAL, type Run } from './operate/action-commands.ts';
 import { addNotify } from './operate/notify.ts';
-import { addOrders, LOCAL, type Run } from './operate/order-commands.ts';
 import { addKeep, addPauses } from './operate/pause-commands.ts';
 import { check } from './setup/check.ts';
 import { type CostOptions, cost } from './setup/cost.ts';

@@ -1,6 +1,6 @@
 /** The deployed parts that only the doctor function knows (serverless.yml). */
 import * as v from 'valibot';
-import type { DataOf } from '../core/stored/fields.ts';
+import type { DataOf } from '../core/model/stored/fields.ts';
 
 const list = v.pipe(
   v.string(),

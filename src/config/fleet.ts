@@ -1,6 +1,6 @@
 /** What the rest of the program gets from a fleets file: checked, complete, with every default filled in. */
 
-import type { GroupColor } from '../core/observed/identity.ts';
+import type { GroupColor } from '../core/model/observed/identity.ts';
 import type { Policy } from '../core/policy.ts';
 import type { Target } from './target.ts';
 

@@ -11,7 +11,7 @@ import { PROFILE_NAMES } from './profiles.ts';
 import { remedyFields } from './remedy-fields.ts';
 import { routingField } from './routing-field.ts';
 import { block, port, secretName, text, wholeNumber, words } from './schema-parts.ts';
-import { vaultField } from './vault-field.ts';
+import { vaultField } from './snapshot-field.ts';
 import { WEBHOOK_ALLOWED, webhookProblem } from './webhook.ts';
 import { allowed } from './wording.ts';
 

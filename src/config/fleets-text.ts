@@ -1,6 +1,6 @@
 /** Reads the text of a fleets file from disk. */
 import { closeSync, existsSync, openSync, readSync } from 'node:fs';
-import { fileInvalid } from '../loop/errors.ts';
+import { fileInvalid } from '../controller/errors.ts';
 import { field } from './field.ts';
 import { decode } from './typed-text.ts';
 

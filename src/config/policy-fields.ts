@@ -2,8 +2,9 @@
  * The policy as the fleets file spells it: each name is a field of `Policy` without the unit, and durations are text. The
  * texts here are what an editor shows; what a value means and where its default comes from stands in core/policy.ts.
  */
+
+import { namesOf } from '../core/model/stored/group.ts';
 import type { Policy } from '../core/policy.ts';
-import { namesOf } from '../core/stored/side.ts';
 
 /** A number of `Policy` that a fleets file may set. The lighter remedies, which can be off, are in remedies.ts. */
 export type PolicyKey = Exclude<
@@ -38,7 +39,7 @@ type Range = readonly [min: number, max: number];
 
 /** Below 250 ms the loop would only measure itself; the schedule starts it once a minute at most. */
 const TICK: Range = [250, 60_000];
-/** What probers keep to (adapters/hazelcast/look.ts). */
+/** What probers keep to (src/prober/round.ts). */
 const PROBE: Range = [100, 5_000];
 /** The kill document's own pattern allows four digits, and its time-out 30 s for everything. */
 const CAPTURE: Range = [0, 5_000];

@@ -1,9 +1,9 @@
 /** Fleets file -> fleets. One run reports every problem with file, line and field; then nothing starts. */
 import * as v from 'valibot';
+import { ConfigInvalid, type ConfigProblem } from '../controller/errors.ts';
 import { DEFAULT_POLICY, FAST, type Policy, PROFILES } from '../core/policy.ts';
-import { ConfigInvalid, type ConfigProblem } from '../loop/errors.ts';
-import { asMeant, pathOf } from './as-meant.ts';
 import { canaryMap } from './canary-field.ts';
+import { asMeant, pathOf } from './coercion.ts';
 import { type Deployment, deployField } from './deploy-field.ts';
 import { formatDuration } from './duration.ts';
 import { field } from './field.ts';
@@ -17,7 +17,7 @@ import { regionProblems } from './region-problems.ts';
 import { remediesOf, remedyProblems } from './remedies.ts';
 import { toRouting, verifiedBy } from './routing.ts';
 import { sharedParts } from './shared-parts.ts';
-import { sideProblems } from './side-problems.ts';
+import { sideProblems } from './standby-problems.ts';
 import { arnsElsewhere, foreignArns, noValues } from './text-rules.ts';
 import { isUnknownField } from './wording.ts';
 import { type Problem, readYaml, type Unplaced, type YamlSource } from './yaml-source.ts';

@@ -3,8 +3,8 @@
  * that could hide the region or stage must not send the command to another deployment.
  */
 import * as v from 'valibot';
-import { fileInvalid } from '../loop/errors.ts';
-import { asMeant } from './as-meant.ts';
+import { fileInvalid } from '../controller/errors.ts';
+import { asMeant } from './coercion.ts';
 import { type Deployment, deployField } from './deploy-field.ts';
 import { field } from './field.ts';
 import { readFleetsText } from './fleets-text.ts';

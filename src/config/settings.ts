@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import * as v from 'valibot';
-import { ConfigInvalid, type ConfigProblem } from '../loop/errors.ts';
+import { ConfigInvalid, type ConfigProblem } from '../controller/errors.ts';
 import { DoctorEnvironment, type DoctorSettings } from './doctor-settings.ts';
 import type { Settings } from './fleet.ts';
 

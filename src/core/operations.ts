@@ -2,14 +2,19 @@
  * The one list of what Quorate has in progress. Each kind of operation has a stored record and a planner of its own. Code that asks
  * whether anything is in progress reads this list, so that it cannot overlook a kind.
  */
-import { isHolding } from './departures/refresh.ts';
-import type { InstanceId } from './observed/identity.ts';
-import { unfinishedRestarts } from './restart/records.ts';
-import type { State } from './state.ts';
-import type { Handover, RefreshHold } from './stored/departures.ts';
-import { commandInFlight, type Eviction, type GracefulReplacement } from './stored/eviction.ts';
-import type { Failover } from './stored/failover.ts';
-import type { Restart, WitnessedKill } from './stored/restart.ts';
+
+import type { InstanceId } from './model/observed/identity.ts';
+import { unfinishedRestarts } from './model/restarts.ts';
+import type { State } from './model/state.ts';
+import type { Handover, RefreshHold } from './model/stored/departures.ts';
+import {
+  commandInFlight,
+  type Eviction,
+  type GracefulReplacement,
+} from './model/stored/eviction.ts';
+import type { Failover } from './model/stored/failover.ts';
+import type { Restart, WitnessedKill } from './model/stored/restart.ts';
+import { isHolding } from './remediation/refresh-hold.ts';
 
 interface Records {
   readonly failover: Failover;

@@ -13,6 +13,13 @@
  * graceful replacement. Fences, snapshots, and suspensions and deregistrations (reversible/) are maintained alongside.
  */
 
+import { decideOperatorCommand } from './commands.ts';
+import { planQuorumLoss, withServing } from './failover/begin.ts';
+import { planMove } from './failover/phases.ts';
+import { planRebuild } from './failover/rebuild.ts';
+import { maintainRetainedGroup } from './failover/retained.ts';
+import { planSessionSnapshot, withSnapshotReport } from './failover/sessions.ts';
+import { hasTrafficLeft } from './group-by-tag.ts';
 import {
   blockedBy,
   blockedPlan,
@@ -25,30 +32,30 @@ import {
   type Situation,
   type Tick,
   withBlocks,
-} from './acts.ts';
-import { isBeingStopped, planHandover, withoutHandover } from './departures/handover.ts';
-import { planTakeover } from './departures/takeover.ts';
-import { type Diagnosis, isEvictable } from './diagnosis.ts';
-import { beginEviction, planEviction } from './evict/eviction.ts';
-import { maintainFences } from './evict/fence.ts';
-import { advanceFinishingEvictions, isFinishing, releaseInFlightSlot } from './evict/finishing.ts';
-import { planReplacement } from './evict/replacement.ts';
-import { isInStartupGrace, trackRestarts } from './evict/restarts.ts';
-import { planWitnessedKill } from './evict/witnessed.ts';
-import { inFlightOf } from './evictions.ts';
-import { planQuorumLoss, withServing } from './failover/begin.ts';
-import { planMove } from './failover/move.ts';
-import { planRebuild } from './failover/rebuild.ts';
-import { maintainRetainedGroup } from './failover/retained.ts';
-import { planSessionSnapshot, withSnapshotReport } from './failover/sessions.ts';
-import { hasTrafficLeft } from './following.ts';
+} from './model/actions.ts';
+import { type Diagnosis, isEvictable } from './model/diagnosis.ts';
+import { inFlightOf } from './model/evictions.ts';
+import { restartOf, unfinishedRestarts } from './model/restarts.ts';
+import { activeGroupState, evictionsOf, type State } from './model/state.ts';
+import { type Failover, PHASES_ALLOWING_EVICTION } from './model/stored/failover.ts';
+import { hasRecentFailures } from './model/stored/group.ts';
 import { operationsOf } from './operations.ts';
-import { decideOperatorCommand } from './orders.ts';
-import { withCrashRestarts } from './restart/begin.ts';
-import { restartOf, unfinishedRestarts } from './restart/records.ts';
-import { planRestarts } from './restart/restart.ts';
-import { planRegistrations } from './reversible/registrations.ts';
-import { planSuspensions } from './reversible/suspensions.ts';
+import { isInStartupGrace, trackRestarts } from './remediation/deregistered.ts';
+import { beginEviction, planEviction } from './remediation/eviction.ts';
+import { maintainFences } from './remediation/fence.ts';
+import {
+  advanceFinishingEvictions,
+  isFinishing,
+  releaseInFlightSlot,
+} from './remediation/finishing.ts';
+import { isBeingStopped, planHandover, withoutHandover } from './remediation/handover.ts';
+import { planReplacement } from './remediation/replacement.ts';
+import { planRestarts } from './remediation/restart.ts';
+import { withCrashRestarts } from './remediation/restart-begin.ts';
+import { planRegistrations } from './remediation/reversible/registrations.ts';
+import { planSuspensions } from './remediation/reversible/suspensions.ts';
+import { planTakeover } from './remediation/takeover.ts';
+import { planWitnessedKill } from './remediation/witnessed-kill.ts';
 import {
   blocksOfBackOff,
   withAttemptsOf,
@@ -58,9 +65,6 @@ import {
 import { refusalsOf, withPermit } from './safety/permit.ts';
 import { withJoins } from './safety/rate-limit.ts';
 import { blocksAnyAction } from './safety/rules.ts';
-import { activeGroupState, evictionsOf, type State } from './state.ts';
-import { type Failover, PHASES_ALLOWING_EVICTION } from './stored/failover.ts';
-import { hasRecentFailures } from './stored/side.ts';
 
 /** Every plan must pass the permit. */
 export const planNext = (situation: Situation): Planned => {

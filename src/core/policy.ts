@@ -111,11 +111,11 @@ export interface Policy {
   /*
    * The lighter remedies. Each is off when absent, as in the recordings of earlier versions.
    */
-  /** A sole suspect is deregistered once it has failed for both probers for this long (evict/early-drain.ts). */
+  /** A sole suspect is deregistered once it has failed for both probers for this long (remediation/early-drain.ts). */
   readonly deregisterAfterMs?: number;
   /** A killed or crashed member is started again on its host before its instance is replaced (restart/). */
   readonly restart?: true;
-  /** The tolerance for silence that the member's host or its peers witness (evict/witnessed.ts). */
+  /** The tolerance for silence that the member's host or its peers witness (remediation/witnessed-kill.ts). */
   readonly witnessedToleranceMs?: number;
 }
 

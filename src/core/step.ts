@@ -5,10 +5,21 @@
  * 2. `withFacts` (facts/facts.ts) computes what is true of each member and of the cluster.
  * 3. `planNext` (plan.ts) chooses the next actions. Each destructive one needs the permit (safety/permit.ts), whose
  *    table lists the safety rules, which read those facts.
- * 4. The caller (loop/tick.ts) commits the new state, runs the actions, and records their outcome with settle.ts.
+ * 4. The caller (controller/tick.ts) commits the new state, runs the actions, and records their outcome with record-outcome.ts.
  *
  * `step` is pure: the same policy, state and observation give the same plan (I7), so every decision can be replayed.
  */
+
+import { countsSummaryOf } from './alerting/balancer-counts.ts';
+import { dataAccountOf } from './alerting/data-loss.ts';
+import { impactSummaryOf } from './alerting/impact.ts';
+import { incidentAfter } from './alerting/incident.ts';
+import { acceptedCommands } from './commands.ts';
+import { diagnose } from './diagnosis/diagnose.ts';
+import { withHostReports } from './diagnosis/host-reports.ts';
+import { withSilences } from './diagnosis/silences.ts';
+import { withSilenceExcused } from './failover/sessions.ts';
+import { withFollowedGroup } from './group-by-tag.ts';
 import {
   blocksOf,
   type Change,
@@ -16,33 +27,23 @@ import {
   type Plan,
   type Planned,
   type Situation,
-} from './acts.ts';
-import { type ClusterDiagnosis, type Diagnosis, toleratedSuspicion } from './diagnosis.ts';
-import { planHostQueries } from './evict/host-queries.ts';
-import { withWitnessedTolerance } from './evict/witnessed.ts';
-import { withFacts } from './facts/compute.ts';
-import { withSilenceExcused } from './failover/sessions.ts';
-import { withFollowedGroup } from './following.ts';
-import { countsSummaryOf } from './incidents/balancer-counts.ts';
-import { dataAccountOf } from './incidents/data-loss.ts';
-import { impactSummaryOf } from './incidents/impact.ts';
-import { incidentAfter } from './incidents/incident.ts';
-import { diagnose } from './judge/diagnose.ts';
-import { withHostReports } from './judge/host-reports.ts';
-import { withSilences } from './judge/silences.ts';
-import type { Observation } from './observation.ts';
-import type { InstanceId } from './observed/identity.ts';
-import { withOwnStandby } from './observed/inventory.ts';
-import { failingApplications } from './observed/probes.ts';
-import { acceptedCommands } from './orders.ts';
+} from './model/actions.ts';
+import { type ClusterDiagnosis, type Diagnosis, toleratedSuspicion } from './model/diagnosis.ts';
+import type { Observation } from './model/observation.ts';
+import type { InstanceId } from './model/observed/identity.ts';
+import { withOwnStandby } from './model/observed/inventory.ts';
+import { failingApplications } from './model/observed/probes.ts';
+import { activeGroupState, type State } from './model/state.ts';
+import type { Summary } from './model/stored/history.ts';
 import { planNext, tickOf } from './plan.ts';
 import type { Policy } from './policy.ts';
-import { endsInRestart } from './restart/begin.ts';
+import { planHostQueries } from './remediation/host-queries.ts';
+import { endsInRestart } from './remediation/restart-begin.ts';
+import { withWitnessedTolerance } from './remediation/witnessed-kill.ts';
+import { withFacts } from './safety/facts/compute.ts';
 import { blocksKept } from './safety/operator-intent.ts';
 import { withRemedy } from './safety/remedy.ts';
 import { withRechecksDue } from './safety/silent-member.ts';
-import { activeGroupState, type State } from './state.ts';
-import type { Summary } from './stored/history.ts';
 
 export interface StepResult {
   readonly state: State;

@@ -2,7 +2,7 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as v from 'valibot';
-import { QuorateError } from '../loop/errors.ts';
+import { QuorateError } from '../controller/errors.ts';
 import { parseJson } from '../text/parse-json.ts';
 import { framework, type Running } from './framework.ts';
 import { TEMPLATE } from './package.ts';

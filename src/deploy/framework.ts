@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
-import { QuorateError } from '../loop/errors.ts';
+import { QuorateError } from '../controller/errors.ts';
 import { remedyFor } from './remedies.ts';
 
 /** Beside Quorate in node_modules, or nested in it where a team has another one of its own. */

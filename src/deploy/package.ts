@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { cp, mkdir, readdir, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { QuorateError } from '../loop/errors.ts';
+import { QuorateError } from '../controller/errors.ts';
 import { DEPLOYER_POLICY, deployerPolicy } from './deployer-policy.ts';
 import { framework, type Running } from './framework.ts';
 import { HOME, IS_CHECKOUT } from './home.ts';

@@ -1,6 +1,6 @@
 /** Checks that IAM will accept the roles of a template. It refuses a role that is too long, in the middle of a deployment. */
 import * as v from 'valibot';
-import { QuorateError } from '../loop/errors.ts';
+import { QuorateError } from '../controller/errors.ts';
 import { type Resources, stackNameOf } from './template.ts';
 
 /** Of all inline policies of a role together, without white space (IAM quotas). */

@@ -1,6 +1,7 @@
 /** Quorate deregisters members from target groups only, and reads only their health. */
-import type { GroupSetup } from '../adapters/aws/doctor/group-setup.ts';
-import { listed } from '../audit/part.ts';
+
+import { listed } from './audit/part.ts';
+import type { GroupSetup } from './aws/group-setup.ts';
 import { type Check, notApplicable } from './report.ts';
 
 /** Evictions work without deregistration, so the warning does not change the verdict. */

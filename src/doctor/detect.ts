@@ -1,14 +1,15 @@
 /** Detect: the controller runs, and both probers reach every member's port, canary, application and metrics. */
-import { readProberPlaces } from '../adapters/aws/doctor/subnets.ts';
-import { networksOf } from '../adapters/hazelcast/networks.ts';
-import { listed } from '../audit/part.ts';
+
 import type { Fleet } from '../config/fleet.ts';
-import type { Instance } from '../core/observed/inventory.ts';
-import type { Finding, Probe, Round } from '../core/observed/probes.ts';
+import { observeOnce } from '../controller/evaluate-once.ts';
+import type { Instance } from '../core/model/observed/inventory.ts';
+import type { Finding, Probe, Round } from '../core/model/observed/probes.ts';
 import { UNRESERVED_WARNING } from '../deploy/concurrency.ts';
-import { observeOnce } from '../loop/evaluate-once.ts';
-import { isStale } from '../report/status.ts';
-import { attemptAll, count, type Examination } from './examination.ts';
+import { networksOf } from '../prober/networks.ts';
+import { isStale } from '../views/status.ts';
+import { listed } from './audit/part.ts';
+import { readProberPlaces } from './aws/subnets.ts';
+import { attemptAll, count, type Examination } from './context.ts';
 import { openNodePort, REDEPLOY } from './fixes.ts';
 import { type Check, failed, notApplicable, notChecked, orPassed } from './report.ts';
 import { checkSelfTest } from './self-test.ts';

@@ -4,7 +4,7 @@ import type { Deployment } from '../config/deploy-field.ts';
 import { formatDuration } from '../config/duration.ts';
 import type { Fleet } from '../config/fleet.ts';
 import { nameInFile } from '../config/policy-fields.ts';
-import type { DataOf } from '../core/stored/fields.ts';
+import type { DataOf } from '../core/model/stored/fields.ts';
 
 /** The settings that concern one fleet, by their dotted names, each as a text. */
 export const Configuration = v.record(v.string(), v.string());

@@ -1,11 +1,12 @@
 /** Evict: every host would carry out a kill and a fence in time, and the controller may send them and deregister targets. */
-import { checkHosts } from '../adapters/aws/doctor/host-check.ts';
-import { listed } from '../audit/part.ts';
-import type { InstanceId } from '../core/observed/identity.ts';
+
+import { pausesInForce } from '../api/pause-list.ts';
+import type { InstanceId } from '../core/model/observed/identity.ts';
 import { seconds } from '../core/seconds.ts';
-import { pausesInForce } from '../requests/pause-list.ts';
+import { listed } from './audit/part.ts';
+import { checkHosts } from './aws/host-check.ts';
 import { classicBalancerWarnings } from './classic-balancer.ts';
-import { attemptAll, count, type Examination } from './examination.ts';
+import { attemptAll, count, type Examination } from './context.ts';
 import { quorate } from './fixes.ts';
 import { groupTagProblems, instanceTagProblems, targetGroupTagProblems } from './groups.ts';
 import { AGENT_FIX, evaluateHost, type HostResult } from './hosts.ts';

@@ -3,15 +3,15 @@
  * even if its caller is interrupted.
  */
 import * as v from 'valibot';
-import { trySchedule } from '../adapters/aws/actions/resumer.ts';
-import { terminateDryRun } from '../adapters/aws/doctor/termination.ts';
-import { AnswerUnusable } from '../adapters/aws/inventory/group.ts';
-import type { Result } from '../adapters/aws/sdk/act-result.ts';
-import { within } from '../adapters/aws/sdk/call.ts';
-import { followedIn } from '../core/following.ts';
-import type { Inventory } from '../core/observed/inventory.ts';
-import { fleetIn, type Refusal, wrongRequest } from '../requests/reply.ts';
-import { attempt, membersOf, type Patient, unread } from './examination.ts';
+import { fleetIn, type Refusal, wrongRequest } from '../api/reply.ts';
+import { trySchedule } from '../aws/actions/resumer.ts';
+import { AnswerUnusable } from '../aws/inventory/group.ts';
+import type { Result } from '../aws/sdk/action-result.ts';
+import { within } from '../aws/sdk/call.ts';
+import { followedIn } from '../core/group-by-tag.ts';
+import type { Inventory } from '../core/model/observed/inventory.ts';
+import { terminateDryRun } from './aws/termination.ts';
+import { attempt, membersOf, type Patient, unread } from './context.ts';
 import { incidentIn } from './incident.ts';
 import { type Check, failed, notChecked, passed } from './report.ts';
 import { ExerciseRequest } from './request.ts';

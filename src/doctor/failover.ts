@@ -1,15 +1,16 @@
 /** Fail over: traffic goes to the active group, the standby can launch, and the verification request passes the load balancer. */
-import { type GroupSetup, readGroupSetup } from '../adapters/aws/doctor/group-setup.ts';
-import { GroupGone } from '../adapters/aws/inventory/group.ts';
-import { createRouter } from '../adapters/aws/routing/router.ts';
-import { CallFailed } from '../adapters/aws/sdk/call.ts';
+
+import { GroupGone } from '../aws/inventory/group.ts';
+import { createRouter } from '../aws/routing/router.ts';
+import { CallFailed } from '../aws/sdk/call.ts';
 import { type Fleet, fleetOn } from '../config/fleet.ts';
-import { oppositeGroup } from '../core/observed/identity.ts';
-import { QuorateError } from '../loop/errors.ts';
-import { attemptAll, type Examination } from './examination.ts';
+import { QuorateError } from '../controller/errors.ts';
+import { oppositeGroup } from '../core/model/observed/identity.ts';
+import { type GroupSetup, readGroupSetup } from './aws/group-setup.ts';
+import { attemptAll, type Examination } from './context.ts';
 import { aws, missingRules, quorate, quoted, REDEPLOY, tagBalancing } from './fixes.ts';
 import { groupTagProblems, suspensionProblems, targetGroupTagProblems } from './groups.ts';
-import { checkLastMove } from './last-move.ts';
+import { checkLastMove } from './last-failover.ts';
 import { checkLaunch } from './launch.ts';
 import { checkPermissions, failoverNeeds } from './permissions.ts';
 import { type Check, failed, notApplicable, orPassed } from './report.ts';

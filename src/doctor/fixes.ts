@@ -1,7 +1,8 @@
 /** Fixes that several capabilities share. Each AWS CLI command names the region, because the reader's default may differ. */
-import type { Network, SecurityGroup } from '../adapters/aws/doctor/security-groups.ts';
-import { FLEET_TAG } from '../adapters/aws/inventory/group.ts';
-import type { Doctor, Examination } from './examination.ts';
+
+import { FLEET_TAG } from '../aws/inventory/group.ts';
+import type { Network, SecurityGroup } from './aws/security-groups.ts';
+import type { Doctor, Examination } from './context.ts';
 import type { Fix } from './report.ts';
 
 type Deployment = Pick<Doctor, 'own' | 'fleet'>;

@@ -1,8 +1,9 @@
 /** Checks of an Auto Scaling group that the active group and the standby have in common. */
-import type { GroupSetup } from '../adapters/aws/doctor/group-setup.ts';
-import { FLEET_TAG } from '../adapters/aws/inventory/group.ts';
-import { listed } from '../audit/part.ts';
-import type { Examination } from './examination.ts';
+
+import { FLEET_TAG } from '../aws/inventory/group.ts';
+import { listed } from './audit/part.ts';
+import type { GroupSetup } from './aws/group-setup.ts';
+import type { Examination } from './context.ts';
 import { aws, quoted, tagBalancing, tagGroup, tagInstances } from './fixes.ts';
 import { type Check, failed } from './report.ts';
 

@@ -1,8 +1,9 @@
 /** Evaluates what infra/documents/check-host.sh reports: whether kill, stop and fence would pass their preconditions in time. */
-import type { HostReply } from '../adapters/aws/doctor/host-check.ts';
-import { readHostText } from '../audit/host-text.ts';
+
 import type { Fleet } from '../config/fleet.ts';
 import { seconds } from '../core/seconds.ts';
+import { readHostText } from './audit/host-text.ts';
+import type { HostReply } from './aws/host-check.ts';
 import { REDEPLOY } from './fixes.ts';
 import { type Check, failed, notChecked } from './report.ts';
 

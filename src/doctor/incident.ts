@@ -1,10 +1,10 @@
 /** Decides whether an incident is in progress. During one, doctor sends no command to a host and exercises nothing. */
 
-import { NO_QUORUM_CONDITIONS } from '../core/incidents/incident.ts';
+import { NO_QUORUM_CONDITIONS } from '../core/alerting/incident.ts';
+import { activeGroupState, type State } from '../core/model/state.ts';
 import { awaitsTermination, operationsOf } from '../core/operations.ts';
-import { activeGroupState, type State } from '../core/state.ts';
-import { isStale } from '../report/status.ts';
 import { OPERATION_NAMES } from '../text/operations.ts';
+import { isStale } from '../views/status.ts';
 
 /**
  * A cluster that is `Blind` or `Unknown` does not count, because that is what a mistake in the setup looks like. Neither

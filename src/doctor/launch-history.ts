@@ -1,8 +1,9 @@
 /** What only a real launch can show: that a launch hook is completed, and that EC2 accepts what doctor cannot read. */
-import type { GroupSetup } from '../adapters/aws/doctor/group-setup.ts';
-import { readLaunchFailure, readLaunchHooks } from '../adapters/aws/doctor/launch-history.ts';
+
 import { seconds } from '../core/seconds.ts';
-import type { Examination } from './examination.ts';
+import type { GroupSetup } from './aws/group-setup.ts';
+import { readLaunchFailure, readLaunchHooks } from './aws/launch-history.ts';
+import type { Examination } from './context.ts';
 import { aws, quoted } from './fixes.ts';
 import { HOOK_CHECK, readRecord } from './record.ts';
 import { type Check, failed, notChecked, passed } from './report.ts';

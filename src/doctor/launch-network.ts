@@ -1,15 +1,15 @@
 /** The next instance's security groups must allow every connection that Quorate and the cluster need and a running member has. */
 import type { Instance as Described } from '@aws-sdk/client-ec2';
-import type { GroupSetup } from '../adapters/aws/doctor/group-setup.ts';
-import type { LaunchSettings } from '../adapters/aws/doctor/launch-template.ts';
+import { listed } from './audit/part.ts';
+import type { GroupSetup } from './aws/group-setup.ts';
+import type { LaunchSettings } from './aws/launch-template.ts';
 import {
   readBalancerGroups,
   readSecurityGroups,
   type SecurityGroup,
-} from '../adapters/aws/doctor/security-groups.ts';
-import { readProberPlaces, type Subnet } from '../adapters/aws/doctor/subnets.ts';
-import { listed } from '../audit/part.ts';
-import type { Examination } from './examination.ts';
+} from './aws/security-groups.ts';
+import { readProberPlaces, type Subnet } from './aws/subnets.ts';
+import type { Examination } from './context.ts';
 import { authorize, aws } from './fixes.ts';
 import { type Check, failed } from './report.ts';
 

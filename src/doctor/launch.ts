@@ -1,19 +1,19 @@
 /** Would the next instance work? What a group would launch is compared with the running members and the fleets file. */
 import type { Instance as Described } from '@aws-sdk/client-ec2';
-import type { GroupSetup } from '../adapters/aws/doctor/group-setup.ts';
+import { instancesById } from '../aws/inventory/instances.ts';
+import { KEEP_TAG } from '../aws/inventory/kept-tag.ts';
+import { listed } from './audit/part.ts';
+import type { GroupSetup } from './aws/group-setup.ts';
 import {
   findLaunchRefusals,
   type Launch,
   type LaunchSettings,
   profileNameOf,
   readLaunches,
-} from '../adapters/aws/doctor/launch-template.ts';
-import { contains } from '../adapters/aws/doctor/security-groups.ts';
-import { readSubnets, type Subnet } from '../adapters/aws/doctor/subnets.ts';
-import { instancesById } from '../adapters/aws/inventory/instances.ts';
-import { KEEP_TAG } from '../adapters/aws/inventory/kept-tag.ts';
-import { listed } from '../audit/part.ts';
-import { attemptAll, type Examination } from './examination.ts';
+} from './aws/launch-template.ts';
+import { contains } from './aws/security-groups.ts';
+import { readSubnets, type Subnet } from './aws/subnets.ts';
+import { attemptAll, type Examination } from './context.ts';
 import { aws, quoted, REDEPLOY } from './fixes.ts';
 import { checkHooks, checkLastLaunch, PROVE_LAUNCH } from './launch-history.ts';
 import { securityGroupProblems } from './launch-network.ts';

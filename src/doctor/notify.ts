@@ -1,15 +1,16 @@
 /** Notify: somebody receives the notifications, and the last one was delivered. */
+
+import { readingOf } from '../aws/sdk/call.ts';
+import type { Reading } from '../core/model/observed/fallible.ts';
+import { listed } from './audit/part.ts';
 import {
   countDeadLetters,
   type LastMail,
   readLastMail,
   readSubscribers,
   type Subscribers,
-} from '../adapters/aws/doctor/channels.ts';
-import { readingOf } from '../adapters/aws/sdk/call.ts';
-import { listed } from '../audit/part.ts';
-import type { Reading } from '../core/observed/reading.ts';
-import { attempt, count, type Doctor, unread } from './examination.ts';
+} from './aws/channels.ts';
+import { attempt, count, type Doctor, unread } from './context.ts';
 import { aws, quorate, quoted } from './fixes.ts';
 import { type Check, failed, notChecked, passed } from './report.ts';
 

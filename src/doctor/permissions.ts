@@ -1,7 +1,8 @@
 /** IAM permissions of the acting roles, by IAM's policy simulator, for the calls that have no `DryRun`. */
-import { type Denial, type Need, simulate } from '../adapters/aws/doctor/simulation.ts';
+
 import { listenerOf } from '../config/balancer-arn.ts';
-import type { Examination } from './examination.ts';
+import { type Denial, type Need, simulate } from './aws/simulation.ts';
+import type { Examination } from './context.ts';
 import { type Check, failed, notChecked, orPassed } from './report.ts';
 
 const SHADOW =

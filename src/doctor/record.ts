@@ -1,7 +1,7 @@
 /** The last result of a fleet, which `status` shows, and the failures that were already notified. */
 import * as v from 'valibot';
-import type { DataOf } from '../core/stored/fields.ts';
-import type { Advice, StateStore } from '../loop/ports.ts';
+import type { Advice, StateStore } from '../controller/ports.ts';
+import type { DataOf } from '../core/model/stored/fields.ts';
 import { parseJson } from '../text/parse-json.ts';
 import { CAPABILITY_LABELS, type Capability, type Check, DoctorReport } from './report.ts';
 

@@ -1,7 +1,8 @@
 /** Replace: the controller may terminate an instance, and Auto Scaling can launch its successor. */
-import { findProtected } from '../adapters/aws/doctor/termination.ts';
-import { listed } from '../audit/part.ts';
-import { attemptAll, type Examination } from './examination.ts';
+
+import { listed } from './audit/part.ts';
+import { findProtected } from './aws/termination.ts';
+import { attemptAll, type Examination } from './context.ts';
 import { aws } from './fixes.ts';
 import { groupTagProblems, instanceTagProblems, suspensionProblems } from './groups.ts';
 import { checkLaunch } from './launch.ts';

@@ -1,7 +1,7 @@
 /** The result of `quorate doctor`: single checks, grouped by the capability that depends on them. */
 import * as v from 'valibot';
-import type { DataOf } from '../core/stored/fields.ts';
-import { Verdict, worstOf } from '../report/verdict.ts';
+import type { DataOf } from '../core/model/stored/fields.ts';
+import { Verdict, worstOf } from '../views/verdict.ts';
 
 export const CAPABILITIES = [
   'detect',

@@ -1,7 +1,7 @@
 /** The requests of the doctor function, and the one that it sends to the command function. */
 import * as v from 'valibot';
-import type { DataOf } from '../core/stored/fields.ts';
-import { FleetName } from '../requests/words.ts';
+import { FleetName } from '../api/text-fields.ts';
+import type { DataOf } from '../core/model/stored/fields.ts';
 
 export const DoctorRequest = v.strictObject({
   fleet: FleetName,

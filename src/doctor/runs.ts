@@ -1,15 +1,15 @@
 /** The two ways into the doctor function: a request for one fleet, and the daily run over all of them. */
 import * as v from 'valibot';
-import { readingOf } from '../adapters/aws/sdk/call.ts';
-import { QuorateError } from '../loop/errors.ts';
-import { fleetIn, type Refusal, storeRefusal, wrongRequest } from '../requests/reply.ts';
+import { fleetIn, type Refusal, storeRefusal, wrongRequest } from '../api/reply.ts';
+import { readingOf } from '../aws/sdk/call.ts';
+import { QuorateError } from '../controller/errors.ts';
+import type { Doctor } from './context.ts';
 import { type Configuration, configurationOf } from './drift.ts';
-import type { Doctor } from './examination.ts';
-import { examine } from './examine.ts';
 import { incidentIn } from './incident.ts';
 import { record } from './record.ts';
 import type { DoctorReport } from './report.ts';
 import { DoctorRequest } from './request.ts';
+import { examine } from './run-checks.ts';
 
 type Named = Doctor & { readonly name: string };
 

@@ -1,20 +1,20 @@
 /** Would the safety rules allow it now? The permit is asked about each member as if that one had just failed. */
-import { KEEP_TAG } from '../adapters/aws/inventory/kept-tag.ts';
-import { DEPLOYING_TAG } from '../adapters/aws/inventory/other-actors.ts';
-import { listed } from '../audit/part.ts';
+import { KEEP_TAG } from '../aws/inventory/kept-tag.ts';
+import { DEPLOYING_TAG } from '../aws/inventory/other-actors.ts';
 import type { Fleet } from '../config/fleet.ts';
-import type { SafetyBlock, Situation } from '../core/acts.ts';
-import { MIN_MEMBERS_FOR_QUORUM } from '../core/diagnosis.ts';
-import { withFacts } from '../core/facts/compute.ts';
-import type { InstanceId } from '../core/observed/identity.ts';
-import type { OtherActor } from '../core/observed/inventory.ts';
+import { evaluateOnce, type FleetEvaluation } from '../controller/evaluate-once.ts';
+import type { SafetyBlock, Situation } from '../core/model/actions.ts';
+import { MIN_MEMBERS_FOR_QUORUM } from '../core/model/diagnosis.ts';
+import type { InstanceId } from '../core/model/observed/identity.ts';
+import type { OtherActor } from '../core/model/observed/inventory.ts';
+import { activeGroupState } from '../core/model/state.ts';
+import { withFacts } from '../core/safety/facts/compute.ts';
 import { ruleName } from '../core/safety/names.ts';
 import { refusalsOf } from '../core/safety/permit.ts';
 import { seconds } from '../core/seconds.ts';
-import { activeGroupState } from '../core/state.ts';
-import { evaluateOnce, type FleetEvaluation } from '../loop/evaluate-once.ts';
-import { describeHold } from '../text/tick-words.ts';
-import { count, type Examination, unread } from './examination.ts';
+import { describeHold } from '../text/tick.ts';
+import { listed } from './audit/part.ts';
+import { count, type Examination, unread } from './context.ts';
 import { aws, quoted, REDEPLOY } from './fixes.ts';
 import { type Check, type Fix, failed, notChecked, orPassed } from './report.ts';
 
@@ -22,7 +22,7 @@ type Subject = Pick<Examination, 'fleet' | 'own' | 'members'> & {
   readonly group: { readonly name: string };
 };
 
-/** Twice the time after which backups are assumed to be in sync (core/judge/backups.ts). */
+/** Twice the time after which backups are assumed to be in sync (core/diagnosis/backups.ts). */
 const SETTLING_MS = 600_000;
 const BETWEEN_EVALUATIONS_MS = 1_000;
 

@@ -3,8 +3,8 @@
  * and without it Quorate takes no action (I2).
  */
 import { SELF_TEST_PORTS } from '../config/self-test-ports.ts';
-import type { Observer } from '../loop/ports.ts';
-import { type Examination, unread } from './examination.ts';
+import type { Observer } from '../controller/ports.ts';
+import { type Examination, unread } from './context.ts';
 import { missingRules, REDEPLOY } from './fixes.ts';
 import { type Check, failed } from './report.ts';
 

@@ -1,8 +1,8 @@
 /** Keep sessions: from inside the VPC, the courier reaches its row, a member and the bucket, and finds the named maps. */
-import { byHand } from '../adapters/aws/sdk/failure.ts';
-import { describeMapSize, describeWrongMapNames } from '../core/map-sizes.ts';
-import type { ReplicationCheck } from '../core/replication-check.ts';
-import { type Examination, unread } from './examination.ts';
+import { byHand } from '../aws/sdk/failure.ts';
+import { describeMapSize, describeWrongMapNames } from '../core/model/map-sizes.ts';
+import type { ReplicationCheck } from '../core/model/replication-check.ts';
+import { type Examination, unread } from './context.ts';
 import { aws, missingRules, quoted, REDEPLOY } from './fixes.ts';
 import { type Check, type Fix, failed, notApplicable, notChecked, passed } from './report.ts';
 

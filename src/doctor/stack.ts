@@ -1,13 +1,10 @@
 /** Is the stack as it was deployed? Each resource of the template is compared with AWS, and counts for the capability that needs it. */
-import {
-  type LiveProperty,
-  RESOURCE_KINDS,
-  readLive,
-} from '../adapters/aws/doctor/resource-kinds.ts';
-import { readStack, type StackResource } from '../adapters/aws/doctor/stack.ts';
-import { readingOf, slicesOf } from '../adapters/aws/sdk/call.ts';
+
+import { readingOf, slicesOf } from '../aws/sdk/call.ts';
 import { field } from '../config/field.ts';
-import { attempt, count, type Doctor, unread } from './examination.ts';
+import { type LiveProperty, RESOURCE_KINDS, readLive } from './aws/resource-kinds.ts';
+import { readStack, type StackResource } from './aws/stack.ts';
+import { attempt, count, type Doctor, unread } from './context.ts';
 import { aws, quoted } from './fixes.ts';
 import { CAPABILITIES, type CapabilityName, type Check, failed, orPassed } from './report.ts';
 

@@ -1,11 +1,11 @@
 /** Sends the verification request of a failover through the load balancer, but to the active group. */
-import { within } from '../adapters/aws/sdk/call.ts';
-import { byHand } from '../adapters/aws/sdk/failure.ts';
+import { within } from '../aws/sdk/call.ts';
+import { byHand } from '../aws/sdk/failure.ts';
 import { judgeRequests } from '../core/failover/balancer-check.ts';
-import type { Preview, Routing } from '../core/observed/failover.ts';
-import type { GroupColor } from '../core/observed/identity.ts';
-import type { Inventory } from '../core/observed/inventory.ts';
-import { type Patient, unread } from './examination.ts';
+import type { Preview, Routing } from '../core/model/observed/failover.ts';
+import type { GroupColor } from '../core/model/observed/identity.ts';
+import type { Inventory } from '../core/model/observed/inventory.ts';
+import { type Patient, unread } from './context.ts';
 import { REDEPLOY } from './fixes.ts';
 import { type Check, failed, notApplicable, notChecked, passed } from './report.ts';
 import type { ExerciseRequest } from './request.ts';

@@ -1,10 +1,11 @@
 /** Describes an operation in the same words for `status`, `plan`, `explain`, messages and the log. */
-import type { HandoverProblem } from '../core/departures/handover.ts';
-import { REFRESH_PROCESS } from '../core/departures/refresh.ts';
+
+import type { Handover, RefreshHold } from '../core/model/stored/departures.ts';
+import type { Eviction, GracefulReplacement } from '../core/model/stored/eviction.ts';
+import type { Failover, FailoverPhase } from '../core/model/stored/failover.ts';
 import type { Operation, OperationKind } from '../core/operations.ts';
-import type { Handover, RefreshHold } from '../core/stored/departures.ts';
-import type { Eviction, GracefulReplacement } from '../core/stored/eviction.ts';
-import type { Failover, FailoverPhase } from '../core/stored/failover.ts';
+import type { HandoverProblem } from '../core/remediation/handover.ts';
+import { REFRESH_PROCESS } from '../core/remediation/refresh-hold.ts';
 import { shellWord } from './shell-word.ts';
 
 export const OPERATION_NAMES: Readonly<Record<OperationKind, string>> = {

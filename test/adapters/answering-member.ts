@@ -1,6 +1,7 @@
 /** A member behind its connection: whether and when it answers is in the test's hands. */
-import type { Asker, Asking, ClientQuestion } from '../../src/adapters/hazelcast/client/asker.ts';
-import type { Outcome } from '../../src/adapters/hazelcast/client/line.ts';
+
+import type { Outcome } from '../../src/prober/client/connection.ts';
+import type { Asker, Asking, ClientQuestion } from '../../src/prober/client/requester.ts';
 
 export const REPLY: Outcome = { outcome: 'replied', tookMs: 4 };
 

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import { createAsker } from '../../src/adapters/hazelcast/client/asker.ts';
-import type { Outcome } from '../../src/adapters/hazelcast/client/line.ts';
-import type { Lines } from '../../src/adapters/hazelcast/client/lines.ts';
+import type { Outcome } from '../../src/prober/client/connection.ts';
+import type { Lines } from '../../src/prober/client/pool.ts';
+import { createAsker } from '../../src/prober/client/requester.ts';
 
 const REPLY: Outcome = { outcome: 'replied', tookMs: 10_000 };
 const QUESTION = { address: '10.0.0.1', port: 5701, owner: '10.0.0.2', partition: null, turn: 0 };

@@ -1,8 +1,8 @@
 /** From bytes on a socket to a decision: nodes that answer nonsense, judged by the rules and by nothing that they say. */
 import { afterEach, describe, expect, it } from 'vitest';
-import { localObserver } from '../../src/adapters/hazelcast/local-observer.ts';
-import { INITIAL_STATE } from '../../src/core/state.ts';
+import { INITIAL_STATE } from '../../src/core/model/state.ts';
 import type { StepResult } from '../../src/core/step.ts';
+import { localObserver } from '../../src/prober/local-prober.ts';
 import { instance, inventoryOf, POLICY, T0 } from '../core/world.ts';
 import type { Observation } from '../judged.ts';
 import { step } from '../judged.ts';

@@ -1,12 +1,12 @@
 /** A move reads the world each second, and AWS counts the calls of a whole account: 40 at once and 10 a second to load balancing. */
 import { expect, it } from 'vitest';
-import { createMoveReader } from '../../src/adapters/aws/actions/move-reader.ts';
-import { createInventory } from '../../src/adapters/aws/inventory/inventory.ts';
+import { createMoveReader } from '../../src/aws/actions/failover-reader.ts';
+import { createInventory } from '../../src/aws/inventory/inventory.ts';
 import { balancerOf } from '../../src/config/balancer-arn.ts';
-import type { State } from '../../src/core/state.ts';
-import { InventoryCache } from '../../src/loop/inventory-cache.ts';
-import { observe } from '../../src/loop/observe.ts';
-import type { Deps } from '../../src/loop/ports.ts';
+import { InventoryCache } from '../../src/controller/inventory-cache.ts';
+import { observe } from '../../src/controller/observe.ts';
+import type { Deps } from '../../src/controller/ports.ts';
+import type { State } from '../../src/core/model/state.ts';
 import { stateWith } from '../contract/states.ts';
 import { useWire } from './use-wire.ts';
 import { BLUE, GREEN, goodAnswers, SETTINGS } from './wire-fleet.ts';

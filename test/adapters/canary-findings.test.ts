@@ -1,8 +1,8 @@
 /** What the core is told about canary replies and backups. */
 import * as v from 'valibot';
 import { describe, expect, it } from 'vitest';
-import { findingsOf } from '../../src/findings/findings.ts';
-import { type Canary, Sight } from '../../src/findings/sight.ts';
+import { type Canary, Sight } from '../../src/prober/evaluate/responses.ts';
+import { findingsOf } from '../../src/prober/evaluate/results.ts';
 import { works } from '../core/world.ts';
 
 const findingOf = (more: Partial<Sight>) =>

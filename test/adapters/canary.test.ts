@@ -1,8 +1,8 @@
 /** Which partitions the canary samples, and what a round says about stalls and latency. */
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { type AskCanary, createCanary } from '../../src/adapters/hazelcast/canary.ts';
-import { createLines } from '../../src/adapters/hazelcast/client/lines.ts';
-import type { Canary } from '../../src/findings/sight.ts';
+import { type AskCanary, createCanary } from '../../src/prober/canary.ts';
+import { createLines } from '../../src/prober/client/pool.ts';
+import type { Canary } from '../../src/prober/evaluate/responses.ts';
 import { ThreadedMember } from './threaded-member.ts';
 
 const DEADLINE_MS = 500;

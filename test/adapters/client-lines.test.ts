@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { isLine, type Line, type NoLine } from '../../src/adapters/hazelcast/client/line.ts';
-import { createLines, type Place } from '../../src/adapters/hazelcast/client/lines.ts';
-import type { Failure } from '../../src/adapters/hazelcast/failure.ts';
+import { isLine, type Line, type NoLine } from '../../src/prober/client/connection.ts';
+import { createLines, type Place } from '../../src/prober/client/pool.ts';
+import type { Failure } from '../../src/prober/failure.ts';
 
 const ADDRESS = '10.0.0.1:5701';
 const UNWELCOME: NoLine = { answer: 'unwelcome', why: 'credentials' };

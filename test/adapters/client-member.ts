@@ -7,7 +7,7 @@ import {
   type Message,
   typeOf,
   type Value,
-} from '../../src/adapters/hazelcast/client/frames.ts';
+} from '../../src/prober/client/frames.ts';
 import { packMetrics } from './pack-metrics.ts';
 
 export interface Told {

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { metricIn } from '../../src/adapters/hazelcast/client/metrics.ts';
+import { metricIn } from '../../src/prober/client/metrics.ts';
 import { packMetrics } from './pack-metrics.ts';
 
 const PACKED = packMetrics({ migrationActive: 1, migrationQueueSize: 12 });

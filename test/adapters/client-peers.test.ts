@@ -5,9 +5,9 @@ import { createServer, type Socket } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
 import { afterEach, describe, expect, it } from 'vitest';
-import { askClient } from '../../src/adapters/hazelcast/by-client.ts';
-import { openLines } from '../../src/adapters/hazelcast/client/asker.ts';
-import { look } from '../../src/adapters/hazelcast/look.ts';
+import { openLines } from '../../src/prober/client/requester.ts';
+import { askClient } from '../../src/prober/client-probe.ts';
+import { look } from '../../src/prober/round.ts';
 import { NO_QUESTIONS } from '../questions.ts';
 import { fleetAt, healthy, recorded } from './nodes.ts';
 

@@ -1,8 +1,8 @@
 /** The times that the client reports: how long a reply took, and how old a member's metrics are. */
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { FIELDS, type Message } from '../../src/adapters/hazelcast/client/frames.ts';
-import { createMeasured } from '../../src/adapters/hazelcast/client/measured.ts';
-import { startStopwatch } from '../../src/adapters/hazelcast/client/stopwatch.ts';
+import { FIELDS, type Message } from '../../src/prober/client/frames.ts';
+import { createMeasured } from '../../src/prober/client/measured.ts';
+import { startStopwatch } from '../../src/prober/client/stopwatch.ts';
 import { packMetrics } from './pack-metrics.ts';
 
 const UUID = '00000000-0000-4000-8000-000000000001';

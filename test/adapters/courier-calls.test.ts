@@ -1,10 +1,10 @@
 /** How the controller speaks with a courier: it starts one, reads its word, and says up to which job it shall end. */
 import { afterEach, describe, expect, it } from 'vitest';
-import { createActuator } from '../../src/adapters/aws/actions/actuator.ts';
-import { createMoveReader } from '../../src/adapters/aws/actions/move-reader.ts';
-import type { GroupAction } from '../../src/core/acts.ts';
-import type { ReplicationReport } from '../../src/core/observed/failover.ts';
-import { readCourierRequest } from '../../src/courier/event.ts';
+import { createActuator } from '../../src/aws/actions/actuator.ts';
+import { createMoveReader } from '../../src/aws/actions/failover-reader.ts';
+import type { GroupAction } from '../../src/core/model/actions.ts';
+import type { ReplicationReport } from '../../src/core/model/observed/failover.ts';
+import { readCourierRequest } from '../../src/sessions/replication/event.ts';
 import { type LambdaEndpoint, lambdaEndpoint, refuse } from './lambda-endpoint.ts';
 import { useWire } from './use-wire.ts';
 import { SETTINGS } from './wire-fleet.ts';

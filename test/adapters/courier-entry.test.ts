@@ -1,8 +1,8 @@
 /** Session replication reads an entry's times at offsets of its own. Hazelcast's own codec writes them here. */
 import { createRequire } from 'node:module';
 import { expect, it } from 'vitest';
-import { entryIn, storedIn } from '../../src/adapters/hazelcast/courier/entry.ts';
-import type { Message } from '../../src/adapters/hazelcast/courier/wire.ts';
+import { entryIn, storedIn } from '../../src/sessions/hazelcast/entry.ts';
+import type { Message } from '../../src/sessions/hazelcast/wire.ts';
 
 // These modules declare no types.
 const require = createRequire(import.meta.url);

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { createOpenQuestions } from '../../src/adapters/hazelcast/client/open-questions.ts';
-import { askCrossing } from '../../src/adapters/hazelcast/crossings.ts';
+import { createOpenQuestions } from '../../src/prober/client/open-requests.ts';
+import { askCrossing } from '../../src/prober/peer-checks.ts';
 import { Member, REPLY } from './answering-member.ts';
 
 const DEADLINE_MS = 500;

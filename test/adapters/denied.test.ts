@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { sentenceOf } from '../../src/adapters/aws/sdk/failure.ts';
+import { sentenceOf } from '../../src/aws/sdk/failure.ts';
 
 const denied = (message: string) =>
   sentenceOf('events:PutEvents', { kind: 'refused', code: 'AccessDeniedException', message });

@@ -1,10 +1,10 @@
 /** A failover as other programs hear of it. */
 import * as v from 'valibot';
 import { describe, expect, it } from 'vitest';
-import { EVENT_SCHEMAS } from '../../src/adapters/aws/telemetry/event-schemas.ts';
-import { eventsOf } from '../../src/adapters/aws/telemetry/report-events.ts';
-import type { Failover } from '../../src/core/stored/failover.ts';
-import type { Report } from '../../src/loop/ports.ts';
+import { EVENT_SCHEMAS } from '../../src/aws/telemetry/event-schemas.ts';
+import { eventsOf } from '../../src/aws/telemetry/report-events.ts';
+import type { Report } from '../../src/controller/ports.ts';
+import type { Failover } from '../../src/core/model/stored/failover.ts';
 import { FAILOVER, QUIET } from './reports.ts';
 
 const during = (failoverBefore: Failover | null, failover: Failover | null): Report => ({

@@ -1,13 +1,13 @@
 /** Prober and controller of neighbouring versions: a deploy runs both for minutes, and so does a way back. */
 import { afterEach, describe, expect, inject, it } from 'vitest';
-import { lambdaObserver } from '../../src/adapters/aws/lambda/lambda-observer.ts';
-import { packedReply, readJudged } from '../../src/adapters/findings-wire.ts';
-import { judgedLook } from '../../src/adapters/hazelcast/judged-look.ts';
-import { REFUSED, readReply, readRequest } from '../../src/adapters/observation-wire.ts';
-import type { MemberProbeHistory } from '../../src/core/observed/probes.ts';
-import { findingsOf, judgedRound } from '../../src/findings/findings.ts';
-import type { Sights } from '../../src/findings/sight.ts';
-import type { LookRequest } from '../../src/loop/ports.ts';
+import { lambdaObserver } from '../../src/aws/lambda/lambda-prober.ts';
+import type { LookRequest } from '../../src/controller/ports.ts';
+import type { MemberProbeHistory } from '../../src/core/model/observed/probes.ts';
+import type { Sights } from '../../src/prober/evaluate/responses.ts';
+import { findingsOf, judgedRound } from '../../src/prober/evaluate/results.ts';
+import { judgedLook } from '../../src/prober/evaluated-round.ts';
+import { REFUSED, readReply, readRequest } from '../../src/prober/protocol.ts';
+import { packedReply, readJudged } from '../../src/prober/protocol-results.ts';
 import * as w from '../core/world.ts';
 import { hasFirstVersion, wireOfFirstVersion } from '../failover/first-version.ts';
 import { NO_QUESTIONS } from '../questions.ts';

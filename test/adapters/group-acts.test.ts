@@ -1,7 +1,7 @@
 /** What is done to a whole group, on the side that the act names. */
 import { describe, expect, it } from 'vitest';
-import { createActuator } from '../../src/adapters/aws/actions/actuator.ts';
-import type { GroupAction } from '../../src/core/acts.ts';
+import { createActuator } from '../../src/aws/actions/actuator.ts';
+import type { GroupAction } from '../../src/core/model/actions.ts';
 import { useWire } from './use-wire.ts';
 import { FLEET, SETTINGS } from './wire-fleet.ts';
 import { type WireAnswer, xml, xmlError } from './wire-server.ts';

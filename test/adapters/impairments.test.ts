@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { createInventory } from '../../src/adapters/aws/inventory/inventory.ts';
-import type { Impairment } from '../../src/core/observed/inventory.ts';
+import { createInventory } from '../../src/aws/inventory/inventory.ts';
+import type { Impairment } from '../../src/core/model/observed/inventory.ts';
 import { useWire } from './use-wire.ts';
 import {
   A,

@@ -1,6 +1,6 @@
 /** Replies of AWS in which one entry cannot be used: it costs that entry, never the view. */
 import { describe, expect, it } from 'vitest';
-import { createInventory } from '../../src/adapters/aws/inventory/inventory.ts';
+import { createInventory } from '../../src/aws/inventory/inventory.ts';
 import { useWire } from './use-wire.ts';
 import {
   A,

@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, it } from 'vitest';
-import { createInventory } from '../../src/adapters/aws/inventory/inventory.ts';
-import type { Clock } from '../../src/loop/ports.ts';
+import { createInventory } from '../../src/aws/inventory/inventory.ts';
+import type { Clock } from '../../src/controller/ports.ts';
 import { useWire } from './use-wire.ts';
 import {
   A,

@@ -1,6 +1,6 @@
 /** Instances that people or programs keep, as their tags say it. */
 import { describe, expect, it } from 'vitest';
-import { keptBy } from '../../src/adapters/aws/inventory/kept-tag.ts';
+import { keptBy } from '../../src/aws/inventory/kept-tag.ts';
 
 const NOW_MS = Date.parse('2026-11-23T10:00:00Z');
 const HOUR_MS = 3_600_000;

@@ -11,7 +11,7 @@ import {
 import { join } from 'node:path';
 import { afterEach, beforeAll, describe, expect, inject, it } from 'vitest';
 import { findJdk } from '../../lab/tools.ts';
-import { EVIDENCE_MARK, parseEvidence } from '../../src/recording/evidence.ts';
+import { EVIDENCE_MARK, parseEvidence } from '../../src/incidents/recording/evidence.ts';
 import { createHost, type Host } from './victim.ts';
 
 const SOURCE = `

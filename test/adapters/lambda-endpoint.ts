@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import { createServer, type ServerResponse } from 'node:http';
 import { LambdaClient } from '@aws-sdk/client-lambda';
-import type { LookRequest } from '../../src/loop/ports.ts';
+import type { LookRequest } from '../../src/controller/ports.ts';
 
 export interface Invocation {
   readonly functionName: string;

@@ -6,19 +6,19 @@
 import { createHash } from 'node:crypto';
 import * as v from 'valibot';
 import { describe, expect, it } from 'vitest';
-import { packed } from '../../src/adapters/aws/store/packed-text.ts';
-import { EMPTY_ROW, rowOf, textOfState } from '../../src/adapters/state-row.ts';
-import { inFlightOf } from '../../src/core/evictions.ts';
-import type { OperatorCommand, Pause } from '../../src/core/observed/commands.ts';
+import { withPause } from '../../src/api/pause-list.ts';
+import { BY_MAX, By, REASON_MAX, Reason } from '../../src/api/text-fields.ts';
+import { packed } from '../../src/aws/store/packed-text.ts';
+import { withOrder } from '../../src/controller/command-queue.ts';
+import { EMPTY_ROW, rowOf, textOfState } from '../../src/controller/state-row.ts';
+import { inFlightOf } from '../../src/core/model/evictions.ts';
+import type { OperatorCommand, Pause } from '../../src/core/model/observed/commands.ts';
 import {
   activeGroupState,
   type OperatorCommandRecord,
   type State,
   withGroupState,
-} from '../../src/core/state.ts';
-import { withOrder } from '../../src/loop/order-list.ts';
-import { withPause } from '../../src/requests/pause-list.ts';
-import { BY_MAX, By, REASON_MAX, Reason } from '../../src/requests/words.ts';
+} from '../../src/core/model/state.ts';
 import { stateWith } from '../contract/states.ts';
 import { T0 } from '../core/world.ts';
 
@@ -94,7 +94,7 @@ const worstState = (): State => {
     ],
     fences: many(3, (n) => ({
       ...fence,
-      // What a host says last is cut where it is read (adapters/aws/ssm/command-results.ts).
+      // What a host says last is cut where it is read (src/aws/ssm/command-results.ts).
       hosts: many(NODES, (at) => ({ ...host, detail: textOf(300, `host ${n} ${at}`) })),
     })),
     orders: refused.slice(-20),

@@ -4,7 +4,7 @@ import { promisify } from 'node:util';
 import { expect, it } from 'vitest';
 
 it('the log writes one JSON object a line, and nothing in it that would be a second one for people', async () => {
-  const log = resolve(import.meta.dirname, '../../src/adapters/system/log.ts');
+  const log = resolve(import.meta.dirname, '../../src/system/log.ts');
   const program = `import { createLog } from ${JSON.stringify(log)};
     const log = createLog();
     log.info('two\\nlines', { fleet: 'shop', reply: { by: 'a\\u202eb\\u001b[2J' } });
@@ -18,7 +18,7 @@ it('the log writes one JSON object a line, and nothing in it that would be a sec
 });
 
 it('follows POWERTOOLS_LOG_LEVEL and names the X-Ray trace', async () => {
-  const log = resolve(import.meta.dirname, '../../src/adapters/system/log.ts');
+  const log = resolve(import.meta.dirname, '../../src/system/log.ts');
   const program = `import { createLog } from ${JSON.stringify(log)};
     createLog().info('quiet', {});
     createLog().warn('careful', {});`;

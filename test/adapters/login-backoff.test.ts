@@ -3,8 +3,8 @@ import { once } from 'node:events';
 import { createServer, type OutgoingHttpHeaders, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { askSparingLogins } from '../../src/adapters/hazelcast/login-backoff.ts';
-import { applicationQuestion, sightOf } from '../../src/adapters/hazelcast/sight.ts';
+import { askSparingLogins } from '../../src/prober/login-backoff.ts';
+import { applicationQuestion, sightOf } from '../../src/prober/probe-instance.ts';
 import { fleetAt } from './nodes.ts';
 
 const SPRING = { location: 'http://shop/login', 'set-cookie': 'SESSION=abc; HttpOnly' };

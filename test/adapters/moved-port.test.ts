@@ -1,10 +1,10 @@
 /** Members that had to take the next port, because theirs was still held: by way of looks. */
 import { afterEach, describe, expect, it } from 'vitest';
-import { look } from '../../src/adapters/hazelcast/look.ts';
-import type { MemberProbeHistory } from '../../src/core/observed/probes.ts';
-import { findingsOf } from '../../src/findings/findings.ts';
-import type { Sights } from '../../src/findings/sight.ts';
-import type { LookRequest } from '../../src/loop/ports.ts';
+import type { LookRequest } from '../../src/controller/ports.ts';
+import type { MemberProbeHistory } from '../../src/core/model/observed/probes.ts';
+import type { Sights } from '../../src/prober/evaluate/responses.ts';
+import { findingsOf } from '../../src/prober/evaluate/results.ts';
+import { look } from '../../src/prober/round.ts';
 import { NO_QUESTIONS } from '../questions.ts';
 import { fleetAt, healthy, type Manners, Nodes } from './nodes.ts';
 

@@ -1,9 +1,9 @@
 /** Where a Network Load Balancer's listener sends users, and what keeps it from being changed, over the wire. */
 import { describe, expect, it } from 'vitest';
-import { createActuator } from '../../src/adapters/aws/actions/actuator.ts';
-import { createMoveReader } from '../../src/adapters/aws/actions/move-reader.ts';
+import { createActuator } from '../../src/aws/actions/actuator.ts';
+import { createMoveReader } from '../../src/aws/actions/failover-reader.ts';
 import type { Fleet } from '../../src/config/fleet.ts';
-import type { GroupAction } from '../../src/core/acts.ts';
+import type { GroupAction } from '../../src/core/model/actions.ts';
 import { useWire } from './use-wire.ts';
 import { BLUE, GREEN, SETTINGS } from './wire-fleet.ts';
 import { type WireAnswer, xml, xmlError } from './wire-server.ts';

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { balancersOf, networksOf } from '../../src/adapters/hazelcast/networks.ts';
+import { balancersOf, networksOf } from '../../src/prober/networks.ts';
 import { FLEET } from './wire-fleet.ts';
 
 const fleet = { ...FLEET, networks: ['10.0.16.0/20', '198.18.0.0/16'] };

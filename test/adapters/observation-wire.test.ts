@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { readReply, readRequest, SLICE_NODES_MAX } from '../../src/adapters/observation-wire.ts';
+import { readReply, readRequest, SLICE_NODES_MAX } from '../../src/prober/protocol.ts';
 import { NO_QUESTIONS } from '../questions.ts';
 
 const REQUEST = {

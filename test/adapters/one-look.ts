@@ -1,5 +1,5 @@
 /** Looks once at a node whose client port says nothing, and leaves everything as it is. Argument: the port. */
-import { look } from '../../src/adapters/hazelcast/look.ts';
+import { look } from '../../src/prober/round.ts';
 import { NO_QUESTIONS } from '../questions.ts';
 import { fleetAt } from './nodes.ts';
 

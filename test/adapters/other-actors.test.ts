@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { createInventory } from '../../src/adapters/aws/inventory/inventory.ts';
-import type { OtherActor } from '../../src/core/observed/inventory.ts';
+import { createInventory } from '../../src/aws/inventory/inventory.ts';
+import type { OtherActor } from '../../src/core/model/observed/inventory.ts';
 import { useWire } from './use-wire.ts';
 import { FLEET, goodAnswers, groupXml, refreshesXml } from './wire-fleet.ts';
 import { type WireAnswer, xmlError } from './wire-server.ts';

@@ -1,8 +1,8 @@
 /** Rules and listeners beside the one that leads users, which lead to the same side: they are led along, or nothing begins. */
 import { describe, expect, it } from 'vitest';
-import { createActuator } from '../../src/adapters/aws/actions/actuator.ts';
-import { createMoveReader } from '../../src/adapters/aws/actions/move-reader.ts';
-import type { GroupAction } from '../../src/core/acts.ts';
+import { createActuator } from '../../src/aws/actions/actuator.ts';
+import { createMoveReader } from '../../src/aws/actions/failover-reader.ts';
+import type { GroupAction } from '../../src/core/model/actions.ts';
 import { useWire } from './use-wire.ts';
 import { BLUE, GREEN, SETTINGS } from './wire-fleet.ts';
 import { xmlError } from './wire-server.ts';

@@ -1,10 +1,10 @@
 /** The call through the load balancer to the side in preview, by the prober itself and by way of Lambda. */
 import { createServer } from 'node:https';
 import { afterEach, describe, expect, it } from 'vitest';
-import { lambdaObserver } from '../../src/adapters/aws/lambda/lambda-observer.ts';
-import { preview } from '../../src/adapters/hazelcast/preview.ts';
-import { readRequest } from '../../src/adapters/observation-wire.ts';
+import { lambdaObserver } from '../../src/aws/lambda/lambda-prober.ts';
 import type { Fleet } from '../../src/config/fleet.ts';
+import { preview } from '../../src/prober/preview.ts';
+import { readRequest } from '../../src/prober/protocol.ts';
 import { makeCertificate } from './certificate.ts';
 import { type LambdaEndpoint, lambdaEndpoint, refuse } from './lambda-endpoint.ts';
 import { listen } from './listen.ts';

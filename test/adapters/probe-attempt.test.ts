@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { Worker } from 'node:worker_threads';
 import { expect, it } from 'vitest';
-import { attempt } from '../../src/adapters/hazelcast/attempt.ts';
+import { attempt } from '../../src/prober/attempt.ts';
 
 /** Sends a byte on each connection, and notes it where a blocked thread can see it. */
 const OTHER_THREAD = `

@@ -1,7 +1,7 @@
 import { afterEach, describe, expect, it } from 'vitest';
-import { lambdaObserver } from '../../src/adapters/aws/lambda/lambda-observer.ts';
-import type { Sight } from '../../src/findings/sight.ts';
-import type { LookRequest } from '../../src/loop/ports.ts';
+import { lambdaObserver } from '../../src/aws/lambda/lambda-prober.ts';
+import type { LookRequest } from '../../src/controller/ports.ts';
+import type { Sight } from '../../src/prober/evaluate/responses.ts';
 import type { Round } from '../judged.ts';
 import { NO_QUESTIONS } from '../questions.ts';
 import { type Invocation, type LambdaEndpoint, lambdaEndpoint, refuse } from './lambda-endpoint.ts';

@@ -1,11 +1,11 @@
 /** The probes in the words of each line of Hazelcast, and what is asked beside them. */
 import { afterEach, describe, expect, it } from 'vitest';
-import type { CanaryBounds } from '../../src/adapters/hazelcast/canary.ts';
-import type { Extras } from '../../src/adapters/hazelcast/member-sight.ts';
-import { sightOf } from '../../src/adapters/hazelcast/sight.ts';
 import type { Fleet, HazelcastLine } from '../../src/config/fleet.ts';
-import type { Sight } from '../../src/findings/sight.ts';
-import { HOST_NAMES } from '../../src/findings/ways.ts';
+import type { CanaryBounds } from '../../src/prober/canary.ts';
+import { HOST_NAMES } from '../../src/prober/evaluate/probe-kinds.ts';
+import type { Sight } from '../../src/prober/evaluate/responses.ts';
+import { sightOf } from '../../src/prober/probe-instance.ts';
+import type { Extras } from '../../src/prober/probe-member.ts';
 import { fleetAt, healthy, type Manners, type Node, Nodes, recorded } from './nodes.ts';
 
 const nodes = new Nodes();

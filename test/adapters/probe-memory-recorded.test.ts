@@ -1,8 +1,8 @@
 /** The memory parsers on what real sources sent (test/fixtures/jvm-memory/README.md). */
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { readJolokia } from '../../src/adapters/hazelcast/memory/jolokia.ts';
-import { readPrometheus } from '../../src/adapters/hazelcast/memory/prometheus.ts';
+import { readJolokia } from '../../src/prober/memory/jolokia.ts';
+import { readPrometheus } from '../../src/prober/memory/prometheus.ts';
 
 const recorded = (name: string): string =>
   readFileSync(new URL(`../fixtures/jvm-memory/${name}`, import.meta.url), 'utf8');

@@ -1,9 +1,9 @@
 import { afterEach, describe, expect, it } from 'vitest';
-import { readGauge } from '../../src/adapters/hazelcast/memory/actuator.ts';
-import { readJolokia } from '../../src/adapters/hazelcast/memory/jolokia.ts';
-import { askMemory } from '../../src/adapters/hazelcast/memory/memory.ts';
-import { readPrometheus } from '../../src/adapters/hazelcast/memory/prometheus.ts';
-import type { Memory, Probe } from '../../src/core/observed/probes.ts';
+import type { Memory, Probe } from '../../src/core/model/observed/probes.ts';
+import { readGauge } from '../../src/prober/memory/actuator.ts';
+import { readJolokia } from '../../src/prober/memory/jolokia.ts';
+import { askMemory } from '../../src/prober/memory/memory.ts';
+import { readPrometheus } from '../../src/prober/memory/prometheus.ts';
 import { drips, type Manners, Nodes, says } from './nodes.ts';
 
 const nodes = new Nodes();

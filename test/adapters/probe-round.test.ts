@@ -1,9 +1,9 @@
 import { afterEach, describe, expect, it } from 'vitest';
-import { localObserver } from '../../src/adapters/hazelcast/local-observer.ts';
-import { clampDeadline, look } from '../../src/adapters/hazelcast/look.ts';
-import type { LookReply } from '../../src/adapters/observation-wire.ts';
 import type { Fleet } from '../../src/config/fleet.ts';
-import type { LookRequest } from '../../src/loop/ports.ts';
+import type { LookRequest } from '../../src/controller/ports.ts';
+import { localObserver } from '../../src/prober/local-prober.ts';
+import type { LookReply } from '../../src/prober/protocol.ts';
+import { clampDeadline, look } from '../../src/prober/round.ts';
 import { NO_QUESTIONS } from '../questions.ts';
 import { fleetAt, healthy, Nodes } from './nodes.ts';
 

@@ -1,9 +1,9 @@
 import { createServer } from 'node:https';
 import { afterEach, describe, expect, it } from 'vitest';
-import { failureOf } from '../../src/adapters/hazelcast/failure.ts';
-import { sightOf } from '../../src/adapters/hazelcast/sight.ts';
-import type { Probe } from '../../src/core/observed/probes.ts';
-import type { Sight } from '../../src/findings/sight.ts';
+import type { Probe } from '../../src/core/model/observed/probes.ts';
+import type { Sight } from '../../src/prober/evaluate/responses.ts';
+import { failureOf } from '../../src/prober/failure.ts';
+import { sightOf } from '../../src/prober/probe-instance.ts';
 import { makeCertificate } from './certificate.ts';
 import { listen } from './listen.ts';
 import {

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { readTextView } from '../../src/adapters/hazelcast/view-text.ts';
+import { readTextView } from '../../src/prober/view-text.ts';
 
 const UUID = '6229b977-4e09-42e8-a68b-6353f17209c5';
 const END = '}\n\nConnectionCount: 1\nAllConnectionCount: 1\n';

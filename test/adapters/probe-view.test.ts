@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { readHealth } from '../../src/adapters/hazelcast/health.ts';
-import { readNames, readView, withPorts } from '../../src/adapters/hazelcast/view.ts';
-import type { View } from '../../src/findings/sight.ts';
+import type { View } from '../../src/prober/evaluate/responses.ts';
+import { readHealth } from '../../src/prober/health.ts';
+import { readNames, readView, withPorts } from '../../src/prober/view.ts';
 import { parseJson } from '../../src/text/parse-json.ts';
 import { recorded } from './nodes.ts';
 

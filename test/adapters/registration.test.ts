@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { createActuator } from '../../src/adapters/aws/actions/actuator.ts';
-import type { Act } from '../../src/core/acts.ts';
+import { createActuator } from '../../src/aws/actions/actuator.ts';
+import type { Act } from '../../src/core/model/actions.ts';
 import { useWire } from './use-wire.ts';
 import {
   A,

@@ -3,9 +3,9 @@ import { resolve } from 'node:path';
 import { toJsonSchema } from '@valibot/to-json-schema';
 import * as v from 'valibot';
 import { describe, expect, it } from 'vitest';
-import { EVENT_SCHEMAS } from '../../src/adapters/aws/telemetry/event-schemas.ts';
-import { eventsOf, holdKeysOf } from '../../src/adapters/aws/telemetry/report-events.ts';
-import type { Report } from '../../src/loop/ports.ts';
+import { EVENT_SCHEMAS } from '../../src/aws/telemetry/event-schemas.ts';
+import { eventsOf, holdKeysOf } from '../../src/aws/telemetry/report-events.ts';
+import type { Report } from '../../src/controller/ports.ts';
 import {
   ENDED,
   EVICTION,

@@ -4,8 +4,8 @@ import {
   emptied,
   metricsOf,
   tallied,
-} from '../../src/adapters/aws/telemetry/report-metrics.ts';
-import type { Report } from '../../src/loop/ports.ts';
+} from '../../src/aws/telemetry/report-metrics.ts';
+import type { Report } from '../../src/controller/ports.ts';
 import { HELD, QUIET } from './reports.ts';
 
 const valuesOf = (reports: readonly Report[], isFrugal = false): Record<string, unknown> => {

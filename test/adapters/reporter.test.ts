@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, it } from 'vitest';
-import { createReporter } from '../../src/adapters/aws/telemetry/reporter.ts';
-import type { Report } from '../../src/loop/ports.ts';
+import { createReporter } from '../../src/aws/telemetry/reporter.ts';
+import type { Report } from '../../src/controller/ports.ts';
 import { reportsOf, SHADOW } from '../loop/told.ts';
 import { ENDED, HELD, QUIET, STARTING } from './reports.ts';
 import { useWire } from './use-wire.ts';

@@ -1,8 +1,8 @@
 /** Reports of ticks, as the cycle makes them. */
 
-import type { Eviction } from '../../src/core/stored/eviction.ts';
-import type { Failover } from '../../src/core/stored/failover.ts';
-import type { Report } from '../../src/loop/ports.ts';
+import type { Report } from '../../src/controller/ports.ts';
+import type { Eviction } from '../../src/core/model/stored/eviction.ts';
+import type { Failover } from '../../src/core/model/stored/failover.ts';
 
 export const QUIET: Report = {
   fleet: 'shop',

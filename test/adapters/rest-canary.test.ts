@@ -1,12 +1,12 @@
 /** Three nodes of 2.x with their keys and a stuck one, as measured with 2.6.10 (ADR 0004). */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import type { Target } from '../../src/core/model/observed/identity.ts';
+import type { Canary } from '../../src/prober/evaluate/responses.ts';
 import {
   type AskRestCanary,
   createRestCanary,
   type RestCanary,
-} from '../../src/adapters/hazelcast/rest-canary.ts';
-import type { Target } from '../../src/core/observed/identity.ts';
-import type { Canary } from '../../src/findings/sight.ts';
+} from '../../src/prober/rest-canary.ts';
 import { type Node, Nodes } from './nodes.ts';
 
 const nodes = new Nodes();

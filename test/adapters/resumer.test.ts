@@ -1,7 +1,7 @@
 /** Processes that are suspended for a time, and the schedule that ends it whatever becomes of Quorate. */
 import { describe, expect, it } from 'vitest';
-import { createActuator } from '../../src/adapters/aws/actions/actuator.ts';
-import type { GroupAction } from '../../src/core/acts.ts';
+import { createActuator } from '../../src/aws/actions/actuator.ts';
+import type { GroupAction } from '../../src/core/model/actions.ts';
 import { useWire } from './use-wire.ts';
 import { FLEET, SETTINGS } from './wire-fleet.ts';
 import { json, jsonError, xml, xmlError } from './wire-server.ts';

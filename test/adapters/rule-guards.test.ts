@@ -1,11 +1,11 @@
 /** The verification rule admits only the probers, and they learn its token. */
 import { expect, it, vi } from 'vitest';
-import { lambdaObserver } from '../../src/adapters/aws/lambda/lambda-observer.ts';
-import { enclosingBlock } from '../../src/adapters/aws/routing/prober-source.ts';
-import { createRouter } from '../../src/adapters/aws/routing/router.ts';
-import { withToken } from '../../src/adapters/aws/routing/with-token.ts';
-import { REFUSED } from '../../src/adapters/observation-wire.ts';
+import { lambdaObserver } from '../../src/aws/lambda/lambda-prober.ts';
+import { enclosingBlock } from '../../src/aws/routing/prober-source.ts';
+import { createRouter } from '../../src/aws/routing/router.ts';
+import { withToken } from '../../src/aws/routing/with-token.ts';
 import { judgeRequests } from '../../src/core/failover/balancer-check.ts';
+import { REFUSED } from '../../src/prober/protocol.ts';
 import { lambdaEndpoint } from './lambda-endpoint.ts';
 import { useWire } from './use-wire.ts';
 import { xmlError } from './wire-server.ts';

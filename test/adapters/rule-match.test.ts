@@ -1,7 +1,7 @@
 /** Whether a listener rule may take the verification request away from the verification rule. */
 import type { RuleCondition } from '@aws-sdk/client-elastic-load-balancing-v2';
 import { expect, it } from 'vitest';
-import { mayMatch } from '../../src/adapters/aws/routing/rule-match.ts';
+import { mayMatch } from '../../src/aws/routing/rule-match.ts';
 
 const path = (...Values: string[]): RuleCondition => ({
   Field: 'path-pattern',

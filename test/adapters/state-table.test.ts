@@ -1,6 +1,6 @@
 /** The state table as a whole: which fleets are in it, and its end. */
 import { describe, expect, it } from 'vitest';
-import { deleteTable, readFleetNames } from '../../src/adapters/aws/store/state-table.ts';
+import { deleteTable, readFleetNames } from '../../src/aws/store/state-table.ts';
 import { useWire } from './use-wire.ts';
 import { json, jsonError } from './wire-server.ts';
 

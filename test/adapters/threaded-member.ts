@@ -1,6 +1,6 @@
 /** A member with partition threads, assigned as Hazelcast does: partition number modulo thread count. It runs on the test's timers. */
-import type { Line, NoLine, Outcome, Word } from '../../src/adapters/hazelcast/client/line.ts';
-import { onceAtATime } from '../../src/adapters/hazelcast/client/once-at-a-time.ts';
+import type { Line, NoLine, Outcome, Word } from '../../src/prober/client/connection.ts';
+import { onceAtATime } from '../../src/prober/client/once-at-a-time.ts';
 
 const HEALTHY_MS = 2;
 

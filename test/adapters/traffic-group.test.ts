@@ -1,8 +1,8 @@
 /** Which group the inventory of a fleet describes when the fleet selects it by tag. */
 import { describe, expect, it } from 'vitest';
-import { createInventory } from '../../src/adapters/aws/inventory/inventory.ts';
+import { createInventory } from '../../src/aws/inventory/inventory.ts';
 import { BY_TAG } from '../../src/config/fleet.ts';
-import type { Followed } from '../../src/core/following.ts';
+import type { Followed } from '../../src/core/group-by-tag.ts';
 import { useWire } from './use-wire.ts';
 import { A, B, BLUE, FLEET, goodAnswers, healthXml } from './wire-fleet.ts';
 import { xml } from './wire-server.ts';

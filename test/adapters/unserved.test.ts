@@ -1,14 +1,11 @@
 /** The probe for unserved data on the test's timers. test/versions/unserved.test.ts runs it against real members. */
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import type { Line } from '../../src/adapters/hazelcast/client/line.ts';
-import { createLines } from '../../src/adapters/hazelcast/client/lines.ts';
-import type { Service } from '../../src/adapters/hazelcast/client/messages.ts';
-import {
-  createUnserved,
-  type ProbedGroup,
-} from '../../src/adapters/hazelcast/unserved/unserved.ts';
-import type { UnservedData } from '../../src/core/observed/probes.ts';
-import type { Sight } from '../../src/findings/sight.ts';
+import type { UnservedData } from '../../src/core/model/observed/probes.ts';
+import type { Line } from '../../src/prober/client/connection.ts';
+import type { Service } from '../../src/prober/client/messages.ts';
+import { createLines } from '../../src/prober/client/pool.ts';
+import type { Sight } from '../../src/prober/evaluate/responses.ts';
+import { createUnserved, type ProbedGroup } from '../../src/prober/unserved/unserved.ts';
 import * as w from '../core/world.ts';
 import { fleetAt } from './nodes.ts';
 import { ThreadedMember } from './threaded-member.ts';

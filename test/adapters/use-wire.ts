@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, beforeEach, vi } from 'vitest';
-import { type AwsClients, createClients } from '../../src/adapters/aws/sdk/clients.ts';
+import { type AwsClients, createClients } from '../../src/aws/sdk/clients.ts';
 import { awsEnvironment } from './listen.ts';
 import {
   startWireServer,

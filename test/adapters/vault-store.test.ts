@@ -2,7 +2,7 @@
 import { createServer, type Server } from 'node:http';
 import { S3Client } from '@aws-sdk/client-s3';
 import { afterEach, expect, it } from 'vitest';
-import { createVault } from '../../src/adapters/aws/store/vault-store.ts';
+import { createVault } from '../../src/aws/store/snapshot-bucket.ts';
 import { listen } from './listen.ts';
 
 let server: Server | null = null;

@@ -1,6 +1,6 @@
 /** `quorate audit` at AWS's wire: what a person reads, and what a right costs that is missing. */
 import { beforeAll, describe, expect, it } from 'vitest';
-import type { AuditReport } from '../../src/audit/audit.ts';
+import type { AuditReport } from '../../src/doctor/audit/audit.ts';
 import { useWire } from '../adapters/use-wire.ts';
 import { A, B, BLUE, IDS, instancesXml, instanceXml } from '../adapters/wire-fleet.ts';
 import { ec2Error, json, jsonError, xmlError } from '../adapters/wire-server.ts';

@@ -1,7 +1,7 @@
 /** The audit of every day: people hear of what is new, once. */
 import { beforeEach, describe, expect, it } from 'vitest';
-import { auditDaily } from '../../src/audit/daily.ts';
-import type { Advice } from '../../src/loop/ports.ts';
+import type { Advice } from '../../src/controller/ports.ts';
+import { auditDaily } from '../../src/doctor/audit/daily.ts';
 import { useWire } from '../adapters/use-wire.ts';
 import { xmlError } from '../adapters/wire-server.ts';
 import { quorate, T0 } from '../core/world.ts';

@@ -1,8 +1,8 @@
 /** Planted mistakes, one at a time, and all of them together: each is found, with what it costs and how to mend it. */
 import { describe, expect, it } from 'vitest';
-import { auditOf } from '../../src/audit/audit.ts';
-import type { Facts } from '../../src/audit/facts.ts';
-import { RULES } from '../../src/audit/findings.ts';
+import { auditOf } from '../../src/doctor/audit/audit.ts';
+import type { Facts } from '../../src/doctor/audit/facts.ts';
+import { RULES } from '../../src/doctor/audit/findings.ts';
 import { IDS } from '../adapters/wire-fleet.ts';
 import { hostsWith, WELL, wellBut } from './fleet.ts';
 

@@ -1,7 +1,8 @@
 /** A fleet whose settings all fit together, as the audit reads it: tests change one thing at a time. */
-import type { Facts, HostFacts } from '../../src/audit/facts.ts';
-import { readHostText } from '../../src/audit/host-text.ts';
+
 import { DEFAULT_POLICY } from '../../src/core/policy.ts';
+import type { Facts, HostFacts } from '../../src/doctor/audit/facts.ts';
+import { readHostText } from '../../src/doctor/audit/host-text.ts';
 import { BLUE, FLEET, IDS } from '../adapters/wire-fleet.ts';
 
 /** As infra/documents/read-member.sh prints it. */

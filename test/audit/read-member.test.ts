@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterEach, describe, expect, it } from 'vitest';
-import { readHostText } from '../../src/audit/host-text.ts';
+import { readHostText } from '../../src/doctor/audit/host-text.ts';
 import { hasTool } from '../adapters/has-tool.ts';
 import { createHost, listeningClass, victimOf } from '../adapters/victim.ts';
 

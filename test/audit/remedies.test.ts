@@ -1,7 +1,7 @@
 /** Advice on the restart and the profile. */
 import { expect, it } from 'vitest';
-import { auditOf } from '../../src/audit/audit.ts';
 import { DEFAULT_POLICY, FAST, type Policy } from '../../src/core/policy.ts';
+import { auditOf } from '../../src/doctor/audit/audit.ts';
 import { CONTROLLER, WELL, wellBut } from './fleet.ts';
 
 const DAY_MS = 86_400_000;

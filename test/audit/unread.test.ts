@@ -1,7 +1,7 @@
 /** What the audit could not read is listed, and never passes as fine. */
 import { expect, it } from 'vitest';
-import { auditOf } from '../../src/audit/audit.ts';
-import type { Facts } from '../../src/audit/facts.ts';
+import { auditOf } from '../../src/doctor/audit/audit.ts';
+import type { Facts } from '../../src/doctor/audit/facts.ts';
 import { GOOD_HOST, hostsWith, TARGETS, WELL, wellBut } from './fleet.ts';
 
 const { known } = wellBut;

@@ -1,7 +1,7 @@
 /** The model against what the lab measured: `npm run lab -- SCENARIO --json FILE`. */
 import { describe, expect, it } from 'vitest';
-import { type Chain, WELL_SET } from '../../src/audit/chain.ts';
-import { withoutQuorate, worstCase } from '../../src/audit/worst-cases.ts';
+import { type Chain, WELL_SET } from '../../src/doctor/audit/recovery-settings.ts';
+import { withoutQuorate, worstCase } from '../../src/doctor/audit/worst-cases.ts';
 
 /** The lab's: the incident's heart-beat, a load balancer that asks every 5 s. */
 const LAB: Chain = {

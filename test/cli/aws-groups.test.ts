@@ -2,7 +2,7 @@
 import { mkdtempSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, inject, it } from 'vitest';
-import { createClients } from '../../src/adapters/aws/sdk/clients.ts';
+import { createClients } from '../../src/aws/sdk/clients.ts';
 import { run } from '../../src/cli/program.ts';
 import { readAccount, readSurroundings } from '../../src/cli/setup/init/aws-groups.ts';
 import { readDeployment } from '../../src/config/read-fleets.ts';

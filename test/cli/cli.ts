@@ -1,15 +1,15 @@
 import { mkdtempSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { inject } from 'vitest';
-import { createFileStore } from '../../src/adapters/system/file-store.ts';
 import { run } from '../../src/cli/program.ts';
 import type { Terminal } from '../../src/cli/shared/terminal.ts';
-import { INITIAL_STATE, type State } from '../../src/core/state.ts';
+import { INITIAL_STATE, type State } from '../../src/core/model/state.ts';
 import {
   EMPTY_GROUP_STATE,
   type GroupState,
   type MemberState,
-} from '../../src/core/stored/side.ts';
+} from '../../src/core/model/stored/group.ts';
+import { createFileStore } from '../../src/system/file-store.ts';
 
 export const NOW_MS = Date.UTC(2026, 10, 23, 12, 0, 0);
 

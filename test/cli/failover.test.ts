@@ -1,6 +1,6 @@
 /** `quorate failover` and `quorate abort`: what is asked of the deployment, and what a person is told. */
 import { describe, expect, it } from 'vitest';
-import type { Failover } from '../../src/core/stored/failover.ts';
+import type { Failover } from '../../src/core/model/stored/failover.ts';
 import { FLEETS, NOW_MS, quorate, quorateAsked, watched } from './cli.ts';
 import { type Answer, startFunctions, TARGET } from './functions.ts';
 

@@ -1,6 +1,6 @@
 import { beforeAll, describe, expect, it, vi } from 'vitest';
-import { createFileStore } from '../../src/adapters/system/file-store.ts';
-import type { Affected, Incident } from '../../src/core/stored/history.ts';
+import type { Affected, Incident } from '../../src/core/model/stored/history.ts';
+import { createFileStore } from '../../src/system/file-store.ts';
 import { NOW_MS, quorate, save, TWO_FLEETS, watched } from './cli.ts';
 
 const HOUR_MS = 3_600_000;

@@ -1,8 +1,8 @@
 import { DatabaseSync } from 'node:sqlite';
 import { describe, expect, it } from 'vitest';
-import { explain } from '../../src/report/explain.ts';
-import { planOf } from '../../src/report/plan.ts';
-import { probeReport } from '../../src/report/probe.ts';
+import { explain } from '../../src/views/explain.ts';
+import { planOf } from '../../src/views/plan.ts';
+import { probeReport } from '../../src/views/probe.ts';
 import {
   HEALTHY_THREE,
   quorate as healthy,

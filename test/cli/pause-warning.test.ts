@@ -1,6 +1,6 @@
 /** `pause` warns when Auto Scaling would terminate an instance whose service the operator stops. */
 import { expect, it } from 'vitest';
-import type { Inventory } from '../../src/core/observed/inventory.ts';
+import type { Inventory } from '../../src/core/model/observed/inventory.ts';
 import { HEALTHY_THREE, play, T0 } from '../core/world.ts';
 import { newFile, quorate, watched } from './cli.ts';
 

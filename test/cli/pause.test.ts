@@ -1,8 +1,8 @@
 import { hostname, userInfo } from 'node:os';
 import { DatabaseSync } from 'node:sqlite';
 import { describe, expect, it } from 'vitest';
-import { createFileStore } from '../../src/adapters/system/file-store.ts';
-import type { Pause } from '../../src/core/observed/commands.ts';
+import type { Pause } from '../../src/core/model/observed/commands.ts';
+import { createFileStore } from '../../src/system/file-store.ts';
 import {
   NOW_MS,
   newFile,

@@ -1,9 +1,9 @@
 /** Text written by one person, shown on another one's terminal. */
 import { describe, expect, it } from 'vitest';
-import { createFileStore } from '../../src/adapters/system/file-store.ts';
 import { run } from '../../src/cli/program.ts';
 import { readFleetsFile } from '../../src/config/read-fleets.ts';
-import { planOf } from '../../src/report/plan.ts';
+import { createFileStore } from '../../src/system/file-store.ts';
+import { planOf } from '../../src/views/plan.ts';
 import { HEALTHY_THREE } from '../core/world.ts';
 import { lookAt } from '../report/look.ts';
 import { FLEETS, NOW_MS, newFile, quorate, watched } from './cli.ts';

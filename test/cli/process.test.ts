@@ -5,8 +5,8 @@ import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { afterEach, describe, expect, it } from 'vitest';
-import { createFileStore } from '../../src/adapters/system/file-store.ts';
-import { inFlightOf } from '../../src/core/evictions.ts';
+import { inFlightOf } from '../../src/core/model/evictions.ts';
+import { createFileStore } from '../../src/system/file-store.ts';
 
 import { FLEETS, newFile } from './cli.ts';
 

@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { leftovers, reasonToWait } from '../../src/cli/setup/removal.ts';
 import type { GlobalOptions } from '../../src/cli/shared/options.ts';
-import type { Status } from '../../src/report/status.ts';
+import type { Status } from '../../src/views/status.ts';
 import { FLEET } from '../adapters/wire-fleet.ts';
 import { firstAct, hung, play, quorate, T0, withVictim } from '../core/world.ts';
 import { quorate as typed } from './cli.ts';

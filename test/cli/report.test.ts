@@ -2,13 +2,13 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { beforeAll, describe, expect, it } from 'vitest';
-import { createFileStore } from '../../src/adapters/system/file-store.ts';
-import { createRecordingFolder } from '../../src/adapters/system/recording-folder.ts';
 import { DEMOS } from '../../src/cli/incidents/commands.ts';
 import { run } from '../../src/cli/program.ts';
-import type { IncidentReport } from '../../src/postmortem/model.ts';
-import { isoSecond } from '../../src/postmortem/units.ts';
-import { segmentName } from '../../src/recording/segments.ts';
+import { segmentName } from '../../src/incidents/recording/segments.ts';
+import type { IncidentReport } from '../../src/incidents/report/model.ts';
+import { isoSecond } from '../../src/incidents/report/units.ts';
+import { createFileStore } from '../../src/system/file-store.ts';
+import { createRecordingFolder } from '../../src/system/recording-folder.ts';
 import { T0 } from '../core/world.ts';
 import { EVICTION, linesIn, packed, type Recorded, record } from '../recording/recorded.ts';
 import { FLEETS, newFile } from './cli.ts';

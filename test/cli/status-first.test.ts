@@ -1,9 +1,9 @@
 /** The first three lines of `quorate status`, as a person reads them who has just been paged. */
 import { describe, expect, it } from 'vitest';
 import { statusLines } from '../../src/cli/inspect/status-lines.ts';
+import { INITIAL_STATE } from '../../src/core/model/state.ts';
 import type { Policy } from '../../src/core/policy.ts';
-import { INITIAL_STATE } from '../../src/core/state.ts';
-import { statusOf } from '../../src/report/status.ts';
+import { statusOf } from '../../src/views/status.ts';
 import {
   HEALTHY_THREE,
   hung,

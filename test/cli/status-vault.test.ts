@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { State } from '../../src/core/state.ts';
+import type { State } from '../../src/core/model/state.ts';
 import { NOW_MS, quorate, watched } from './cli.ts';
 
 it('quorate status shows how old the last generation of a vault is, and why there is no newer one', async () => {

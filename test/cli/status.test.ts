@@ -1,6 +1,6 @@
 import { DatabaseSync } from 'node:sqlite';
 import { describe, expect, it } from 'vitest';
-import type { Eviction } from '../../src/core/stored/eviction.ts';
+import type { Eviction } from '../../src/core/model/stored/eviction.ts';
 import { NOW_MS, newFile, quorate, save, TWO_FLEETS, watched } from './cli.ts';
 
 const VICTIM = 'i-0a1b2c3d4e5f60002';

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { describe, expect, inject, it } from 'vitest';
 import { readDeployment, readFleetsFile } from '../../src/config/read-fleets.ts';
 import { readPlace } from '../../src/config/read-place.ts';
-import { ConfigInvalid } from '../../src/loop/errors.ts';
+import { ConfigInvalid } from '../../src/controller/errors.ts';
 
 const FLEET =
   'fleets: { api: { group: a, networks: [10.77.0.0/16], member: { service: a.service } } }';

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { readFleets, readFleetsFile } from '../../src/config/read-fleets.ts';
+import { ConfigInvalid } from '../../src/controller/errors.ts';
 import { DEFAULT_POLICY, FAST, PROFILES } from '../../src/core/policy.ts';
-import { ConfigInvalid } from '../../src/loop/errors.ts';
 
 const SOUND = `
 fleets:

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { readSettings } from '../../src/config/settings.ts';
-import { ConfigInvalid } from '../../src/loop/errors.ts';
+import { ConfigInvalid } from '../../src/controller/errors.ts';
 
 const SOUND = {
   TABLE: 'quorate-state',

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { listenerOf } from '../../src/config/balancer-arn.ts';
 import { fleetOn } from '../../src/config/fleet.ts';
 import { readFleets } from '../../src/config/read-fleets.ts';
-import { ConfigInvalid } from '../../src/loop/errors.ts';
+import { ConfigInvalid } from '../../src/controller/errors.ts';
 
 const ARN = 'arn:aws:elasticloadbalancing:eu-central-1:123456789012:';
 const LISTENER = `${ARN}listener/app/web/50dc6c495c0c9188/0467ef3c8400ae65`;

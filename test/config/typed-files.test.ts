@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { readFleets, readFleetsFile } from '../../src/config/read-fleets.ts';
-import { ConfigInvalid } from '../../src/loop/errors.ts';
+import { ConfigInvalid } from '../../src/controller/errors.ts';
 
 const FOLDER = 'test/fixtures/fleets';
 

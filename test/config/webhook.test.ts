@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { readFleets } from '../../src/config/read-fleets.ts';
 import { webhookProblem } from '../../src/config/webhook.ts';
-import { ConfigInvalid } from '../../src/loop/errors.ts';
+import { ConfigInvalid } from '../../src/controller/errors.ts';
 
 const textWith = (announce: string): string => `fleets:
   api:

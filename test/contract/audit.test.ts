@@ -2,9 +2,9 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { carryOut } from '../../lab/aws-cli.ts';
 import { createWorld, GROUP } from '../../lab/cloud/world/world.ts';
-import { createClients } from '../../src/adapters/aws/sdk/clients.ts';
-import { auditOf } from '../../src/audit/audit.ts';
-import { readFacts } from '../../src/audit/read.ts';
+import { createClients } from '../../src/aws/sdk/clients.ts';
+import { auditOf } from '../../src/doctor/audit/audit.ts';
+import { readFacts } from '../../src/doctor/audit/read.ts';
 import { awsEnvironment } from '../adapters/listen.ts';
 import { GOOD_HOST, WELL } from '../audit/fleet.ts';
 import { quorate, T0, withHere } from '../core/world.ts';

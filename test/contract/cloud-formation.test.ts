@@ -15,7 +15,7 @@ import { afterAll, beforeAll, describe, expect, inject, it, vi } from 'vitest';
 import { asRecord, record, records } from '../../lab/cloud/gateway/parameters.ts';
 import type { RawCalls } from '../../lab/cloud/gateway/raw-calls.ts';
 import { run } from '../../lab/command.ts';
-import { openBuckets } from '../../src/adapters/aws/recording/bucket.ts';
+import { openBuckets } from '../../src/aws/recording/bucket.ts';
 import { readDoctorSettings } from '../../src/config/settings.ts';
 import { PLAIN_FOLDER } from '../../src/deploy/plain-template.ts';
 import { awsEnvironment } from '../adapters/listen.ts';

@@ -40,7 +40,7 @@ import { SendCommandCommand } from '@aws-sdk/client-ssm';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { parseDocument } from '../../lab/cloud/ssm/ssm-document.ts';
 import { createWorld, type World } from '../../lab/cloud/world/world.ts';
-import { createConnections } from '../../src/adapters/aws/sdk/connections.ts';
+import { createConnections } from '../../src/aws/sdk/connections.ts';
 import { packageInto, Template } from '../package/template.ts';
 import { type Bench, clientsOf, skipWithoutMoto, startBench, until } from './cloud-bench.ts';
 import { functionOf, roleOf, writeEcho } from './cloud-functions.ts';

@@ -3,9 +3,9 @@
  * JSON; AWS from the environment. The last line of its output is the reply.
  */
 import { randomUUID } from 'node:crypto';
-import { createClients } from '../../src/adapters/aws/sdk/clients.ts';
+import { carryOut } from '../../src/api/command.ts';
+import { createClients } from '../../src/aws/sdk/clients.ts';
 import type { Fleet, Settings } from '../../src/config/fleet.ts';
-import { carryOut } from '../../src/requests/command.ts';
 import { ladderDeps } from './ladder-deps.ts';
 
 const { fleet, settings, command } = JSON.parse(process.argv[2] ?? '') as {

@@ -5,9 +5,9 @@
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
-import { createDynamoStore } from '../../src/adapters/aws/store/dynamo-store.ts';
-import type { Row } from '../../src/loop/ports.ts';
-import type { CommandReply } from '../../src/requests/reply.ts';
+import type { CommandReply } from '../../src/api/reply.ts';
+import { createDynamoStore } from '../../src/aws/store/dynamo-store.ts';
+import type { Row } from '../../src/controller/ports.ts';
 import { bundled } from './bundled.ts';
 import { clientsOf, skipWithoutMoto, until } from './cloud-bench.ts';
 import { type Ladder, startLadder, type Watch } from './ladder-bench.ts';

@@ -8,10 +8,10 @@ import {
 } from '@aws-sdk/client-dynamodb';
 import dynalite from 'dynalite';
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
-import { type AwsClients, createClients } from '../../src/adapters/aws/sdk/clients.ts';
-import { createCourierJournal } from '../../src/adapters/aws/store/courier-journal.ts';
-import { createCourierRow } from '../../src/adapters/aws/store/courier-row.ts';
-import type { CourierRow, Standing } from '../../src/courier/ports.ts';
+import { type AwsClients, createClients } from '../../src/aws/sdk/clients.ts';
+import { createCourierJournal } from '../../src/aws/store/replication-journal.ts';
+import { createCourierRow } from '../../src/aws/store/replication-row.ts';
+import type { CourierRow, Standing } from '../../src/sessions/replication/ports.ts';
 import { awsEnvironment, listen } from '../adapters/listen.ts';
 import { createFaultyProxy, type FaultyProxy } from './faulty-proxy.ts';
 

@@ -9,12 +9,12 @@ import {
 } from '@aws-sdk/client-dynamodb';
 import dynalite from 'dynalite';
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
-import { type AwsClients, createClients } from '../../src/adapters/aws/sdk/clients.ts';
-import { createDynamoStore } from '../../src/adapters/aws/store/dynamo-store.ts';
-import { unpacked } from '../../src/adapters/aws/store/packed-text.ts';
-import { textOfState } from '../../src/adapters/state-row.ts';
-import { StateUnreadable, StoreUnavailable } from '../../src/loop/errors.ts';
-import type { StateStore } from '../../src/loop/ports.ts';
+import { type AwsClients, createClients } from '../../src/aws/sdk/clients.ts';
+import { createDynamoStore } from '../../src/aws/store/dynamo-store.ts';
+import { unpacked } from '../../src/aws/store/packed-text.ts';
+import { StateUnreadable, StoreUnavailable } from '../../src/controller/errors.ts';
+import type { StateStore } from '../../src/controller/ports.ts';
+import { textOfState } from '../../src/controller/state-row.ts';
 import { awsEnvironment, listen } from '../adapters/listen.ts';
 import { createFaultyProxy, type FaultyProxy } from './faulty-proxy.ts';
 import { stateStoreContract } from './state-store.ts';

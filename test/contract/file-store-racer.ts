@@ -1,6 +1,7 @@
 /** One of several processes that count up one row. Arguments: file, rounds. Prints how many of its saves won. */
-import { createFileStore } from '../../src/adapters/system/file-store.ts';
-import { StoreUnavailable } from '../../src/loop/errors.ts';
+
+import { StoreUnavailable } from '../../src/controller/errors.ts';
+import { createFileStore } from '../../src/system/file-store.ts';
 import { stateWith } from './states.ts';
 
 const [path = '', rounds = '0'] = process.argv.slice(2);

@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { createFileStore } from '../../src/adapters/system/file-store.ts';
-import { StoreUnavailable } from '../../src/loop/errors.ts';
+import { StoreUnavailable } from '../../src/controller/errors.ts';
+import { createFileStore } from '../../src/system/file-store.ts';
 import { stateStoreContract } from './state-store.ts';
 import { stateWith } from './states.ts';
 

@@ -4,9 +4,9 @@
  */
 import { randomUUID } from 'node:crypto';
 import { flushCompileCache } from 'node:module';
-import { createClients } from '../../src/adapters/aws/sdk/clients.ts';
+import { createClients } from '../../src/aws/sdk/clients.ts';
 import type { Fleet, Settings } from '../../src/config/fleet.ts';
-import { watch } from '../../src/loop/watch.ts';
+import { watch } from '../../src/controller/loop.ts';
 import { ladderDeps } from './ladder-deps.ts';
 
 const { fleet, settings } = JSON.parse(process.argv[2] ?? '') as {

@@ -1,9 +1,9 @@
 /** The real parts of the controller for the ladder's hosts, which are addresses of the loopback. */
-import type { AwsClients } from '../../src/adapters/aws/sdk/clients.ts';
-import { localObserver } from '../../src/adapters/hazelcast/local-observer.ts';
-import { composeDeps } from '../../src/compose/controller.ts';
+import type { AwsClients } from '../../src/aws/sdk/clients.ts';
 import type { Fleet, Settings } from '../../src/config/fleet.ts';
-import type { Deps, LookRequest, Observer } from '../../src/loop/ports.ts';
+import type { Deps, LookRequest, Observer } from '../../src/controller/ports.ts';
+import { localObserver } from '../../src/prober/local-prober.ts';
+import { composeDeps } from '../../src/wiring/controller.ts';
 import { loopbackOf } from './ladder-hosts.ts';
 
 export const ladderDeps = (fleet: Fleet, settings: Settings, clients: AwsClients): Deps => ({

@@ -20,12 +20,12 @@ import {
 } from '../../lab/cloud/world/balancer-set-ups.ts';
 import { createWorld, GROUP, STANDBY, type World } from '../../lab/cloud/world/world.ts';
 import { type Balancer, PLAN } from '../../lab/parts.ts';
-import { createRouter } from '../../src/adapters/aws/routing/router.ts';
-import { withToken } from '../../src/adapters/aws/routing/with-token.ts';
-import { type AwsClients, createClients } from '../../src/adapters/aws/sdk/clients.ts';
-import { localObserver } from '../../src/adapters/hazelcast/local-observer.ts';
+import { createRouter } from '../../src/aws/routing/router.ts';
+import { withToken } from '../../src/aws/routing/with-token.ts';
+import { type AwsClients, createClients } from '../../src/aws/sdk/clients.ts';
 import type { Fleet, FleetRouting } from '../../src/config/fleet.ts';
 import { judgeRequests } from '../../src/core/failover/balancer-check.ts';
+import { localObserver } from '../../src/prober/local-prober.ts';
 import { awsEnvironment, listen } from '../adapters/listen.ts';
 import { FLEET } from '../adapters/wire-fleet.ts';
 import { type Bench, skipWithoutMoto, startBench, until } from './cloud-bench.ts';

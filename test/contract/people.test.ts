@@ -1,7 +1,7 @@
 /** How people hear: the packaged rule, state machine and roles in the lab's EventBridge and SNS. */
 import { PutEventsCommand } from '@aws-sdk/client-eventbridge';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { messageEvents, testEvent } from '../../src/adapters/aws/telemetry/report-events.ts';
+import { messageEvents, testEvent } from '../../src/aws/telemetry/report-events.ts';
 import { reportsOf, SHADOW } from '../loop/told.ts';
 import { type Bench, clientsOf, skipWithoutMoto, until } from './cloud-bench.ts';
 import { deployFleets } from './deployed-fleets.ts';

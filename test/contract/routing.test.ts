@@ -19,12 +19,12 @@ import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest
 import { createRawCalls, type RawCalls } from '../../lab/cloud/gateway/raw-calls.ts';
 import { createWorld, GROUP, STANDBY, type World } from '../../lab/cloud/world/world.ts';
 import { createOtherRule } from '../../lab/cloud/world/world-balancing.ts';
-import { createActuator } from '../../src/adapters/aws/actions/actuator.ts';
-import { createMoveReader } from '../../src/adapters/aws/actions/move-reader.ts';
-import { type AwsClients, createClients } from '../../src/adapters/aws/sdk/clients.ts';
+import { createActuator } from '../../src/aws/actions/actuator.ts';
+import { createMoveReader } from '../../src/aws/actions/failover-reader.ts';
+import { type AwsClients, createClients } from '../../src/aws/sdk/clients.ts';
 import type { Fleet, FleetRouting } from '../../src/config/fleet.ts';
-import type { Routing } from '../../src/core/observed/failover.ts';
-import type { GroupColor } from '../../src/core/observed/identity.ts';
+import type { Routing } from '../../src/core/model/observed/failover.ts';
+import type { GroupColor } from '../../src/core/model/observed/identity.ts';
 import { awsEnvironment } from '../adapters/listen.ts';
 import { FLEET, SETTINGS } from '../adapters/wire-fleet.ts';
 import { type Bench, clientsOf, skipWithoutMoto, startBench, until } from './cloud-bench.ts';

@@ -1,10 +1,10 @@
 /** What every state store promises, run against each of them. */
 import { beforeEach, describe, expect, it } from 'vitest';
-import { textOfState } from '../../src/adapters/state-row.ts';
-import type { OperatorCommand, Pause } from '../../src/core/observed/commands.ts';
-import type { Incident } from '../../src/core/stored/history.ts';
-import { StateUnreadable } from '../../src/loop/errors.ts';
-import type { StateStore } from '../../src/loop/ports.ts';
+import { StateUnreadable } from '../../src/controller/errors.ts';
+import type { StateStore } from '../../src/controller/ports.ts';
+import { textOfState } from '../../src/controller/state-row.ts';
+import type { OperatorCommand, Pause } from '../../src/core/model/observed/commands.ts';
+import type { Incident } from '../../src/core/model/stored/history.ts';
 import { stateWith } from './states.ts';
 
 export interface StoreUnderTest {

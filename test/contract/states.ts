@@ -1,4 +1,4 @@
-import type { State } from '../../src/core/state.ts';
+import type { State } from '../../src/core/model/state.ts';
 
 /** A state with something in every field, told apart by its fence number. */
 export const stateWith = (fence: number): State => ({

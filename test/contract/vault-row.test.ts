@@ -4,8 +4,8 @@ import type { Server } from 'node:http';
 import { CreateTableCommand } from '@aws-sdk/client-dynamodb';
 import dynalite from 'dynalite';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import { type AwsClients, createClients } from '../../src/adapters/aws/sdk/clients.ts';
-import { createKeeperRow, readVaultReport } from '../../src/adapters/aws/store/vault-row.ts';
+import { type AwsClients, createClients } from '../../src/aws/sdk/clients.ts';
+import { createKeeperRow, readVaultReport } from '../../src/aws/store/snapshot-row.ts';
 import { awsEnvironment, listen } from '../adapters/listen.ts';
 
 const TABLE = 'quorate-vault';

@@ -1,8 +1,8 @@
 /** A failover as a webhook hears of it: the packaged rule, destination, key and role in the lab's EventBridge. */
 import { PutEventsCommand } from '@aws-sdk/client-eventbridge';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { eventsOf } from '../../src/adapters/aws/telemetry/report-events.ts';
-import type { Report } from '../../src/loop/ports.ts';
+import { eventsOf } from '../../src/aws/telemetry/report-events.ts';
+import type { Report } from '../../src/controller/ports.ts';
 import { FAILOVER, QUIET } from '../adapters/reports.ts';
 import { type Bench, clientsOf, skipWithoutMoto } from './cloud-bench.ts';
 import { deployFleets } from './deployed-fleets.ts';

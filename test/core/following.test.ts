@@ -1,12 +1,12 @@
 /** What a fleet that selects its group by tag does before, during and after a deployment. */
 import { describe, expect, it } from 'vitest';
-import { rowOf, textOfState } from '../../src/adapters/state-row.ts';
-import { blocksOf } from '../../src/core/acts.ts';
-import { remind } from '../../src/core/alerts/reminders.ts';
-import { followedIn } from '../../src/core/following.ts';
-import type { Reading } from '../../src/core/observed/reading.ts';
-import { activeGroupState, INITIAL_STATE, type State } from '../../src/core/state.ts';
-import { refusalFor } from '../../src/loop/preconditions.ts';
+import { refusalFor } from '../../src/controller/preconditions.ts';
+import { rowOf, textOfState } from '../../src/controller/state-row.ts';
+import { remind } from '../../src/core/alerting/reminders.ts';
+import { followedIn } from '../../src/core/group-by-tag.ts';
+import { blocksOf } from '../../src/core/model/actions.ts';
+import type { Reading } from '../../src/core/model/observed/fallible.ts';
+import { activeGroupState, INITIAL_STATE, type State } from '../../src/core/model/state.ts';
 import {
   actsOf,
   addressOf,

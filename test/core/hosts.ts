@@ -1,7 +1,8 @@
 /** Hosts that answer the questions of a step, as the loop and SSM would bring it about. */
-import { withQueryCommandIds } from '../../src/core/evict/host-queries.ts';
-import type { CommandResult } from '../../src/core/observed/commands.ts';
-import type { State } from '../../src/core/state.ts';
+
+import type { CommandResult } from '../../src/core/model/observed/commands.ts';
+import type { State } from '../../src/core/model/state.ts';
+import { withQueryCommandIds } from '../../src/core/remediation/host-queries.ts';
 import type { StepResult } from '../../src/core/step.ts';
 import { result } from './world.ts';
 

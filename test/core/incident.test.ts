@@ -1,8 +1,8 @@
 /** What is kept of an incident for people who ask afterwards. */
 import { describe, expect, it } from 'vitest';
+import { INITIAL_STATE } from '../../src/core/model/state.ts';
+import type { Incident } from '../../src/core/model/stored/history.ts';
 import { DEFAULT_POLICY, type Policy } from '../../src/core/policy.ts';
-import { INITIAL_STATE } from '../../src/core/state.ts';
-import type { Incident } from '../../src/core/stored/history.ts';
 import * as w from './world.ts';
 
 const { T0, POLICY } = w;

@@ -1,11 +1,11 @@
 /** One instance is kept: nothing is done to it, whatever its member does, and the others are cured as ever. */
 
 import { describe, expect, it } from 'vitest';
-import { finishingOf, inFlightOf } from '../../src/core/evictions.ts';
-import type { KeepProtection } from '../../src/core/observed/inventory.ts';
-import { settle } from '../../src/core/settle.ts';
+import { finishingOf, inFlightOf } from '../../src/core/model/evictions.ts';
+import type { KeepProtection } from '../../src/core/model/observed/inventory.ts';
+import { settle } from '../../src/core/record-outcome.ts';
 
-import { keptWords } from '../../src/report/caveats.ts';
+import { keptWords } from '../../src/views/caveats.ts';
 import type { Observation } from '../judged.ts';
 import { step } from '../judged.ts';
 import * as w from './world.ts';

@@ -5,7 +5,7 @@ import {
   withReplicationRequested,
   withReport,
 } from '../../src/core/failover/sessions.ts';
-import type { ReplicationReport } from '../../src/core/observed/failover.ts';
+import type { ReplicationReport } from '../../src/core/model/observed/failover.ts';
 import { stateWith } from '../contract/states.ts';
 import { judged } from '../judged.ts';
 import * as w from './world.ts';

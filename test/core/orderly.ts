@@ -1,8 +1,8 @@
 /** Ticks of a second in which AWS takes everything that is asked for, and hosts do it. */
-import type { ActionOutcome } from '../../src/core/acts.ts';
+import type { ActionOutcome } from '../../src/core/model/actions.ts';
+import type { State } from '../../src/core/model/state.ts';
 import type { Policy } from '../../src/core/policy.ts';
-import { settle } from '../../src/core/settle.ts';
-import type { State } from '../../src/core/state.ts';
+import { settle } from '../../src/core/record-outcome.ts';
 import { step } from '../judged.ts';
 import * as w from './world.ts';
 

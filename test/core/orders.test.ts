@@ -1,8 +1,8 @@
 /** What people ask for by hand. */
 import { describe, expect, it } from 'vitest';
-import type { OperatorCommand } from '../../src/core/observed/commands.ts';
+import type { OperatorCommand } from '../../src/core/model/observed/commands.ts';
+import type { State } from '../../src/core/model/state.ts';
 import type { Policy } from '../../src/core/policy.ts';
-import type { State } from '../../src/core/state.ts';
 import { step } from '../judged.ts';
 import { play } from './orderly.ts';
 import * as w from './world.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
+import type { State } from '../../src/core/model/state.ts';
 import { DEFAULT_POLICY, type Policy } from '../../src/core/policy.ts';
-import type { State } from '../../src/core/state.ts';
 import { step } from '../judged.ts';
 import * as w from './world.ts';
 

@@ -1,6 +1,6 @@
 /** A rehearsed failure is labelled, and nothing else about it changes. */
 import { expect, it } from 'vitest';
-import { isRehearsal } from '../../src/core/incidents/incident.ts';
+import { isRehearsal } from '../../src/core/alerting/incident.ts';
 import { actsOf, hung, instance, play, quorate, T0, withVictim } from './world.ts';
 
 const played = (rehearsed: number) => {

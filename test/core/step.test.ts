@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { activeGroupState } from '../../src/core/state.ts';
+import { activeGroupState } from '../../src/core/model/state.ts';
 import { lastLook } from '../judged.ts';
 import * as w from './world.ts';
 

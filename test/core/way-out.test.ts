@@ -1,9 +1,9 @@
 /** What is said to be lost before anything is done. */
 import { describe, expect, it } from 'vitest';
-import { withFacts } from '../../src/core/facts/compute.ts';
+import { diagnose } from '../../src/core/diagnosis/diagnose.ts';
 import { chooseRecoveryPath } from '../../src/core/failover/begin.ts';
-import { diagnose } from '../../src/core/judge/diagnose.ts';
-import type { Routing } from '../../src/core/observed/failover.ts';
+import type { Routing } from '../../src/core/model/observed/failover.ts';
+import { withFacts } from '../../src/core/safety/facts/compute.ts';
 import { judged } from '../judged.ts';
 import * as w from './world.ts';
 

@@ -1,20 +1,20 @@
 /** Literal observations for tests of the core: a small cluster, told node by node. */
 
-import type { Act, Plan } from '../../src/core/acts.ts';
-import type { CommandResult, CommandStatus } from '../../src/core/observed/commands.ts';
-import type { InstanceId } from '../../src/core/observed/identity.ts';
-import type { Instance, Inventory } from '../../src/core/observed/inventory.ts';
-import type { PeerCheck, Probe } from '../../src/core/observed/probes.ts';
-import { DEFAULT_POLICY, type Policy } from '../../src/core/policy.ts';
+import type { Act, Plan } from '../../src/core/model/actions.ts';
+import type { CommandResult, CommandStatus } from '../../src/core/model/observed/commands.ts';
+import type { InstanceId } from '../../src/core/model/observed/identity.ts';
+import type { Instance, Inventory } from '../../src/core/model/observed/inventory.ts';
+import type { PeerCheck, Probe } from '../../src/core/model/observed/probes.ts';
 import {
   activeGroupState,
   INITIAL_STATE,
   type State,
   withGroupState,
-} from '../../src/core/state.ts';
+} from '../../src/core/model/state.ts';
+import type { GroupState } from '../../src/core/model/stored/group.ts';
+import { DEFAULT_POLICY, type Policy } from '../../src/core/policy.ts';
 import type { StepResult } from '../../src/core/step.ts';
-import type { GroupState } from '../../src/core/stored/side.ts';
-import type { MemberHealth, Sight, View } from '../../src/findings/sight.ts';
+import type { MemberHealth, Sight, View } from '../../src/prober/evaluate/responses.ts';
 import type { Observation, Round } from '../judged.ts';
 import { step } from '../judged.ts';
 

@@ -1,11 +1,11 @@
 /** Sizes that the cost is reckoned with must be those of the row and the line as they are now. */
 import { createHash } from 'node:crypto';
 import { describe, expect, it } from 'vitest';
-import { packed, unpacked } from '../../src/adapters/aws/store/packed-text.ts';
-import { createReporter } from '../../src/adapters/aws/telemetry/reporter.ts';
-import { textOfState } from '../../src/adapters/state-row.ts';
-import type { State } from '../../src/core/state.ts';
-import { lineBytes, roundMs, rowBytes } from '../../src/cost/measured.ts';
+import { packed, unpacked } from '../../src/aws/store/packed-text.ts';
+import { createReporter } from '../../src/aws/telemetry/reporter.ts';
+import { textOfState } from '../../src/controller/state-row.ts';
+import type { State } from '../../src/core/model/state.ts';
+import { lineBytes, roundMs, rowBytes } from '../../src/deploy/cost/measured.ts';
 import { QUIET } from '../adapters/reports.ts';
 import { useWire } from '../adapters/use-wire.ts';
 import { FLEET, SETTINGS } from '../adapters/wire-fleet.ts';
@@ -55,7 +55,7 @@ const stateOf = (nodes: number): string => {
 const BESIDE_BYTES = 200;
 /** CloudWatch's own, for each event. */
 const BESIDE_LINE_BYTES = 26;
-/** What the log itself adds (adapters/system/log.ts). */
+/** What the log itself adds (src/system/log.ts). */
 const ENVELOPE = {
   level: 'INFO',
   timestamp: '2026-11-25T23:50:29.635Z',

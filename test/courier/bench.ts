@@ -1,7 +1,7 @@
 /** A courier and all that it needs, in memory, on a clock that jumps. */
-import type { ReplicationReport } from '../../src/core/observed/failover.ts';
-import { carry } from '../../src/courier/courier.ts';
-import type { CourierJob } from '../../src/courier/job.ts';
+import type { ReplicationReport } from '../../src/core/model/observed/failover.ts';
+import type { CourierJob } from '../../src/sessions/replication/job.ts';
+import { carry } from '../../src/sessions/replication/replicate.ts';
 import { createMemoryRow, type MemoryRow } from '../fakes/memory-row.ts';
 import { VirtualClock } from '../fakes/virtual-clock.ts';
 import { createWorld, entryOf, type World } from './world.ts';

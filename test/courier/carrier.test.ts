@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { createCarrier } from '../../src/courier/carrier.ts';
-import { createLedger } from '../../src/courier/ledger.ts';
+import { createCarrier } from '../../src/sessions/replication/copy-entry.ts';
+import { createLedger } from '../../src/sessions/replication/ledger.ts';
 import { createWorld, entryOf } from './world.ts';
 
 const key = (n: number): Buffer => Buffer.from(`key ${n}`);

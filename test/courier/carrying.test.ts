@@ -1,12 +1,12 @@
-/** The promises of the courier, whatever happens in whatever order: see `carrier.ts`. */
+/** The promises of the courier, whatever happens in whatever order: see `copy-entry.ts`. */
 import fc from 'fast-check';
 import { describe, it } from 'vitest';
-import { createCarrier } from '../../src/courier/carrier.ts';
-import { createChanges } from '../../src/courier/changes.ts';
-import { follow } from '../../src/courier/follow-changes.ts';
-import { createKeyLocks } from '../../src/courier/key-locks.ts';
-import { createLedger } from '../../src/courier/ledger.ts';
-import { pass } from '../../src/courier/pass.ts';
+import { createChanges } from '../../src/sessions/replication/changes.ts';
+import { createCarrier } from '../../src/sessions/replication/copy-entry.ts';
+import { follow } from '../../src/sessions/replication/follow-changes.ts';
+import { createKeyLocks } from '../../src/sessions/replication/key-locks.ts';
+import { createLedger } from '../../src/sessions/replication/ledger.ts';
+import { pass } from '../../src/sessions/replication/pass.ts';
 import { createWorld, entryOf, PARTITIONS, partitionOf, type World } from './world.ts';
 
 const KEYS = ['a', 'b', 'c'];

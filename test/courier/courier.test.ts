@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import type { ReplicationReport } from '../../src/core/observed/failover.ts';
+import type { ReplicationReport } from '../../src/core/model/observed/failover.ts';
 import { benchOf, thereOf } from './bench.ts';
 import { entryOf } from './world.ts';
 

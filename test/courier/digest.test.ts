@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { describe, expect, it } from 'vitest';
-import { digestOf, isSame } from '../../src/courier/digest.ts';
+import { digestOf, isSame } from '../../src/sessions/replication/digest.ts';
 
 const bytes = (length: number): Buffer =>
   Buffer.from(Array.from({ length }, (_, n) => (n * 37 + length) % 256));

@@ -1,17 +1,17 @@
 import { describe, expect, it } from 'vitest';
-import { createChanges } from '../../src/courier/changes.ts';
-import { type Digest, digestOf } from '../../src/courier/digest.ts';
-import { readCourierRequest } from '../../src/courier/event.ts';
-import { endsThereInMs, lifeLeft } from '../../src/courier/expiry.ts';
+import { createChanges } from '../../src/sessions/replication/changes.ts';
+import { type Digest, digestOf } from '../../src/sessions/replication/digest.ts';
+import { readCourierRequest } from '../../src/sessions/replication/event.ts';
+import { endsThereInMs, lifeLeft } from '../../src/sessions/replication/expiry.ts';
 import {
   createLedger,
   LINE_BYTES,
   replay,
   type Written,
   writeLine,
-} from '../../src/courier/ledger.ts';
-import { createRate } from '../../src/courier/rate.ts';
-import { createRecorder, readJournal } from '../../src/courier/recorder.ts';
+} from '../../src/sessions/replication/ledger.ts';
+import { createRate } from '../../src/sessions/replication/rate.ts';
+import { createRecorder, readJournal } from '../../src/sessions/replication/recorder.ts';
 import { createMemoryRow } from '../fakes/memory-row.ts';
 import { VirtualClock } from '../fakes/virtual-clock.ts';
 

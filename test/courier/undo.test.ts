@@ -1,6 +1,6 @@
 /** A way that is gone back: users were on the new side for a while, and what they did there goes along. */
 import { describe, expect, it } from 'vitest';
-import type { CourierJob } from '../../src/courier/job.ts';
+import type { CourierJob } from '../../src/sessions/replication/job.ts';
 import { type Bench, benchOf, NOW_MS, thereOf } from './bench.ts';
 import { createWorld, entryOf, type World } from './world.ts';
 

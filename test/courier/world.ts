@@ -8,7 +8,7 @@ import type {
   Source,
   Stored,
   Target,
-} from '../../src/courier/ports.ts';
+} from '../../src/sessions/replication/ports.ts';
 
 export const PARTITIONS = 2;
 

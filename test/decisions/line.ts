@@ -1,6 +1,6 @@
 /** A played story as one line of a golden file. */
 import { knownFailureOf } from '../../lab/user-judge/known-failures.ts';
-import { type Act, blocksOf } from '../../src/core/acts.ts';
+import { type Act, blocksOf } from '../../src/core/model/actions.ts';
 import { T0 } from '../core/world.ts';
 import { failuresOf, type Played } from '../properties/drive.ts';
 import { NEVER } from '../properties/node.ts';

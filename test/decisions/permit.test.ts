@@ -1,6 +1,6 @@
 /** What must hold in the pinned stories about harm, whatever their times. */
 import { describe, expect, it } from 'vitest';
-import { activeGroupState, INITIAL_STATE } from '../../src/core/state.ts';
+import { activeGroupState, INITIAL_STATE } from '../../src/core/model/state.ts';
 import { POLICY, T0 } from '../core/world.ts';
 import { drive, type Played } from '../properties/drive.ts';
 import { SINGLES } from './grid.ts';

@@ -2,7 +2,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { statusLines } from '../../src/cli/inspect/status-lines.ts';
-import { statusOf } from '../../src/report/status.ts';
+import { statusOf } from '../../src/views/status.ts';
 import { POLICY, play, quorate, type Scene, T0 } from '../core/world.ts';
 import { HUNG, LOST, obeys, toldOf } from '../loop/told.ts';
 

@@ -7,8 +7,8 @@ import { checkStatement } from '../../lab/cloud/iam/check-statement.ts';
 import { evaluate } from '../../lab/cloud/iam/evaluate.ts';
 import { parsePolicy, type Statement } from '../../lab/cloud/iam/policy.ts';
 import { requestsOf } from '../../lab/cloud/iam/requests.ts';
-import { createDynamoStore } from '../../src/adapters/aws/store/dynamo-store.ts';
-import type { StateStore } from '../../src/loop/ports.ts';
+import { createDynamoStore } from '../../src/aws/store/dynamo-store.ts';
+import type { StateStore } from '../../src/controller/ports.ts';
 
 const PAGE = readFileSync('docs/security.md', 'utf8');
 

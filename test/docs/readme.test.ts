@@ -1,8 +1,8 @@
 /** The README shows what the product prints. */
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import type { State } from '../../src/core/state.ts';
-import type { GroupState, MemberState } from '../../src/core/stored/side.ts';
+import type { State } from '../../src/core/model/state.ts';
+import type { GroupState, MemberState } from '../../src/core/model/stored/group.ts';
 import { NOW_MS, quorate, watched } from '../cli/cli.ts';
 
 const VICTIM = 'i-0a1b2c3d4e5f60002';

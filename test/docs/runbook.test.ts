@@ -1,11 +1,11 @@
 /** An operator can look up every name that Quorate prints: alert subjects, rules, conditions, steps and findings. */
 import { describe, expect, it } from 'vitest';
 import { KNOWN_FAILURES } from '../../lab/user-judge/known-failures.ts';
-import { RULES } from '../../src/audit/findings.ts';
-import { REMEDY_FINDINGS } from '../../src/audit/remedies.ts';
+import { FAILOVER_PHASES } from '../../src/core/model/stored/failover.ts';
+import { CLUSTER_CONDITIONS, NODE_CONDITIONS, namesOf } from '../../src/core/model/stored/group.ts';
 import { ruleName } from '../../src/core/safety/names.ts';
-import { FAILOVER_PHASES } from '../../src/core/stored/failover.ts';
-import { CLUSTER_CONDITIONS, NODE_CONDITIONS, namesOf } from '../../src/core/stored/side.ts';
+import { RULES } from '../../src/doctor/audit/findings.ts';
+import { REMEDY_FINDINGS } from '../../src/doctor/audit/remedies.ts';
 import { headingsOf, read, rowNamesIn, sectionOf } from './manual.ts';
 
 const RUNBOOK = 'docs/runbook.md';
@@ -31,7 +31,7 @@ describe('the manual', () => {
   });
 
   it('explains every safety rule under its name, and says what to do about it', () => {
-    const union = /type RailId =([^;]+);/.exec(read('src/core/acts.ts'))?.[1] ?? '';
+    const union = /type RailId =([^;]+);/.exec(read('src/core/model/actions.ts'))?.[1] ?? '';
     const rules = union.match(/I\d+/g) ?? [];
     const safety = read('docs/safety.md').toLowerCase();
 
@@ -41,7 +41,7 @@ describe('the manual', () => {
   });
 
   it('indexes every alert whose subject is a fixed text', () => {
-    const subjects = [...read('src/report/topic-words.ts').matchAll(/title: '([^']+)'/g)];
+    const subjects = [...read('src/views/message-texts.ts').matchAll(/title: '([^']+)'/g)];
     const indexed = [...sectionOf(RUNBOOK, 'Find your alert').matchAll(/`([^`]+)`/g)];
     const missing = subjects
       .map(([, subject = '']) => subject)

@@ -1,6 +1,7 @@
 /** How checks become a verdict and a notification, and cases that the lab's AWS cannot produce. */
 import { describe, expect, it } from 'vitest';
-import { denialIn } from '../../src/adapters/aws/doctor/simulation.ts';
+import type { Advice } from '../../src/controller/ports.ts';
+import { denialIn } from '../../src/doctor/aws/simulation.ts';
 import { classicBalancerWarnings } from '../../src/doctor/classic-balancer.ts';
 import { incidentIn } from '../../src/doctor/incident.ts';
 import { checkReceivers } from '../../src/doctor/notify.ts';
@@ -15,7 +16,6 @@ import {
   passed,
   verdictOf,
 } from '../../src/doctor/report.ts';
-import type { Advice } from '../../src/loop/ports.ts';
 import { FLEET } from '../adapters/wire-fleet.ts';
 import { quorate, T0, withHere } from '../core/world.ts';
 

@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { readFleets } from '../../src/config/read-fleets.ts';
 import { describeRule, ingressRules } from '../../src/deploy/ingress.ts';
-import type { Examination } from '../../src/doctor/examination.ts';
+import type { Examination } from '../../src/doctor/context.ts';
 import { checkSelfTest } from '../../src/doctor/self-test.ts';
 
 const fleets = readFleets(

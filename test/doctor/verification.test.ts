@@ -1,7 +1,7 @@
 /** Doctor's diagnosis of a verification request that gets no response. */
 import { expect, it } from 'vitest';
-import type { Inventory } from '../../src/core/observed/inventory.ts';
-import type { Patient } from '../../src/doctor/examination.ts';
+import type { Inventory } from '../../src/core/model/observed/inventory.ts';
+import type { Patient } from '../../src/doctor/context.ts';
 import { exerciseVerification } from '../../src/doctor/verification.ts';
 import { TWO_SIDES } from '../adapters/wire-sides.ts';
 

@@ -1,6 +1,6 @@
 /** A person's `abort`, in every step: users are where they were when it is over, and nothing is left. */
 import { describe, expect, it } from 'vitest';
-import type { FailoverPhase } from '../../src/core/stored/failover.ts';
+import type { FailoverPhase } from '../../src/core/model/stored/failover.ts';
 import { T0 } from '../core/world.ts';
 import type { Balancer } from './balancer.ts';
 import type { Played, Script } from './drive.ts';

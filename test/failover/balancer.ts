@@ -1,8 +1,8 @@
 /** The load balancer between two sides: where it leads calls, and what its health checks find. */
 
-import type { Routing } from '../../src/core/observed/failover.ts';
-import type { GroupColor } from '../../src/core/observed/identity.ts';
-import type { TargetState } from '../../src/core/observed/inventory.ts';
+import type { Routing } from '../../src/core/model/observed/failover.ts';
+import type { GroupColor } from '../../src/core/model/observed/identity.ts';
+import type { TargetState } from '../../src/core/model/observed/inventory.ts';
 
 /** Two health checks: a target that fails both is unhealthy. */
 const FIRST_CHECKS_MS = 5_000;

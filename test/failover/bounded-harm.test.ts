@@ -1,6 +1,6 @@
 /** Faults that look like a lost cluster and are none, with `failover: act`: the whole loop, Auto Scaling and the load balancer. */
 import { describe, expect, it } from 'vitest';
-import { RETAINED_GROUP } from '../../src/core/observed/commands.ts';
+import { RETAINED_GROUP } from '../../src/core/model/observed/commands.ts';
 import { T0 } from '../core/world.ts';
 import type { MemoryStore } from '../fakes/memory-store.ts';
 import type { Played, Script } from './drive.ts';

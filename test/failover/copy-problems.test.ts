@@ -1,6 +1,6 @@
 /** What a failover does and announces when the session copy is empty, differs, or is never reported. */
 import { describe, expect, it } from 'vitest';
-import { announcements } from '../../src/adapters/aws/telemetry/announcements.ts';
+import { announcements } from '../../src/aws/telemetry/announcements.ts';
 import type { Played, Script } from './drive.ts';
 import { FAULT_MS, MINUTE_MS, onceThere, ordered, play, strike, undoneFor } from './play.ts';
 

@@ -4,7 +4,7 @@
  * and so is one after a call that changed nothing but times and counts in the row.
  */
 import { describe, expect, it } from 'vitest';
-import type { OperatorCommand } from '../../src/core/observed/commands.ts';
+import type { OperatorCommand } from '../../src/core/model/observed/commands.ts';
 import { T0 } from '../core/world.ts';
 import { drive, type Played, type Script } from './drive.ts';
 import { asks, onceIn } from './play.ts';

@@ -3,11 +3,11 @@
  * to die at any call that it makes of the world: before it, or after it, when its answer is lost.
  */
 
-import type { Performed } from '../../src/core/acts.ts';
-import { inFlightOf } from '../../src/core/evictions.ts';
-import type { State } from '../../src/core/state.ts';
-import type { Deps, Report } from '../../src/loop/ports.ts';
-import { watch } from '../../src/loop/watch.ts';
+import { watch } from '../../src/controller/loop.ts';
+import type { Deps, Report } from '../../src/controller/ports.ts';
+import type { Performed } from '../../src/core/model/actions.ts';
+import { inFlightOf } from '../../src/core/model/evictions.ts';
+import type { State } from '../../src/core/model/state.ts';
 import { POLICY, T0 } from '../core/world.ts';
 import { MemoryStore } from '../fakes/memory-store.ts';
 import { inSimulatedTime } from '../fakes/simulated-time.ts';

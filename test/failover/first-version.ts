@@ -4,9 +4,9 @@ import { mkdirSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { build } from 'esbuild';
-import { rowOf, textOfState } from '../../src/adapters/state-row.ts';
-import type { Row, StateStore } from '../../src/loop/ports.ts';
-import type { watch } from '../../src/loop/watch.ts';
+import type { watch } from '../../src/controller/loop.ts';
+import type { Row, StateStore } from '../../src/controller/ports.ts';
+import { rowOf, textOfState } from '../../src/controller/state-row.ts';
 
 const COMMIT = '8934953';
 /** The last version whose code kept `inFlight` and `finishing` apart. */
@@ -85,10 +85,7 @@ export const watchOfPreviousVersion = async (scratch: string): Promise<typeof wa
     );
 };
 
-type Wire = Pick<
-  typeof import('../../src/adapters/observation-wire.ts'),
-  'readReply' | 'readRequest'
->;
+type Wire = Pick<typeof import('../../src/prober/protocol.ts'), 'readReply' | 'readRequest'>;
 
 /** How its controller and its prober read each other. */
 export const wireOfFirstVersion = async (scratch: string): Promise<Wire> =>

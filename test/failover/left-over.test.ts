@@ -1,6 +1,6 @@
 /** What an undone move carried is not in the cluster of the next one: the members that hold it are gone. */
 import { describe, expect, it } from 'vitest';
-import type { FailoverPhase } from '../../src/core/stored/failover.ts';
+import type { FailoverPhase } from '../../src/core/model/stored/failover.ts';
 import { T0 } from '../core/world.ts';
 import type { MemoryStore } from '../fakes/memory-store.ts';
 import { asks, FAULT_MS, MINUTE_MS, onceIn, ordered, play, undoneFor } from './play.ts';

@@ -1,7 +1,7 @@
 /** A failover behind a load balancer that refuses Quorate's request or its changes, with the whole controller in simulated time. */
 import { describe, expect, it } from 'vitest';
-import { type Act, blocksOf } from '../../src/core/acts.ts';
-import type { VerificationObstacle } from '../../src/core/observed/failover.ts';
+import { type Act, blocksOf } from '../../src/core/model/actions.ts';
+import type { VerificationObstacle } from '../../src/core/model/observed/failover.ts';
 import { idOf, T0 } from '../core/world.ts';
 import { toldIn } from '../loop/told.ts';
 import { type Balancer, REFUSAL } from './balancer.ts';

@@ -3,8 +3,8 @@
  * each goes on from the other's row, in every phase, and ends as if there had been one version.
  */
 import { beforeAll, describe, expect, inject, it } from 'vitest';
-import type { State } from '../../src/core/state.ts';
-import { watch } from '../../src/loop/watch.ts';
+import { watch } from '../../src/controller/loop.ts';
+import type { State } from '../../src/core/model/state.ts';
 import { T0 } from '../core/world.ts';
 import type { Script } from './drive.ts';
 import { hasFirstVersion, watchOfFirstVersion, watchOfPreviousVersion } from './first-version.ts';

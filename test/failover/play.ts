@@ -1,7 +1,7 @@
 /** What happens to two sides in these tests, and what came of it. */
 
-import type { OperatorCommand } from '../../src/core/observed/commands.ts';
-import { type FailoverPhase, reasonToUndo } from '../../src/core/stored/failover.ts';
+import type { OperatorCommand } from '../../src/core/model/observed/commands.ts';
+import { type FailoverPhase, reasonToUndo } from '../../src/core/model/stored/failover.ts';
 import { T0 } from '../core/world.ts';
 import type { MemoryStore } from '../fakes/memory-store.ts';
 import { drive, type Played, type Script } from './drive.ts';

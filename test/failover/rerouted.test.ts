@@ -1,6 +1,6 @@
 /** Somebody changes the load balancer during a failover. No group that may have traffic is scaled in, and the failover still ends. */
 import { expect, it } from 'vitest';
-import { RETAINED_GROUP } from '../../src/core/observed/commands.ts';
+import { RETAINED_GROUP } from '../../src/core/model/observed/commands.ts';
 import { T0 } from '../core/world.ts';
 import type { Script } from './drive.ts';
 import { MINUTE_MS, onceIn, ordered, play, strike, undoneFor } from './play.ts';

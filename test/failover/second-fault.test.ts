@@ -1,6 +1,6 @@
 /** Something else goes wrong while a fleet moves: its standby finds the wrong members, its courier dies. */
 import { expect, it } from 'vitest';
-import { activeGroupState, withGroupState } from '../../src/core/state.ts';
+import { activeGroupState, withGroupState } from '../../src/core/model/state.ts';
 import { idOf, POLICY, T0 } from '../core/world.ts';
 import { asks, FAULT_MS, MINUTE_MS, onceIn, play, strike, undoneFor } from './play.ts';
 import { ended } from './told.ts';

@@ -1,5 +1,5 @@
 /** A courier that was sent, and what it says. */
-import type { ReplicationReport } from '../../src/core/observed/failover.ts';
+import type { ReplicationReport } from '../../src/core/model/observed/failover.ts';
 import type { Story } from './story.ts';
 
 export interface SentCourier {

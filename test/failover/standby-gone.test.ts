@@ -1,6 +1,6 @@
 /** The standby's group is deleted, or cannot be read, while users are to be rescued to it: all the same they are rescued. */
 import { describe, expect, it } from 'vitest';
-import type { FailoverPhase } from '../../src/core/stored/failover.ts';
+import type { FailoverPhase } from '../../src/core/model/stored/failover.ts';
 import { T0 } from '../core/world.ts';
 import type { Played, Script } from './drive.ts';
 import { asks, FAULT_MS, MINUTE_MS, onceIn, ordered, play, strike, undoneFor } from './play.ts';

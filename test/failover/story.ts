@@ -1,7 +1,7 @@
 /** What is unusual about a small world of two sides. */
 
-import type { ReplicationReport } from '../../src/core/observed/failover.ts';
-import type { GroupColor } from '../../src/core/observed/identity.ts';
+import type { ReplicationReport } from '../../src/core/model/observed/failover.ts';
+import type { GroupColor } from '../../src/core/model/observed/identity.ts';
 
 export interface Story {
   /** Session replication reaches no member: each worker reports its failure and ends. */

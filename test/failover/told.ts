@@ -1,6 +1,6 @@
 /** What came of a failover, in words that a test can compare. */
 
-import { activeGroupState } from '../../src/core/state.ts';
+import { activeGroupState } from '../../src/core/model/state.ts';
 import type { Played } from './drive.ts';
 
 /** The phases that it went through, in order. */

@@ -1,8 +1,8 @@
 /** What was under way when a failover begins is not left as it was: not out of the load balancer, nor standing by for ever. */
 
 import { describe, expect, it } from 'vitest';
-import { inFlightOf } from '../../src/core/evictions.ts';
-import type { GracefulReplacement } from '../../src/core/stored/eviction.ts';
+import { inFlightOf } from '../../src/core/model/evictions.ts';
+import type { GracefulReplacement } from '../../src/core/model/stored/eviction.ts';
 import { addressOf, idOf, T0 } from '../core/world.ts';
 import type { Script } from './drive.ts';
 import { asks, FAULT_MS, play } from './play.ts';

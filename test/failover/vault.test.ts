@@ -1,6 +1,6 @@
 /** A total loss of a fleet that has a vault: what is stored before, what is reported, and what comes back when no member is left. */
 import { describe, expect, it } from 'vitest';
-import type { Act } from '../../src/core/acts.ts';
+import type { Act } from '../../src/core/model/actions.ts';
 import { DEFAULT_POLICY } from '../../src/core/policy.ts';
 import { POLICY, T0 } from '../core/world.ts';
 import { drive, type Played, type Script } from './drive.ts';

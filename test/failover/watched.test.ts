@@ -1,6 +1,6 @@
 /** Members fall sick while users move: on the side that users are on, before and after the switch. */
 import { describe, expect, it } from 'vitest';
-import type { FailoverPhase } from '../../src/core/stored/failover.ts';
+import type { FailoverPhase } from '../../src/core/model/stored/failover.ts';
 import { idOf, POLICY } from '../core/world.ts';
 import type { Script } from './drive.ts';
 import {

@@ -1,6 +1,6 @@
 /** A move behind what cannot lead single calls to the new side, or takes two steps to lead users there. */
 import { describe, expect, it } from 'vitest';
-import type { OperatorCommand } from '../../src/core/observed/commands.ts';
+import type { OperatorCommand } from '../../src/core/model/observed/commands.ts';
 import { T0 } from '../core/world.ts';
 import { drive, type Played, type Script } from './drive.ts';
 import { undoneFor } from './play.ts';

@@ -1,7 +1,7 @@
 /** The zone of one prober is cut off, and the other one is blind or reaches a sick member alone: the majority seems lost, and is well. */
 import { expect, it } from 'vitest';
-import type { Inventory } from '../../src/core/observed/inventory.ts';
-import type { Reading } from '../../src/core/observed/reading.ts';
+import type { Reading } from '../../src/core/model/observed/fallible.ts';
+import type { Inventory } from '../../src/core/model/observed/inventory.ts';
 import * as w from '../core/world.ts';
 import type { Round } from '../judged.ts';
 import { FAULT_MS, MINUTE_MS, play } from './play.ts';

@@ -1,10 +1,10 @@
 /** A fleet for tests of the loop: what the nodes show is a scene, what the loop does is recorded. */
 
-import type { Act, ActionOutcome } from '../../src/core/acts.ts';
-import { RECHECK_DEADLINE_MS } from '../../src/core/judge/late-answers.ts';
-import type { CommandStatus } from '../../src/core/observed/commands.ts';
-import { isSame } from '../../src/core/observed/identity.ts';
-import type { Clock, Deps, Report } from '../../src/loop/ports.ts';
+import type { Clock, Deps, Report } from '../../src/controller/ports.ts';
+import { RECHECK_DEADLINE_MS } from '../../src/core/diagnosis/late-responses.ts';
+import type { Act, ActionOutcome } from '../../src/core/model/actions.ts';
+import type { CommandStatus } from '../../src/core/model/observed/commands.ts';
+import { isSame } from '../../src/core/model/observed/identity.ts';
 import { instance, inventoryOf, round, type Scene } from '../core/world.ts';
 import { MemoryStore } from './memory-store.ts';
 

@@ -1,5 +1,10 @@
 /** A courier's row and journal in memory, with the conditions of the real one. */
-import type { CourierRow, Instruction, Journal, Standing } from '../../src/courier/ports.ts';
+import type {
+  CourierRow,
+  Instruction,
+  Journal,
+  Standing,
+} from '../../src/sessions/replication/ports.ts';
 
 export interface MemoryRow {
   readonly row: { -readonly [Name in keyof CourierRow]: CourierRow[Name] };

@@ -1,8 +1,9 @@
 /** The store in memory, with the semantics that the contract suite asks of every store. */
-import type { OperatorCommand } from '../../src/core/observed/commands.ts';
-import { StoreUnavailable } from '../../src/loop/errors.ts';
-import { withOrder } from '../../src/loop/order-list.ts';
-import type { Notes, Row, StateStore, StateWrite, Watcher } from '../../src/loop/ports.ts';
+
+import { withOrder } from '../../src/controller/command-queue.ts';
+import { StoreUnavailable } from '../../src/controller/errors.ts';
+import type { Notes, Row, StateStore, StateWrite, Watcher } from '../../src/controller/ports.ts';
+import type { OperatorCommand } from '../../src/core/model/observed/commands.ts';
 
 const EMPTY: Row = {
   version: 0,

@@ -1,5 +1,5 @@
 /** A vault in memory. */
-import type { KeeperRow, Vault, VaultObject } from '../../src/courier/ports.ts';
+import type { KeeperRow, Vault, VaultObject } from '../../src/sessions/replication/ports.ts';
 
 interface Kept {
   bytes: Buffer;

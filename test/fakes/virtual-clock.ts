@@ -1,6 +1,6 @@
 /** A clock that jumps from one sleeper to the next, so that minutes of watching take milliseconds. */
 import { setImmediate } from 'node:timers/promises';
-import type { Clock } from '../../src/loop/ports.ts';
+import type { Clock } from '../../src/controller/ports.ts';
 
 export class VirtualClock implements Clock {
   #nowMs: number;

@@ -1,7 +1,7 @@
 /** What all functions have around their work. */
 import type { Context } from 'aws-lambda';
 import { describe, expect, it, vi } from 'vitest';
-import { asItIs, handled } from '../../src/compose/handled.ts';
+import { asItIs, handled } from '../../src/wiring/middleware.ts';
 
 const CONTEXT = { awsRequestId: 'request-1' } as Context;
 const newLog = () => ({ begin: vi.fn(), info: vi.fn(), error: vi.fn() });

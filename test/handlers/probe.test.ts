@@ -4,9 +4,9 @@ import { tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
-import { lambdaObserver } from '../../src/adapters/aws/lambda/lambda-observer.ts';
-import { readReply } from '../../src/adapters/observation-wire.ts';
+import { lambdaObserver } from '../../src/aws/lambda/lambda-prober.ts';
 import { putFleets } from '../../src/deploy/watched-fleets.ts';
+import { readReply } from '../../src/prober/protocol.ts';
 import { type Bundle, bundle } from '../../tools/bundle.ts';
 import { lambdaEndpoint } from '../adapters/lambda-endpoint.ts';
 import { fleetAt, floods, healthy, type Node, Nodes } from '../adapters/nodes.ts';
@@ -63,8 +63,8 @@ describe('the deployed prober', () => {
 
   it('carries no AWS client: it has no rights to use one with', () => {
     const inputs = built.modules.map((path) => relative('.', path));
-    expect(inputs).toContain('src/adapters/hazelcast/sight.ts');
-    expect(inputs.filter((input) => /@aws-sdk|@smithy|adapters\/aws/.test(input))).toEqual([]);
+    expect(inputs).toContain('src/prober/probe-instance.ts');
+    expect(inputs.filter((input) => /@aws-sdk|@smithy|src\/aws/.test(input))).toEqual([]);
   });
 
   it('refuses what is not its closed question', async () => {

@@ -14,8 +14,8 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { carryOut } from '../../lab/aws-cli.ts';
 import { run } from '../../lab/command.ts';
 import { missingTools } from '../../lab/tools.ts';
-import type { AuditReport } from '../../src/audit/audit.ts';
-import type { Finding } from '../../src/audit/judge.ts';
+import type { AuditReport } from '../../src/doctor/audit/audit.ts';
+import type { Finding } from '../../src/doctor/audit/evaluate.ts';
 import { isThorough } from '../versions/selection.ts';
 import { endRegion, startRegion, type Told, userEnvironment } from './region.ts';
 

@@ -12,8 +12,8 @@ import { GROUP } from '../../lab/cloud/world/world.ts';
 import { run } from '../../lab/command.ts';
 import { PLAN } from '../../lab/parts.ts';
 import { missingTools } from '../../lab/tools.ts';
-import type { PlanReport } from '../../src/report/plan.ts';
-import type { statusReport } from '../../src/report/status-report.ts';
+import type { PlanReport } from '../../src/views/plan.ts';
+import type { statusReport } from '../../src/views/status-report.ts';
 import { isThorough } from '../versions/selection.ts';
 import { endRegion, startRegion, userEnvironment } from './region.ts';
 

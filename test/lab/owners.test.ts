@@ -8,7 +8,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { run } from '../../lab/command.ts';
 import { PATHS } from '../../lab/paths.ts';
 import { missingTools } from '../../lab/tools.ts';
-import { outputOf } from '../../src/adapters/aws/ssm/hand-order.ts';
+import { outputOf } from '../../src/aws/ssm/run-document.ts';
 import { readFleetsFile } from '../../src/config/read-fleets.ts';
 import { isThorough } from '../versions/selection.ts';
 import { endRegion, startRegion, userEnvironment } from './region.ts';

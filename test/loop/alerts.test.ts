@@ -1,14 +1,10 @@
 /** Outages that must be reported whatever Quorate makes of them, and ordinary days that must stay quiet. The whole loop runs. */
 import { describe, expect, it } from 'vitest';
-import {
-  EMPTY_TALLY,
-  metricsOf,
-  tallied,
-} from '../../src/adapters/aws/telemetry/report-metrics.ts';
-import type { Instance } from '../../src/core/observed/inventory.ts';
-import type { Report } from '../../src/loop/ports.ts';
-import { situationOf } from '../../src/report/situation.ts';
-import { statusVerdict } from '../../src/report/status-report.ts';
+import { EMPTY_TALLY, metricsOf, tallied } from '../../src/aws/telemetry/report-metrics.ts';
+import type { Report } from '../../src/controller/ports.ts';
+import type { Instance } from '../../src/core/model/observed/inventory.ts';
+import { situationOf } from '../../src/views/advisory.ts';
+import { statusVerdict } from '../../src/views/status-report.ts';
 import { HELD } from '../adapters/reports.ts';
 import {
   HEALTHY_THREE,

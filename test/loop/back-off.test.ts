@@ -1,10 +1,10 @@
 /** Actions that fail or have no effect, and launches that fail. The whole loop runs in simulated time. */
 import { describe, expect, it } from 'vitest';
-import type { Act } from '../../src/core/acts.ts';
-import { NEWER_PROCESS } from '../../src/core/judge/host-reports.ts';
-import { RECHECK_DEADLINE_MS } from '../../src/core/judge/late-answers.ts';
-import type { Deps } from '../../src/loop/ports.ts';
-import { watch } from '../../src/loop/watch.ts';
+import { watch } from '../../src/controller/loop.ts';
+import type { Deps } from '../../src/controller/ports.ts';
+import { NEWER_PROCESS } from '../../src/core/diagnosis/host-reports.ts';
+import { RECHECK_DEADLINE_MS } from '../../src/core/diagnosis/late-responses.ts';
+import type { Act } from '../../src/core/model/actions.ts';
 import * as w from '../core/world.ts';
 import { FakeFleet } from '../fakes/fleet.ts';
 import { inSimulatedTime } from '../fakes/simulated-time.ts';

@@ -1,9 +1,9 @@
 /** The load balancer's counts in the loop, in simulated time, with one invocation a minute. */
 import { describe, expect, it } from 'vitest';
 import { countLines } from '../../src/cli/inspect/count-lines.ts';
+import { watch } from '../../src/controller/loop.ts';
+import type { BalancerMetrics } from '../../src/controller/ports.ts';
 import type { Policy } from '../../src/core/policy.ts';
-import type { BalancerMetrics } from '../../src/loop/ports.ts';
-import { watch } from '../../src/loop/watch.ts';
 import { HEALTHY_THREE, POLICY, T0 } from '../core/world.ts';
 import { FakeFleet } from '../fakes/fleet.ts';
 import { inSimulatedTime } from '../fakes/simulated-time.ts';

@@ -1,9 +1,9 @@
 /** How members' memory fills is known to the next invocation, beside the row. */
 import { beforeEach, describe, expect, it } from 'vitest';
-import { textOfState } from '../../src/adapters/state-row.ts';
-import { activeGroupState, type State } from '../../src/core/state.ts';
-import type { MemberState, MemoryTrend } from '../../src/core/stored/side.ts';
-import { createMemoryTrendStore } from '../../src/loop/memory-trends.ts';
+import { createMemoryTrendStore } from '../../src/controller/memory-trends.ts';
+import { textOfState } from '../../src/controller/state-row.ts';
+import { activeGroupState, type State } from '../../src/core/model/state.ts';
+import type { MemberState, MemoryTrend } from '../../src/core/model/stored/group.ts';
 import * as w from '../core/world.ts';
 import { MemoryStore } from '../fakes/memory-store.ts';
 

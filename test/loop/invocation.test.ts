@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { isStale, placeOf, watchUntilMs } from '../../src/loop/invocation.ts';
+import { isStale, placeOf, watchUntilMs } from '../../src/controller/invocation.ts';
 import { T0 } from '../core/world.ts';
 
 describe('an invocation', () => {

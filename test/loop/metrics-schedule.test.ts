@@ -1,10 +1,10 @@
 /** How often a member's metrics page is fetched, counted at a real HTTP server behind two probers. */
 import { afterEach, expect, it } from 'vitest';
-import { localObserver } from '../../src/adapters/hazelcast/local-observer.ts';
 import type { Fleet } from '../../src/config/fleet.ts';
-import { activeGroupState } from '../../src/core/state.ts';
-import type { MemberState } from '../../src/core/stored/side.ts';
-import { InventoryCache, type ObserveContext } from '../../src/loop/inventory-cache.ts';
+import { InventoryCache, type ObserveContext } from '../../src/controller/inventory-cache.ts';
+import { activeGroupState } from '../../src/core/model/state.ts';
+import type { MemberState } from '../../src/core/model/stored/group.ts';
+import { localObserver } from '../../src/prober/local-prober.ts';
 import { fleetAt, healthy, Nodes } from '../adapters/nodes.ts';
 import * as w from '../core/world.ts';
 import { NO_QUESTIONS } from '../questions.ts';

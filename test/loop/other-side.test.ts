@@ -1,11 +1,11 @@
 /** What a tick reads of the other side: nothing while all is well, and everything once it matters. */
 import { describe, expect, it } from 'vitest';
-import type { RequiredFailoverReads } from '../../src/core/judge/questions.ts';
-import type { GroupColor } from '../../src/core/observed/identity.ts';
-import { INITIAL_STATE, type State, withGroupState } from '../../src/core/state.ts';
-import { InventoryCache } from '../../src/loop/inventory-cache.ts';
-import { observe } from '../../src/loop/observe.ts';
-import type { Deps } from '../../src/loop/ports.ts';
+import { InventoryCache } from '../../src/controller/inventory-cache.ts';
+import { observe } from '../../src/controller/observe.ts';
+import type { Deps } from '../../src/controller/ports.ts';
+import type { RequiredFailoverReads } from '../../src/core/diagnosis/extra-probes.ts';
+import type { GroupColor } from '../../src/core/model/observed/identity.ts';
+import { INITIAL_STATE, type State, withGroupState } from '../../src/core/model/state.ts';
 import { stateWith } from '../contract/states.ts';
 import { instance, inventoryOf, POLICY, round, T0 } from '../core/world.ts';
 

@@ -1,7 +1,7 @@
 /** Outages and losses that no diagnosis explains: the outage clock and the membership report them. The whole loop runs. */
 import { describe, expect, it } from 'vitest';
-import type { UnservedData } from '../../src/core/observed/probes.ts';
-import { describeData } from '../../src/text/impact-words.ts';
+import type { UnservedData } from '../../src/core/model/observed/probes.ts';
+import { describeData } from '../../src/text/impact.ts';
 import {
   HEALTHY_THREE,
   hung,

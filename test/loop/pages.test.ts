@@ -1,10 +1,10 @@
 /** Pages for faults that Quorate must not remediate, and the commands that pages advise. The whole loop runs. */
 import { describe, expect, it } from 'vitest';
-import { remind } from '../../src/core/alerts/reminders.ts';
-import type { OperatorCommand } from '../../src/core/observed/commands.ts';
-import { activeGroupState } from '../../src/core/state.ts';
-import { writeMessage } from '../../src/report/message.ts';
-import { situationOf } from '../../src/report/situation.ts';
+import { remind } from '../../src/core/alerting/reminders.ts';
+import type { OperatorCommand } from '../../src/core/model/observed/commands.ts';
+import { activeGroupState } from '../../src/core/model/state.ts';
+import { situationOf } from '../../src/views/advisory.ts';
+import { writeMessage } from '../../src/views/message.ts';
 import {
   hung,
   inSync,

@@ -1,12 +1,12 @@
 /** What a fresh reading says against the acts of a move, and which acts need no reading. */
 import { describe, expect, it } from 'vitest';
-import type { GroupAction, MemberAction } from '../../src/core/acts.ts';
-import type { GroupColor, Target } from '../../src/core/observed/identity.ts';
-import type { Inventory } from '../../src/core/observed/inventory.ts';
-import type { Reading } from '../../src/core/observed/reading.ts';
-import { INITIAL_STATE } from '../../src/core/state.ts';
-import { InventoryCache } from '../../src/loop/inventory-cache.ts';
-import { type FreshReadings, readAgain, refusalFor } from '../../src/loop/preconditions.ts';
+import { InventoryCache } from '../../src/controller/inventory-cache.ts';
+import { type FreshReadings, readAgain, refusalFor } from '../../src/controller/preconditions.ts';
+import type { GroupAction, MemberAction } from '../../src/core/model/actions.ts';
+import type { Reading } from '../../src/core/model/observed/fallible.ts';
+import type { GroupColor, Target } from '../../src/core/model/observed/identity.ts';
+import type { Inventory } from '../../src/core/model/observed/inventory.ts';
+import { INITIAL_STATE } from '../../src/core/model/state.ts';
 import { addressOf, idOf, instance, inventoryOf, POLICY, quorate } from '../core/world.ts';
 import { FakeFleet } from '../fakes/fleet.ts';
 import { VirtualClock } from '../fakes/virtual-clock.ts';

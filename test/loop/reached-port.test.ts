@@ -1,8 +1,8 @@
 /** The port that commands to a host name, after real rounds of the decision code. */
 import { expect, it } from 'vitest';
-import type { HostQuery } from '../../src/core/acts.ts';
-import type { Sight } from '../../src/findings/sight.ts';
-import { withReachedPort } from '../../src/loop/reached-port.ts';
+import { withReachedPort } from '../../src/controller/reached-port.ts';
+import type { HostQuery } from '../../src/core/model/actions.ts';
+import type { Sight } from '../../src/prober/evaluate/responses.ts';
 import * as w from '../core/world.ts';
 
 const target = { instanceId: w.idOf(3), address: w.addressOf(3), uuid: '' };

@@ -1,7 +1,7 @@
 /** A recheck lasts several ticks, so its answer must outlive whatever interrupts the invocation that asked. */
 import { expect, it } from 'vitest';
-import { RECHECK_DEADLINE_MS } from '../../src/core/judge/late-answers.ts';
-import { watch } from '../../src/loop/watch.ts';
+import { watch } from '../../src/controller/loop.ts';
+import { RECHECK_DEADLINE_MS } from '../../src/core/diagnosis/late-responses.ts';
 import { hung, POLICY, T0, withVictim, works } from '../core/world.ts';
 import { FakeFleet } from '../fakes/fleet.ts';
 import { VirtualClock } from '../fakes/virtual-clock.ts';

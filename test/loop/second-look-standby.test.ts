@@ -1,8 +1,8 @@
 /** What the inventory says just before an act of one that leaves the group, and of one that stands by. */
 import { describe, expect, it } from 'vitest';
-import type { Instance } from '../../src/core/observed/inventory.ts';
-import type { State } from '../../src/core/state.ts';
-import { refusalFor } from '../../src/loop/preconditions.ts';
+import { refusalFor } from '../../src/controller/preconditions.ts';
+import type { Instance } from '../../src/core/model/observed/inventory.ts';
+import type { State } from '../../src/core/model/state.ts';
 import { play } from '../core/orderly.ts';
 import * as w from '../core/world.ts';
 

@@ -1,10 +1,10 @@
 /** What people are told of a scene that begins after 20 s, by one invocation after the other as the schedule starts them. */
 
-import type { Message } from '../../src/core/alerts/message.ts';
+import { watch } from '../../src/controller/loop.ts';
+import type { Report } from '../../src/controller/ports.ts';
+import type { Message } from '../../src/core/alerting/message.ts';
 import type { Policy } from '../../src/core/policy.ts';
-import type { Report } from '../../src/loop/ports.ts';
-import { watch } from '../../src/loop/watch.ts';
-import { writeMessage } from '../../src/report/message.ts';
+import { writeMessage } from '../../src/views/message.ts';
 import {
   HEALTHY_THREE,
   hung,

@@ -1,12 +1,12 @@
 /** The loop when its surroundings are slow, stale or gone at the worst moment. */
 
 import { describe, expect, it } from 'vitest';
-import type { Act } from '../../src/core/acts.ts';
-import { inFlightOf } from '../../src/core/evictions.ts';
-import { activeGroupState } from '../../src/core/state.ts';
-import { StoreUnavailable } from '../../src/loop/errors.ts';
-import type { Deps } from '../../src/loop/ports.ts';
-import { watch } from '../../src/loop/watch.ts';
+import { StoreUnavailable } from '../../src/controller/errors.ts';
+import { watch } from '../../src/controller/loop.ts';
+import type { Deps } from '../../src/controller/ports.ts';
+import type { Act } from '../../src/core/model/actions.ts';
+import { inFlightOf } from '../../src/core/model/evictions.ts';
+import { activeGroupState } from '../../src/core/model/state.ts';
 import * as w from '../core/world.ts';
 import { FakeFleet } from '../fakes/fleet.ts';
 import { VirtualClock } from '../fakes/virtual-clock.ts';

@@ -1,10 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import type { Act } from '../../src/core/acts.ts';
-import { inFlightOf } from '../../src/core/evictions.ts';
-
-import { StoreUnavailable } from '../../src/loop/errors.ts';
-import { LEASE_MS } from '../../src/loop/tick.ts';
-import { watch } from '../../src/loop/watch.ts';
+import { StoreUnavailable } from '../../src/controller/errors.ts';
+import { watch } from '../../src/controller/loop.ts';
+import { LEASE_MS } from '../../src/controller/tick.ts';
+import type { Act } from '../../src/core/model/actions.ts';
+import { inFlightOf } from '../../src/core/model/evictions.ts';
 import {
   HEALTHY_THREE,
   hung,

@@ -2,14 +2,14 @@
 import { globSync, readFileSync } from 'node:fs';
 import { basename } from 'node:path';
 import { toJsonSchema } from '@valibot/to-json-schema';
-import { Incident } from '../../src/core/stored/history.ts';
+import { CommandReply } from '../../src/api/reply.ts';
+import { Incident } from '../../src/core/model/stored/history.ts';
 import { DoctorReport } from '../../src/doctor/report.ts';
-import { ExplainReport } from '../../src/report/explain.ts';
-import { FailoverReport } from '../../src/report/failover.ts';
-import { OrdersReport } from '../../src/report/orders.ts';
-import { PlanReport } from '../../src/report/plan.ts';
-import { ProbeReport } from '../../src/report/probe.ts';
-import { CommandReply } from '../../src/requests/reply.ts';
+import { OrdersReport } from '../../src/views/commands.ts';
+import { ExplainReport } from '../../src/views/explain.ts';
+import { FailoverReport } from '../../src/views/failover.ts';
+import { PlanReport } from '../../src/views/plan.ts';
+import { ProbeReport } from '../../src/views/probe.ts';
 import { newFile, quorate, watched } from '../cli/cli.ts';
 import { stateWith } from '../contract/states.ts';
 import { packaged } from './packaged.ts';
@@ -98,7 +98,7 @@ const REPLIES = {
 
 /** Most metrics are sent only in trouble, so their names are looked up in the source. */
 const metricFacts = (): Facts => {
-  const source = readFileSync('src/adapters/aws/telemetry/report-metrics.ts', 'utf8');
+  const source = readFileSync('src/aws/telemetry/report-metrics.ts', 'utf8');
   const names = source.matchAll(/MetricName: '(\w+)'|\b([A-Z][a-z]\w+): /g);
   return Array.from(names, ([, literal, key]) => `metric ${key ?? literal}`).filter(
     (fact) => !/ (Timestamp|Dimensions|Name|Values?|Unit|MetricName)$/.test(fact),

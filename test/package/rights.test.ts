@@ -45,13 +45,12 @@ describe('rights', () => {
     // fleets have no other routing.
     const exclude = [
       '**/{state-table,keep-tags,identity,concurrency}.ts',
-      '**/courier-{row,journal}.ts',
-      '**/vault-store.ts',
-      '**/doctor/*.ts',
+      '**/replication-{row,journal}.ts',
+      '**/snapshot-bucket.ts',
       '**/recording/bucket.ts',
       '**/{network,classic,record}-routing.ts',
     ];
-    const files = globSync('src/adapters/aws/*/*.ts', { exclude });
+    const files = globSync('src/aws/*/*.ts', { exclude });
     const called = files.flatMap((file) =>
       [...readFileSync(file, 'utf8').matchAll(/'([a-z0-9]+:[A-Z][A-Za-z]+)'/g)].map(
         ([, name]) => name,
@@ -277,7 +276,9 @@ describe('rights', () => {
       (file) => readFileSync(file, 'utf8').match(/\b[a-z-]+\.ts\b/g) ?? [],
     );
     const files = new Set(
-      globSync(['src/adapters/**/*.ts', 'src/audit/*.ts']).map((file) => basename(file)),
+      globSync(['src/{aws,prober,system}/**/*.ts', 'src/doctor/{aws,audit}/*.ts']).map((file) =>
+        basename(file),
+      ),
     );
 
     expect(named.length).toBeGreaterThan(5);

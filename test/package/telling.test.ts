@@ -42,7 +42,7 @@ describe('alarms', () => {
   });
 
   it('are on metrics that the reporter sends', () => {
-    const source = readFileSync('src/adapters/aws/telemetry/report-metrics.ts', 'utf8');
+    const source = readFileSync('src/aws/telemetry/report-metrics.ts', 'utf8');
     const names = template
       .ofType('AWS::CloudWatch::Alarm')
       .filter(({ Properties }) => Properties['Namespace'] === 'Quorate')
@@ -201,7 +201,7 @@ describe('the dashboard', () => {
   });
 
   it('draws metrics that the reporter sends, and draws zero for what is not sent', () => {
-    const source = readFileSync('src/adapters/aws/telemetry/report-metrics.ts', 'utf8');
+    const source = readFileSync('src/aws/telemetry/report-metrics.ts', 'utf8');
     const drawn = body().widgets.flatMap(({ properties }) => properties.metrics ?? []);
     const names = drawn.flatMap(([namespace, name]) =>
       namespace === 'Quorate' ? [String(name)] : [],

@@ -6,8 +6,8 @@ import { type Browser, type BrowserContextOptions, chromium, type Page } from 'p
 import { afterAll, beforeAll, describe, expect, inject, it } from 'vitest';
 import { findBrowser } from '../../lab/tools.ts';
 import { pageOf } from '../../src/cli/incidents/report.ts';
-import { reportOf } from '../../src/postmortem/summary.ts';
-import { readRecording } from '../../src/recording/read.ts';
+import { readRecording } from '../../src/incidents/recording/read.ts';
+import { reportOf } from '../../src/incidents/report/summary.ts';
 import { T0 } from '../core/world.ts';
 import {
   BLOCKED,

@@ -1,11 +1,11 @@
 /** What a report concludes from a recording. Wording that the decision code supplies is not asserted. */
 import { beforeAll, describe, expect, it } from 'vitest';
-import { renderMarkdown } from '../../src/postmortem/markdown.ts';
-import type { IncidentReport } from '../../src/postmortem/model.ts';
-import { reportOf } from '../../src/postmortem/summary.ts';
-import { clockTime, offset } from '../../src/postmortem/units.ts';
-import { EVIDENCE_MARK, parseEvidence } from '../../src/recording/evidence.ts';
-import { readRecording } from '../../src/recording/read.ts';
+import { EVIDENCE_MARK, parseEvidence } from '../../src/incidents/recording/evidence.ts';
+import { readRecording } from '../../src/incidents/recording/read.ts';
+import { renderMarkdown } from '../../src/incidents/report/markdown.ts';
+import type { IncidentReport } from '../../src/incidents/report/model.ts';
+import { reportOf } from '../../src/incidents/report/summary.ts';
+import { clockTime, offset } from '../../src/incidents/report/units.ts';
 import {
   BLOCKED,
   EVICTION,

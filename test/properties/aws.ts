@@ -1,8 +1,8 @@
 /** What EC2, Auto Scaling and the load balancer do by themselves, and what they report. */
-import type { GroupAction } from '../../src/core/acts.ts';
-import type { GroupColor } from '../../src/core/observed/identity.ts';
-import type { Instance, Inventory, TargetState } from '../../src/core/observed/inventory.ts';
-import type { Reading } from '../../src/core/observed/reading.ts';
+import type { GroupAction } from '../../src/core/model/actions.ts';
+import type { Reading } from '../../src/core/model/observed/fallible.ts';
+import type { GroupColor } from '../../src/core/model/observed/identity.ts';
+import type { Instance, Inventory, TargetState } from '../../src/core/model/observed/inventory.ts';
 import * as w from '../core/world.ts';
 import { delaysOf } from './canaries.ts';
 import {

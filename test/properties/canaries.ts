@@ -1,5 +1,5 @@
 /** The canary reads of all probers. A read that outlasts its round stays open, and a later round reports its reply. */
-import type { Canary } from '../../src/findings/sight.ts';
+import type { Canary } from '../../src/prober/evaluate/responses.ts';
 import type { Node } from './node.ts';
 
 const HEALTHY_MS = 2;

@@ -3,13 +3,18 @@
 import { isDeepStrictEqual } from 'node:util';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import type { ActionOutcome, Outcome, Plan } from '../../src/core/acts.ts';
-import { inFlightOf } from '../../src/core/evictions.ts';
-import type { Instance } from '../../src/core/observed/inventory.ts';
-import { settle } from '../../src/core/settle.ts';
-import { activeGroupState, evictionsOf, INITIAL_STATE, type State } from '../../src/core/state.ts';
+import type { ActionOutcome, Outcome, Plan } from '../../src/core/model/actions.ts';
+import { inFlightOf } from '../../src/core/model/evictions.ts';
+import type { Instance } from '../../src/core/model/observed/inventory.ts';
+import {
+  activeGroupState,
+  evictionsOf,
+  INITIAL_STATE,
+  type State,
+} from '../../src/core/model/state.ts';
+import { settle } from '../../src/core/record-outcome.ts';
 import type { StepResult } from '../../src/core/step.ts';
-import type { Sight } from '../../src/findings/sight.ts';
+import type { Sight } from '../../src/prober/evaluate/responses.ts';
 import * as w from '../core/world.ts';
 import type { Observation, Round } from '../judged.ts';
 import { step } from '../judged.ts';

@@ -4,11 +4,11 @@
  */
 import { judgeUserView } from '../../lab/user-judge/judge.ts';
 import type { Breach, SeenMessage } from '../../lab/user-judge/view.ts';
-import type { Act, Performed } from '../../src/core/acts.ts';
-import { RESTART_MEMBER, RETAINED_GROUP } from '../../src/core/observed/commands.ts';
-import type { State } from '../../src/core/state.ts';
-import type { Deps, Report } from '../../src/loop/ports.ts';
-import { watch } from '../../src/loop/watch.ts';
+import { watch } from '../../src/controller/loop.ts';
+import type { Deps, Report } from '../../src/controller/ports.ts';
+import type { Act, Performed } from '../../src/core/model/actions.ts';
+import { RESTART_MEMBER, RETAINED_GROUP } from '../../src/core/model/observed/commands.ts';
+import type { State } from '../../src/core/model/state.ts';
 import { instanceOf, T0 } from '../core/world.ts';
 import { MemoryStore } from '../fakes/memory-store.ts';
 import { inSimulatedTime } from '../fakes/simulated-time.ts';

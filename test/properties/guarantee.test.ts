@@ -1,6 +1,6 @@
 /** The invariants must reject a controller that breaks them. Here the actions are scripted, and no controller runs. */
 import { describe, expect, it } from 'vitest';
-import type { Act } from '../../src/core/acts.ts';
+import type { Act } from '../../src/core/model/actions.ts';
 import { addressOf, idOf, T0 } from '../core/world.ts';
 import { Guarantee } from './guarantee.ts';
 import { HEALTHY_FLEET, STALL, type Trouble } from './troubles.ts';

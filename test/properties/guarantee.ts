@@ -5,7 +5,7 @@
  *   one kill       one cause kills at most one responsive member
  *   restart grace  a member that reboots or restarts is not terminated within its grace
  */
-import type { Act } from '../../src/core/acts.ts';
+import type { Act } from '../../src/core/model/actions.ts';
 import type { Partition } from './data.ts';
 import { hasAddress, isAnswering, isHarmful, NEVER, type Node, SSM_MS } from './node.ts';
 import type { Truth } from './truth.ts';

@@ -1,9 +1,9 @@
 /** Invocations that begin, overlap and die at any time, on machines whose clocks differ by up to a second. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import type { Act } from '../../src/core/acts.ts';
-import type { Deps } from '../../src/loop/ports.ts';
-import { watch } from '../../src/loop/watch.ts';
+import { watch } from '../../src/controller/loop.ts';
+import type { Deps } from '../../src/controller/ports.ts';
+import type { Act } from '../../src/core/model/actions.ts';
 import {
   HEALTHY_THREE,
   hung,

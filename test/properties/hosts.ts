@@ -1,6 +1,6 @@
 /** SSM and the hosts behind it, which behave as infra/documents/ask-host.sh, kill-member.sh and stop-member.sh do. */
-import type { Act, HostQuery, MemberAction } from '../../src/core/acts.ts';
-import type { CommandStatus } from '../../src/core/observed/commands.ts';
+import type { Act, HostQuery, MemberAction } from '../../src/core/model/actions.ts';
+import type { CommandStatus } from '../../src/core/model/observed/commands.ts';
 import { isHostUp, isWorking, NEVER, type Node, SSM_MS } from './node.ts';
 import type { Nodes } from './nodes.ts';
 

@@ -1,5 +1,5 @@
 /** One instance and its member process as they really are. */
-import type { GroupColor } from '../../src/core/observed/identity.ts';
+import type { GroupColor } from '../../src/core/model/observed/identity.ts';
 import type { Fault, Strain } from './troubles.ts';
 
 export const NEVER = Number.POSITIVE_INFINITY;

@@ -1,6 +1,6 @@
 /** Nodes as they really are: processes that hang, die and boot, hosts that get lost, zones that are cut off, and the group that replaces them. */
-import type { MemberAction } from '../../src/core/acts.ts';
-import type { GroupColor } from '../../src/core/observed/identity.ts';
+import type { MemberAction } from '../../src/core/model/actions.ts';
+import type { GroupColor } from '../../src/core/model/observed/identity.ts';
 import * as w from '../core/world.ts';
 import { Data } from './data.ts';
 import { Lists } from './lists.ts';

@@ -2,9 +2,9 @@
 import { kindOfMoment, type SeenMessage, type SeenStatus } from '../../lab/user-judge/view.ts';
 import { statusLines } from '../../src/cli/inspect/status-lines.ts';
 import { processTerminal } from '../../src/cli/shared/terminal.ts';
-import type { Report, Row } from '../../src/loop/ports.ts';
-import { writeMessage } from '../../src/report/message.ts';
-import { statusOf } from '../../src/report/status.ts';
+import type { Report, Row } from '../../src/controller/ports.ts';
+import { writeMessage } from '../../src/views/message.ts';
+import { statusOf } from '../../src/views/status.ts';
 
 const FLAGS = '--fleet api';
 const TERMINAL = { ...processTerminal, colours: false };

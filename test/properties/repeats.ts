@@ -1,5 +1,5 @@
 /** No action repeats without end: whatever does not help is tried ever more rarely. */
-import type { Act } from '../../src/core/acts.ts';
+import type { Act } from '../../src/core/model/actions.ts';
 import { instanceOf, T0 } from '../core/world.ts';
 import type { Done } from './drive.ts';
 

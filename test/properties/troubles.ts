@@ -1,7 +1,7 @@
 /** What may go wrong in a story, and how such stories are drawn. Numbers of nodes count those in service at that moment. */
 import fc from 'fast-check';
-import type { Act } from '../../src/core/acts.ts';
-import type { OperatorCommand } from '../../src/core/observed/commands.ts';
+import type { Act } from '../../src/core/model/actions.ts';
+import type { OperatorCommand } from '../../src/core/model/observed/commands.ts';
 import type { Policy } from '../../src/core/policy.ts';
 import { T0 } from '../core/world.ts';
 

@@ -5,12 +5,12 @@
  * blame others.
  */
 
-import type { Act, GroupAction, Performed } from '../../src/core/acts.ts';
-import type { ReplicationReport } from '../../src/core/observed/failover.ts';
-import { type GroupColor, oppositeGroup } from '../../src/core/observed/identity.ts';
-import type { ExtraProbes, PeerCheck, UnservedData } from '../../src/core/observed/probes.ts';
+import type { Act, GroupAction, Performed } from '../../src/core/model/actions.ts';
+import type { ReplicationReport } from '../../src/core/model/observed/failover.ts';
+import { type GroupColor, oppositeGroup } from '../../src/core/model/observed/identity.ts';
+import type { ExtraProbes, PeerCheck, UnservedData } from '../../src/core/model/observed/probes.ts';
 import type { Policy } from '../../src/core/policy.ts';
-import type { Sight } from '../../src/findings/sight.ts';
+import type { Sight } from '../../src/prober/evaluate/responses.ts';
 import * as w from '../core/world.ts';
 import { Balancer } from '../failover/balancer.ts';
 import { type SentCourier, wordOf } from '../failover/sent-courier.ts';

@@ -1,9 +1,9 @@
 /** Whether an act is right by ground truth: what the controller believed is no excuse. */
-import type { Act } from '../../src/core/acts.ts';
-import { MIN_MEMBERS_FOR_QUORUM, quorumOf } from '../../src/core/diagnosis.ts';
+import type { Act } from '../../src/core/model/actions.ts';
+import { MIN_MEMBERS_FOR_QUORUM, quorumOf } from '../../src/core/model/diagnosis.ts';
+import { isUnfinished } from '../../src/core/model/restarts.ts';
+import { activeGroupState, evictionsOf, type State } from '../../src/core/model/state.ts';
 import type { Policy } from '../../src/core/policy.ts';
-import { isUnfinished } from '../../src/core/restart/records.ts';
-import { activeGroupState, evictionsOf, type State } from '../../src/core/state.ts';
 import { instanceOf, POLICY } from '../core/world.ts';
 import { UNSEEN_MS } from './guarantee.ts';
 import { isHarmful, isStall, isWorking, NEVER, type Node } from './node.ts';

@@ -1,11 +1,11 @@
 /** Recordings made at test time: the real loop and recorder in the simulated world, so that they follow the decision code. */
 import { gunzipSync, gzipSync } from 'node:zlib';
-import { systemClock } from '../../src/adapters/system/clock.ts';
-import type { Deps } from '../../src/loop/ports.ts';
-import { watch } from '../../src/loop/watch.ts';
-import { EVIDENCE_MARK } from '../../src/recording/evidence.ts';
-import type { Line } from '../../src/recording/format.ts';
-import { createRecorder, type RecorderParts } from '../../src/recording/recorder.ts';
+import { watch } from '../../src/controller/loop.ts';
+import type { Deps } from '../../src/controller/ports.ts';
+import { EVIDENCE_MARK } from '../../src/incidents/recording/evidence.ts';
+import type { Line } from '../../src/incidents/recording/format.ts';
+import { createRecorder, type RecorderParts } from '../../src/incidents/recording/recorder.ts';
+import { systemClock } from '../../src/system/clock.ts';
 import { T0 } from '../core/world.ts';
 import { drive, type Played, type Script } from '../failover/drive.ts';
 import { MINUTE_MS, strike } from '../failover/play.ts';

@@ -2,10 +2,10 @@
 import { existsSync, mkdirSync, mkdtempSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, inject, it } from 'vitest';
-import { createRecordingFolder } from '../../src/adapters/system/recording-folder.ts';
-import type { Clock } from '../../src/loop/ports.ts';
-import type { Tick } from '../../src/recording/format.ts';
-import { segmentName, segmentsIn } from '../../src/recording/segments.ts';
+import type { Clock } from '../../src/controller/ports.ts';
+import type { Tick } from '../../src/incidents/recording/format.ts';
+import { segmentName, segmentsIn } from '../../src/incidents/recording/segments.ts';
+import { createRecordingFolder } from '../../src/system/recording-folder.ts';
 import { T0 } from '../core/world.ts';
 import { MINUTE_MS } from '../failover/play.ts';
 import { EVICTION, linesIn, METASPACE_OUTPUT, record } from './recorded.ts';

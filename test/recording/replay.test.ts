@@ -2,9 +2,9 @@
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { PROFILES } from '../../src/core/policy.ts';
-import type { Tick } from '../../src/recording/format.ts';
-import { readRecording } from '../../src/recording/read.ts';
-import { replay } from '../../src/recording/replay.ts';
+import type { Tick } from '../../src/incidents/recording/format.ts';
+import { readRecording } from '../../src/incidents/recording/read.ts';
+import { replay } from '../../src/incidents/recording/replay.ts';
 import { BLOCKED, EVICTION, FAILOVER, linesIn, packed, type Recorded, record } from './recorded.ts';
 
 let eviction: Recorded;

@@ -1,11 +1,11 @@
 /** What cannot be foreseen of members' memory is said, with what helps. */
 import { describe, expect, it } from 'vitest';
-import { activeGroupState } from '../../src/core/state.ts';
-import type { MemoryTrend } from '../../src/core/stored/side.ts';
-import { createMemoryTrendStore } from '../../src/loop/memory-trends.ts';
-import { memoryCaveats } from '../../src/report/caveats.ts';
-import { statusOf, withUnwatched } from '../../src/report/status.ts';
-import { statusReport } from '../../src/report/status-report.ts';
+import { createMemoryTrendStore } from '../../src/controller/memory-trends.ts';
+import { activeGroupState } from '../../src/core/model/state.ts';
+import type { MemoryTrend } from '../../src/core/model/stored/group.ts';
+import { memoryCaveats } from '../../src/views/caveats.ts';
+import { statusOf, withUnwatched } from '../../src/views/status.ts';
+import { statusReport } from '../../src/views/status-report.ts';
 import * as w from '../core/world.ts';
 import { MemoryStore } from '../fakes/memory-store.ts';
 

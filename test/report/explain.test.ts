@@ -1,10 +1,10 @@
 import * as v from 'valibot';
 import { describe, expect, it } from 'vitest';
-import { inFlightOf } from '../../src/core/evictions.ts';
-import type { State } from '../../src/core/state.ts';
-import type { Eviction } from '../../src/core/stored/eviction.ts';
-import type { Sight } from '../../src/findings/sight.ts';
-import { ExplainReport, explain } from '../../src/report/explain.ts';
+import { inFlightOf } from '../../src/core/model/evictions.ts';
+import type { State } from '../../src/core/model/state.ts';
+import type { Eviction } from '../../src/core/model/stored/eviction.ts';
+import type { Sight } from '../../src/prober/evaluate/responses.ts';
+import { ExplainReport, explain } from '../../src/views/explain.ts';
 import {
   HEALTHY_THREE,
   hung,

@@ -1,9 +1,9 @@
 /** A single look at a scene, with `state` as memory. */
 
+import type { FleetEvaluation } from '../../src/controller/evaluate-once.ts';
+import { INITIAL_STATE, type State } from '../../src/core/model/state.ts';
 import type { Policy } from '../../src/core/policy.ts';
-import { INITIAL_STATE, type State } from '../../src/core/state.ts';
 import { step } from '../../src/core/step.ts';
-import type { FleetEvaluation } from '../../src/loop/evaluate-once.ts';
 import { observationAt, POLICY, quorate, type Scene, T0 } from '../core/world.ts';
 import { judged } from '../judged.ts';
 

@@ -1,12 +1,12 @@
 /** The commands that `plan` prints in shadow mode. test/lab/by-hand.test.ts runs them with the AWS CLI. */
 import { spawnSync } from 'node:child_process';
 import { describe, expect, it } from 'vitest';
-import { createCliWriter } from '../../src/adapters/aws/actions/cli-writer.ts';
-import { createClients } from '../../src/adapters/aws/sdk/clients.ts';
+import { createCliWriter } from '../../src/aws/actions/cli-writer.ts';
+import { createClients } from '../../src/aws/sdk/clients.ts';
 import { manualLines } from '../../src/cli/inspect/manual-lines.ts';
+import type { CliWriter } from '../../src/controller/ports.ts';
 import type { Policy } from '../../src/core/policy.ts';
-import type { CliWriter } from '../../src/loop/ports.ts';
-import { type ManualPlan, manualPlanOf } from '../../src/report/manual.ts';
+import { type ManualPlan, manualPlanOf } from '../../src/views/manual.ts';
 import { FLEET, SETTINGS } from '../adapters/wire-fleet.ts';
 import {
   HEALTHY_THREE,

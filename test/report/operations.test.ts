@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { statusLines } from '../../src/cli/inspect/status-lines.ts';
 import { leftovers, reasonToWait } from '../../src/cli/setup/removal.ts';
 import { incidentIn } from '../../src/doctor/incident.ts';
-import { statusVerdict } from '../../src/report/status-report.ts';
+import { statusVerdict } from '../../src/views/status-report.ts';
 import { FLEET } from '../adapters/wire-fleet.ts';
 import { FAULTS } from '../decisions/faults.ts';
 import { NAMED } from '../decisions/named.ts';

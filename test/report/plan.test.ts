@@ -1,6 +1,6 @@
 import * as v from 'valibot';
 import { describe, expect, it } from 'vitest';
-import { PlanReport, planOf } from '../../src/report/plan.ts';
+import { PlanReport, planOf } from '../../src/views/plan.ts';
 import {
   HEALTHY_THREE,
   hung,

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { describeTick } from '../../src/text/tick-words.ts';
+import { describeTick } from '../../src/text/tick.ts';
 import * as w from '../core/world.ts';
 
 it('counts no tolerance down for a newcomer that boots', () => {

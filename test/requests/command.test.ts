@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { QuorateError, StateUnreadable } from '../../src/loop/errors.ts';
-import type { Reporter } from '../../src/loop/ports.ts';
-import { carryOut } from '../../src/requests/command.ts';
+import { carryOut } from '../../src/api/command.ts';
+import { QuorateError, StateUnreadable } from '../../src/controller/errors.ts';
+import type { Reporter } from '../../src/controller/ports.ts';
 import { T0 } from '../core/world.ts';
 import { EVICT, recordOf, setUp } from './set-up.ts';
 

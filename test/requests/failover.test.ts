@@ -1,10 +1,10 @@
 /** Failovers that people ask for: what one would come to, the order itself, and its undoing. */
 import { describe, expect, it } from 'vitest';
-import type { Routing } from '../../src/core/observed/failover.ts';
-import type { Reading } from '../../src/core/observed/reading.ts';
-import type { ReplicationCheck } from '../../src/core/replication-check.ts';
-import type { Failover } from '../../src/core/stored/failover.ts';
-import type { FailoverReport } from '../../src/report/failover.ts';
+import type { Routing } from '../../src/core/model/observed/failover.ts';
+import type { Reading } from '../../src/core/model/observed/fallible.ts';
+import type { ReplicationCheck } from '../../src/core/model/replication-check.ts';
+import type { Failover } from '../../src/core/model/stored/failover.ts';
+import type { FailoverReport } from '../../src/views/failover.ts';
 import { POLICY, T0 } from '../core/world.ts';
 import { recordOf, setUp } from './set-up.ts';
 

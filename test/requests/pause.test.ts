@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { answerPause } from '../../src/requests/pauses.ts';
+import { answerPause } from '../../src/api/pauses.ts';
 import { T0 } from '../core/world.ts';
 import { EVICT, setUp } from './set-up.ts';
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { StateUnreadable } from '../../src/loop/errors.ts';
+import { StateUnreadable } from '../../src/controller/errors.ts';
 import { HEALTHY_THREE, hung, POLICY, T0, withVictim } from '../core/world.ts';
 import { setUp } from './set-up.ts';
 

@@ -1,6 +1,6 @@
 /** `quorate restart` against the request handlers, from the command line inwards. */
 import { describe, expect, it } from 'vitest';
-import { RESTART_MEMBER } from '../../src/core/observed/commands.ts';
+import { RESTART_MEMBER } from '../../src/core/model/observed/commands.ts';
 import { quorate } from '../cli/cli.ts';
 import { startFunctions } from '../cli/functions.ts';
 import { HEALTHY_THREE, POLICY } from '../core/world.ts';

@@ -1,9 +1,13 @@
 /** A fleet to ask and to order of, on a clock that jumps. */
 
-import { INITIAL_STATE, type OperatorCommandRecord, type State } from '../../src/core/state.ts';
-import type { GroupState } from '../../src/core/stored/side.ts';
-import { carryOut } from '../../src/requests/command.ts';
-import { answerQuery } from '../../src/requests/query.ts';
+import { carryOut } from '../../src/api/command.ts';
+import { answerQuery } from '../../src/api/query.ts';
+import {
+  INITIAL_STATE,
+  type OperatorCommandRecord,
+  type State,
+} from '../../src/core/model/state.ts';
+import type { GroupState } from '../../src/core/model/stored/group.ts';
 import { HEALTHY_THREE, POLICY, quorate, type Scene, T0, withHere } from '../core/world.ts';
 import { FakeFleet } from '../fakes/fleet.ts';
 import { VirtualClock } from '../fakes/virtual-clock.ts';

@@ -1,6 +1,6 @@
 /** Orders while no invocation watches: the invocation ticks itself, with the real loop and the real decision. */
 import { describe, expect, it } from 'vitest';
-import type { Act } from '../../src/core/acts.ts';
+import type { Act } from '../../src/core/model/actions.ts';
 import {
   instanceOf,
   killed,

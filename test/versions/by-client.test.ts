@@ -1,6 +1,6 @@
 /** Members with their REST API off, as by default: what a client of Hazelcast is told, beside a member that hangs and after one was killed. */
 import { describe, expect, it } from 'vitest';
-import type { Sight } from '../../src/findings/sight.ts';
+import type { Sight } from '../../src/prober/evaluate/responses.ts';
 import { expectPartialStall } from './cases/stuck.ts';
 import { eventually, type Member } from './cluster.ts';
 import { RELEASES, withElements, withoutRest, withPartitionThreads } from './lines.ts';

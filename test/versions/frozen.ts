@@ -2,7 +2,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
-import type { Target } from '../../src/core/observed/identity.ts';
+import type { Target } from '../../src/core/model/observed/identity.ts';
 
 const LOOKER = fileURLToPath(new URL('./looker.ts', import.meta.url));
 const LOOK_MS = 30_000;

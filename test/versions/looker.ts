@@ -1,6 +1,6 @@
 /** Looks once for each line on its standard input, and says what the canaries were. Arguments: release, members. */
 import { createInterface } from 'node:readline';
-import type { Target } from '../../src/core/observed/identity.ts';
+import type { Target } from '../../src/core/model/observed/identity.ts';
 import { RELEASES } from './lines.ts';
 import { canaryOf, createObserver } from './observer.ts';
 

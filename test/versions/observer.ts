@@ -1,13 +1,13 @@
 /** An observer of a cluster of real members: looks, and the few questions that the suite has about them. */
 
-import { look } from '../../src/adapters/hazelcast/look.ts';
-import { witnessesOf } from '../../src/adapters/hazelcast/witnesses.ts';
-import { type LookReply, readReply } from '../../src/adapters/observation-wire.ts';
 import type { Fleet } from '../../src/config/fleet.ts';
-import type { Target } from '../../src/core/observed/identity.ts';
-import type { ExtraProbes } from '../../src/core/observed/probes.ts';
-import type { Canary, Sight } from '../../src/findings/sight.ts';
-import type { LookRequest } from '../../src/loop/ports.ts';
+import type { LookRequest } from '../../src/controller/ports.ts';
+import type { Target } from '../../src/core/model/observed/identity.ts';
+import type { ExtraProbes } from '../../src/core/model/observed/probes.ts';
+import { witnessesOf } from '../../src/prober/connections.ts';
+import type { Canary, Sight } from '../../src/prober/evaluate/responses.ts';
+import { type LookReply, readReply } from '../../src/prober/protocol.ts';
+import { look } from '../../src/prober/round.ts';
 import { fleetAt } from '../adapters/nodes.ts';
 import { NO_QUESTIONS } from '../questions.ts';
 import { CLUSTER, PORT, type Release } from './lines.ts';

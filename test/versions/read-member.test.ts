@@ -2,7 +2,7 @@
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { readHostText } from '../../src/audit/host-text.ts';
+import { readHostText } from '../../src/doctor/audit/host-text.ts';
 import { scriptOf } from '../adapters/documents.ts';
 import { type Cluster, startCluster } from './cluster.ts';
 import { CLUSTER, PORT } from './lines.ts';

@@ -1,8 +1,8 @@
 /** Data that a cluster cannot serve while every member of the group is healthy, with real members and their REST API off. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { UnservedData } from '../../src/core/observed/probes.ts';
-import { findingsOf } from '../../src/findings/findings.ts';
+import type { UnservedData } from '../../src/core/model/observed/probes.ts';
+import { findingsOf } from '../../src/prober/evaluate/results.ts';
 import { type Cluster, eventually, type Member, startCluster } from './cluster.ts';
 import { RELEASES, type Release, withElements, withoutRest } from './lines.ts';
 import { createObserver, type Observer } from './observer.ts';

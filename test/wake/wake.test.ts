@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { wake } from '../../src/wake/wake.ts';
+import { wake } from '../../src/controller/alarms/trigger.ts';
 import { HEALTHY_THREE, POLICY, T0 } from '../core/world.ts';
 import { FakeFleet } from '../fakes/fleet.ts';
 import { VirtualClock } from '../fakes/virtual-clock.ts';

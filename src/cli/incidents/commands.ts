@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { Argument, type Command, Option } from 'commander';
 import { PROFILE_NAMES, type ProfileName } from '../../config/profiles.ts';
-import type { Run } from '../operate/order-commands.ts';
+import type { Run } from '../operate/action-commands.ts';
 import { type GlobalOptions, WrongUsage } from '../shared/options.ts';
 import type { ReportOptions } from './report.ts';
 import { namesFile } from './subject.ts';

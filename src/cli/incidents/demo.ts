@@ -1,11 +1,11 @@
 /** `quorate demo`: replays a recording of a real lab run through the installed decision code. It needs nothing but Node. */
 import { join } from 'node:path';
 import { HOME } from '../../deploy/home.ts';
-import type { IncidentReport, TimelineEvent } from '../../postmortem/model.ts';
-import { reportOf } from '../../postmortem/summary.ts';
-import { offset } from '../../postmortem/units.ts';
-import { readRecording } from '../../recording/read.ts';
-import { replay } from '../../recording/replay.ts';
+import { readRecording } from '../../incidents/recording/read.ts';
+import { replay } from '../../incidents/recording/replay.ts';
+import type { IncidentReport, TimelineEvent } from '../../incidents/report/model.ts';
+import { reportOf } from '../../incidents/report/summary.ts';
+import { offset } from '../../incidents/report/units.ts';
 import { tellAnswer } from '../shared/answer.ts';
 import { labelled, wrapped } from '../shared/layout.ts';
 import { EXIT, type Exit, paint, type Terminal } from '../shared/terminal.ts';

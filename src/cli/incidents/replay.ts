@@ -1,8 +1,8 @@
 /** `quorate replay`: whether the installed version, or another profile, decides as the recording did. */
 import type { ProfileName } from '../../config/profiles.ts';
-import { clockTime, duration, plural } from '../../postmortem/units.ts';
-import { readRecording } from '../../recording/read.ts';
-import { type Decision, type Replay, replay as run } from '../../recording/replay.ts';
+import { readRecording } from '../../incidents/recording/read.ts';
+import { type Decision, type Replay, replay as run } from '../../incidents/recording/replay.ts';
+import { clockTime, duration, plural } from '../../incidents/report/units.ts';
 import { tellAnswer } from '../shared/answer.ts';
 import { labelled, wrapped } from '../shared/layout.ts';
 import { EXIT, type Exit, paint, type Terminal } from '../shared/terminal.ts';

@@ -2,12 +2,12 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { HOME } from '../../deploy/home.ts';
-import { renderPage } from '../../postmortem/html/page.ts';
-import { renderMarkdown } from '../../postmortem/markdown.ts';
-import type { IncidentReport } from '../../postmortem/model.ts';
-import { reportOf } from '../../postmortem/summary.ts';
-import { dateTime, isoSecond, names } from '../../postmortem/units.ts';
-import { readRecording } from '../../recording/read.ts';
+import { readRecording } from '../../incidents/recording/read.ts';
+import { renderPage } from '../../incidents/report/html/page.ts';
+import { renderMarkdown } from '../../incidents/report/markdown.ts';
+import type { IncidentReport } from '../../incidents/report/model.ts';
+import { reportOf } from '../../incidents/report/summary.ts';
+import { dateTime, isoSecond, names } from '../../incidents/report/units.ts';
 import { printableIn } from '../../text/printable.ts';
 import { tellAnswer } from '../shared/answer.ts';
 import { labelled, listed, wrapped } from '../shared/layout.ts';

@@ -2,27 +2,27 @@
 import { existsSync } from 'node:fs';
 import { readFile, stat } from 'node:fs/promises';
 import { gzipSync } from 'node:zlib';
-import { createRecordingFolder } from '../../adapters/system/recording-folder.ts';
-import { COUNTS_LAG_MS, MINUTE_MS } from '../../core/incidents/balancer-counts.ts';
-import type { Incident } from '../../core/stored/history.ts';
-import { StoreUnavailable } from '../../loop/errors.ts';
-import type { StateStore } from '../../loop/ports.ts';
-import { countsIn } from '../../postmortem/balancer-counts.ts';
-import { endOf } from '../../postmortem/timeline.ts';
-import { type Counts, type Scope, textOf } from '../../recording/format.ts';
+import { StoreUnavailable } from '../../controller/errors.ts';
+import type { StateStore } from '../../controller/ports.ts';
+import { COUNTS_LAG_MS, MINUTE_MS } from '../../core/alerting/balancer-counts.ts';
+import type { Incident } from '../../core/model/stored/history.ts';
+import { type Counts, type Scope, textOf } from '../../incidents/recording/format.ts';
 import {
   RecordingRefused,
   readRecording,
   type Source,
   UNPACKED_MAX_BYTES,
-} from '../../recording/read.ts';
-import { headerOf } from '../../recording/recorder.ts';
+} from '../../incidents/recording/read.ts';
+import { headerOf } from '../../incidents/recording/recorder.ts';
 import {
   DAY_MS,
   RETENTION_DAYS,
   type SegmentReader,
   segmentsIn,
-} from '../../recording/segments.ts';
+} from '../../incidents/recording/segments.ts';
+import { countsIn } from '../../incidents/report/balancer-counts.ts';
+import { endOf } from '../../incidents/report/timeline.ts';
+import { createRecordingFolder } from '../../system/recording-folder.ts';
 import {
   chooseFleetName,
   type GlobalOptions,
@@ -205,7 +205,7 @@ const openReaders = async (
     return { readers: local, close: () => undefined };
   }
   // The SDK takes longer to load than a report from a file takes to write.
-  const { openBuckets } = await import('../../adapters/aws/recording/bucket.ts');
+  const { openBuckets } = await import('../../aws/recording/bucket.ts');
   const buckets = openBuckets();
   try {
     const bucket = named ?? (await buckets.find(table ?? ''));

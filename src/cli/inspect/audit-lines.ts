@@ -1,6 +1,6 @@
 /** The audit for people: each finding with its cost and remedy, the one that helps most first; then the worst cases in a table. */
-import { type AuditReport, costWords } from '../../audit/audit.ts';
-import type { Case, Finding } from '../../audit/judge.ts';
+import { type AuditReport, costWords } from '../../doctor/audit/audit.ts';
+import type { Case, Finding } from '../../doctor/audit/evaluate.ts';
 import { labelled, span } from '../shared/layout.ts';
 import { type Colour, paint, type Terminal } from '../shared/terminal.ts';
 

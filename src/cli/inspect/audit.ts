@@ -1,10 +1,11 @@
 /** `quorate audit`: whether all time-outs and settings from Hazelcast to Auto Scaling fit together, and what each that does not costs. */
-import { isKeptOut } from '../../adapters/aws/sdk/call.ts';
-import { createClients } from '../../adapters/aws/sdk/clients.ts';
-import { whyNoAws } from '../../adapters/aws/sdk/connections.ts';
-import { auditOf } from '../../audit/audit.ts';
-import { readFacts } from '../../audit/read.ts';
-import { refusal } from '../../requests/reply.ts';
+
+import { refusal } from '../../api/reply.ts';
+import { isKeptOut } from '../../aws/sdk/call.ts';
+import { createClients } from '../../aws/sdk/clients.ts';
+import { whyNoAws } from '../../aws/sdk/connections.ts';
+import { auditOf } from '../../doctor/audit/audit.ts';
+import { readFacts } from '../../doctor/audit/read.ts';
 import { tellAnswer } from '../shared/answer.ts';
 import { chooseFleet, type GlobalOptions, openStore, troubleWith } from '../shared/options.ts';
 import { withProgress } from '../shared/progress.ts';

@@ -1,5 +1,5 @@
 /** The colour of each condition. The word alone carries the full meaning. */
-import type { ClusterCondition, NodeCondition } from '../../core/stored/side.ts';
+import type { ClusterCondition, NodeCondition } from '../../core/model/stored/group.ts';
 import { type Colour, paint, type Terminal } from '../shared/terminal.ts';
 
 const COLOURS: Readonly<Record<NodeCondition | ClusterCondition, Colour>> = {

@@ -1,7 +1,7 @@
 /** The load balancer's counts in `status`. They are minutes old, so the line says how old. */
-import { MINUTE_MS } from '../../core/incidents/balancer-counts.ts';
-import type { Summary } from '../../core/stored/history.ts';
-import { count, plural } from '../../postmortem/units.ts';
+import { MINUTE_MS } from '../../core/alerting/balancer-counts.ts';
+import type { Summary } from '../../core/model/stored/history.ts';
+import { count, plural } from '../../incidents/report/units.ts';
 import { labelled, span } from '../shared/layout.ts';
 
 export const countLines = (summary: Summary | undefined, nowMs: number): readonly string[] => {

@@ -2,9 +2,9 @@
 import { existsSync } from 'node:fs';
 import * as v from 'valibot';
 import { readDeployment } from '../../config/read-fleets.ts';
+import { ConfigInvalid } from '../../controller/errors.ts';
 import { Configuration, configurationOf, differencesOf } from '../../doctor/drift.ts';
 import { type Check, failed, notApplicable, notChecked, passed } from '../../doctor/report.ts';
-import { ConfigInvalid } from '../../loop/errors.ts';
 import { commandLine, type GlobalOptions, readAllFleets } from '../shared/options.ts';
 
 const ID = 'fleets-file';

@@ -1,4 +1,6 @@
 /** Doctor's results for people: one line for each capability, with the fixes below it. */
+
+import type { Refusal } from '../../api/reply.ts';
 import {
   CAPABILITY_LABELS,
   type Capability,
@@ -6,7 +8,6 @@ import {
   type DoctorReport,
   type Status,
 } from '../../doctor/report.ts';
-import type { Refusal } from '../../requests/reply.ts';
 import { labelled, span } from '../shared/layout.ts';
 import { type Colour, paint, type Terminal } from '../shared/terminal.ts';
 

@@ -1,10 +1,10 @@
 /** `quorate doctor`: if an emergency happened now, would each capability work? The deployed doctor function answers. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { byHand } from '../../adapters/aws/sdk/failure.ts';
+import { refusal } from '../../api/reply.ts';
+import { byHand } from '../../aws/sdk/failure.ts';
 import { DoctorReport, verdictOfCheck } from '../../doctor/report.ts';
 import type { DoctorRequest } from '../../doctor/request.ts';
-import { worstOf } from '../../report/verdict.ts';
-import { refusal } from '../../requests/reply.ts';
+import { worstOf } from '../../views/verdict.ts';
 import { tellAnswer } from '../shared/answer.ts';
 import { reportIn } from '../shared/backend.ts';
 import { CONNECT_MS, isThrottled, refusalIfDisabled, unreached } from '../shared/deployed.ts';
@@ -78,7 +78,7 @@ const invoke = async (
   request: DoctorRequest,
   signal: AbortSignal | undefined,
 ): Promise<unknown> => {
-  const { createFunctionCaller } = await import('../../adapters/aws/lambda/function-call.ts');
+  const { createFunctionCaller } = await import('../../aws/lambda/function-call.ts');
   const caller = createFunctionCaller({ connectMs: CONNECT_MS, answerMs: ANSWER_MS });
   const name = `quorate-${stage}-doctor`;
   // A dry run may be part of an emergency, and must not wait.

@@ -1,7 +1,7 @@
 /** An eviction that is not ordered: what would be said to an order, read from what `explain` tells of the node. */
 import * as v from 'valibot';
-import { ExplainReport } from '../../report/explain.ts';
-import type { Verdict } from '../../report/verdict.ts';
+import { ExplainReport } from '../../views/explain.ts';
+import type { Verdict } from '../../views/verdict.ts';
 import { labelled } from '../shared/layout.ts';
 import { paint, type Terminal } from '../shared/terminal.ts';
 import { headLines, heldLines } from './report-lines.ts';

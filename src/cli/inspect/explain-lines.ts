@@ -1,6 +1,6 @@
 /** Why a node is what it is, for people: everything that the decision rests on, in the order in which one asks. */
-import type { Evidence } from '../../report/evidence.ts';
-import type { ExplainReport, NodeReport } from '../../report/explain.ts';
+import type { Evidence } from '../../views/evidence.ts';
+import type { ExplainReport, NodeReport } from '../../views/explain.ts';
 import { labelled, span } from '../shared/layout.ts';
 import { paint, type Terminal } from '../shared/terminal.ts';
 import { paintCondition } from './colours.ts';

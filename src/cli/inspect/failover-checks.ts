@@ -1,5 +1,5 @@
 /** Adds doctor's checks of the standby and of session replication to `failover --dry-run`. */
-import type { FailoverReport } from '../../report/failover.ts';
+import type { FailoverReport } from '../../views/failover.ts';
 import type { BackendOptions } from '../shared/backend.ts';
 import { withProgress } from '../shared/progress.ts';
 import { paint, type Terminal } from '../shared/terminal.ts';

@@ -1,7 +1,7 @@
 /** A failover that is not done, for people: which way, what would happen, and what would be lost. */
 
-import { describeMapSize, type MapSize } from '../../core/map-sizes.ts';
-import type { FailoverReport } from '../../report/failover.ts';
+import { describeMapSize, type MapSize } from '../../core/model/map-sizes.ts';
+import type { FailoverReport } from '../../views/failover.ts';
 import { labelled, listed } from '../shared/layout.ts';
 import { paint, type Terminal } from '../shared/terminal.ts';
 import { caveatLines, headLines, heldLines } from './report-lines.ts';

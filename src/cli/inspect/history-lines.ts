@@ -1,7 +1,7 @@
 /** Incidents for people: when, how long, whether users felt it; then each member, and what became of it. */
-import type { Affected, Incident } from '../../core/stored/history.ts';
-import { conditionOf, isOnlyRestarted } from '../../text/affected-words.ts';
-import { describeImpact, describeLoss } from '../../text/impact-words.ts';
+import type { Affected, Incident } from '../../core/model/stored/history.ts';
+import { conditionOf, isOnlyRestarted } from '../../text/affected-members.ts';
+import { describeImpact, describeLoss } from '../../text/impact.ts';
 import { labelled, span, wrapped } from '../shared/layout.ts';
 import { paint, type Terminal } from '../shared/terminal.ts';
 import { caveatLines } from './report-lines.ts';

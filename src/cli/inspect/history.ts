@@ -1,8 +1,9 @@
 /** `quorate history`: what happened, incident by incident. It needs the table alone, so it works while everything else is down. */
+
+import { refusal } from '../../api/reply.ts';
 import { parseDuration } from '../../config/duration.ts';
-import { activeGroupState } from '../../core/state.ts';
-import { isStale, statusOf } from '../../report/status.ts';
-import { refusal } from '../../requests/reply.ts';
+import { activeGroupState } from '../../core/model/state.ts';
+import { isStale, statusOf } from '../../views/status.ts';
 import { tellAnswer } from '../shared/answer.ts';
 import { fleetNames, type GlobalOptions, openStore, WrongUsage } from '../shared/options.ts';
 import { withProgress } from '../shared/progress.ts';

@@ -1,8 +1,9 @@
 /** Incidents of a fleet: those that were written down, and the one that is under way as the last tick knew it. */
-import type { Incident } from '../../core/stored/history.ts';
+
+import type { Row, StateStore } from '../../controller/ports.ts';
+import type { Incident } from '../../core/model/stored/history.ts';
 import type { DoctorReport } from '../../doctor/report.ts';
-import type { Row, StateStore } from '../../loop/ports.ts';
-import type { Status } from '../../report/status.ts';
+import type { Status } from '../../views/status.ts';
 
 const DAY_MS = 86_400_000;
 

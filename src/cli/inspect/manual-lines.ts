@@ -1,5 +1,5 @@
 /** The commands of shadow mode, as one block to paste. They are not indented, because a here-document must end in column 1. */
-import type { ManualPlan } from '../../report/manual.ts';
+import type { ManualPlan } from '../../views/manual.ts';
 import { labelled, listed, span } from '../shared/layout.ts';
 
 export const manualLines = (manual: ManualPlan | null, nowMs: number): readonly string[] => {

@@ -1,6 +1,6 @@
 /** The plan for people: what would be done, what holds it back, which nodes misbehave. */
 
-import type { PlanReport, Step } from '../../report/plan.ts';
+import type { PlanReport, Step } from '../../views/plan.ts';
 import { labelled, listed, span } from '../shared/layout.ts';
 import type { Terminal } from '../shared/terminal.ts';
 import { paintCondition } from './colours.ts';

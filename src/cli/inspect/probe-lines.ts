@@ -1,6 +1,6 @@
 /** One round of probes for people: what each node was asked, by which way, and what came back. */
-import type { Evidence } from '../../report/evidence.ts';
-import type { ProbeReport } from '../../report/probe.ts';
+import type { Evidence } from '../../views/evidence.ts';
+import type { ProbeReport } from '../../views/probe.ts';
 import { labelled } from '../shared/layout.ts';
 import { type Colour, paint, type Terminal } from '../shared/terminal.ts';
 

@@ -1,6 +1,6 @@
 /** Lines that all reports share: the head, the rails that hold something back, and what a single look cannot know. */
 
-import type { SafetyBlock } from '../../core/acts.ts';
+import type { SafetyBlock } from '../../core/model/actions.ts';
 import { ruleName } from '../../core/safety/names.ts';
 import { labelled, listed, span, wrapped } from '../shared/layout.ts';
 import { paint, type Terminal } from '../shared/terminal.ts';

@@ -1,5 +1,5 @@
 /** `restart --dry-run` for people. */
-import type { RestartReport } from '../../report/restart.ts';
+import type { RestartReport } from '../../views/restart.ts';
 import { labelled } from '../shared/layout.ts';
 import { paint, type Terminal } from '../shared/terminal.ts';
 import { headLines } from './report-lines.ts';

@@ -1,30 +1,30 @@
 /** The status for people: at most 80 columns, worst nodes first. */
 
-import { mainBlock } from '../../core/alerts/alerts.ts';
+import { pausesInForce } from '../../api/pause-list.ts';
+import { mainBlock } from '../../core/alerting/alerts.ts';
+import { impactOf } from '../../core/alerting/impact.ts';
 import { expectedLossOf } from '../../core/failover/copy-problems.ts';
-import { impactOf } from '../../core/incidents/impact.ts';
-import type { Pause } from '../../core/observed/commands.ts';
-import { isSame } from '../../core/observed/identity.ts';
+import type { Pause } from '../../core/model/observed/commands.ts';
+import { isSame } from '../../core/model/observed/identity.ts';
+import { isUnfinished, unfinishedRestarts } from '../../core/model/restarts.ts';
+import { activeGroupState, type State } from '../../core/model/state.ts';
+import type { Eviction, EvictionStep, Fence } from '../../core/model/stored/eviction.ts';
+import { type Failover, reasonToUndo } from '../../core/model/stored/failover.ts';
+import type { NodeCondition } from '../../core/model/stored/group.ts';
 import { operationsOf } from '../../core/operations.ts';
-import { isUnfinished, unfinishedRestarts } from '../../core/restart/records.ts';
-import { activeGroupState, type State } from '../../core/state.ts';
-import type { Eviction, EvictionStep, Fence } from '../../core/stored/eviction.ts';
-import { type Failover, reasonToUndo } from '../../core/stored/failover.ts';
-import type { NodeCondition } from '../../core/stored/side.ts';
-import type { OrderStory } from '../../report/orders.ts';
-import { adviceWords, RETIRE, situationOf } from '../../report/situation.ts';
-import { isStale, type Status } from '../../report/status.ts';
-import { statusCaveats } from '../../report/status-report.ts';
-import { pausesInForce } from '../../requests/pause-list.ts';
 import {
   describeDepartures,
   describeLoss,
   describeOutage,
   describeUnserved,
-} from '../../text/impact-words.ts';
+} from '../../text/impact.ts';
 import { describeOperation, FAILOVER_PHASES } from '../../text/operations.ts';
 import { quoted } from '../../text/printable.ts';
-import { describeAside, describeTolerance, describeVault } from '../../text/tick-words.ts';
+import { describeAside, describeTolerance, describeVault } from '../../text/tick.ts';
+import { adviceWords, RETIRE, situationOf } from '../../views/advisory.ts';
+import type { OrderStory } from '../../views/commands.ts';
+import { isStale, type Status } from '../../views/status.ts';
+import { statusCaveats } from '../../views/status-report.ts';
 import { labelled, span } from '../shared/layout.ts';
 import { paint, type Terminal } from '../shared/terminal.ts';
 import { paintCondition } from './colours.ts';

@@ -1,13 +1,13 @@
 /** `quorate status`: what the last tick knew. Reads the table alone, so it works while everything else is down. */
-import { byHand } from '../../adapters/aws/sdk/failure.ts';
+import { byHand } from '../../aws/sdk/failure.ts';
 import { describeTarget } from '../../config/target.ts';
+import { StateUnreadable, StoreUnavailable } from '../../controller/errors.ts';
+import { isLive } from '../../controller/lease.ts';
 import { readRecord } from '../../doctor/record.ts';
-import { StateUnreadable, StoreUnavailable } from '../../loop/errors.ts';
-import { isLive } from '../../loop/lease.ts';
-import { situationOf } from '../../report/situation.ts';
-import { type Status, statusOf, withUnwatched } from '../../report/status.ts';
-import { severityOf, statusReport, statusVerdict } from '../../report/status-report.ts';
-import { type Verdict, worstOf } from '../../report/verdict.ts';
+import { situationOf } from '../../views/advisory.ts';
+import { type Status, statusOf, withUnwatched } from '../../views/status.ts';
+import { severityOf, statusReport, statusVerdict } from '../../views/status-report.ts';
+import { type Verdict, worstOf } from '../../views/verdict.ts';
 import { tellAnswer } from '../shared/answer.ts';
 import { labelled } from '../shared/layout.ts';
 import {
@@ -130,7 +130,7 @@ const assertDeployed = async (
   const stack = `quorate-${options.stage}`;
   const isRunning = fleets.some((each) => 'lease' in each && isLive(each.lease, each.nowMs));
   if (isRunning || options.store !== `dynamodb:${stack}-state`) return;
-  const { readFunctionState } = await import('../../adapters/aws/lambda/concurrency.ts');
+  const { readFunctionState } = await import('../../aws/lambda/concurrency.ts');
   if ((await readFunctionState(`${stack}-schedule`)) !== 'absent') return;
   throw new StoreUnavailable(
     `the stack ${stack} is gone, so no fleet is monitored. Only its state table is left: before you deploy again, run ${commandLine('remove --state', options)}`,

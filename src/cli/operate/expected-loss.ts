@@ -1,7 +1,8 @@
 /** What `evict`, `restart` or `failover` would lose. These commands can override the gate, so the operator reads this before confirming. */
-import { ExplainReport } from '../../report/explain.ts';
-import { FailoverReport } from '../../report/failover.ts';
+
 import { printable } from '../../text/printable.ts';
+import { ExplainReport } from '../../views/explain.ts';
+import { FailoverReport } from '../../views/failover.ts';
 import { type BackendOptions, openBackend, reportIn } from '../shared/backend.ts';
 import type { Terminal } from '../shared/terminal.ts';
 

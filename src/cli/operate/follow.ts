@@ -1,13 +1,13 @@
 /** Watches an accepted order from outside until it is over. Progress goes to stderr, one line for each thing that changed. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { RETAINED_GROUP } from '../../core/observed/commands.ts';
+import { type Refusal, refusal } from '../../api/reply.ts';
+import { RETAINED_GROUP } from '../../core/model/observed/commands.ts';
 import {
   type FailoverStory,
   type Flight,
   type OrderStory,
   OrdersReport,
-} from '../../report/orders.ts';
-import { type Refusal, refusal } from '../../requests/reply.ts';
+} from '../../views/commands.ts';
 import { reportIn } from '../shared/backend.ts';
 import type { Backend } from '../shared/deployed.ts';
 import type { Session } from '../shared/terminal.ts';

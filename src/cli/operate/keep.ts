@@ -1,18 +1,18 @@
 /** `quorate keep`: one instance is left alone for a time, whatever its member does. It is a tag, so that other tools can do the same. */
 import { EC2Client } from '@aws-sdk/client-ec2';
 import * as v from 'valibot';
+import { type Refusal, refusal } from '../../api/reply.ts';
+import { InstanceName } from '../../api/text-fields.ts';
 import {
   type Found,
   findInstance,
   keepInstance,
   releaseInstance,
   TAG_VALUE_MAX,
-} from '../../adapters/aws/actions/keep-tags.ts';
-import { createConnections, RETRIED_ATTEMPTS } from '../../adapters/aws/sdk/connections.ts';
+} from '../../aws/actions/keep-tags.ts';
+import { createConnections, RETRIED_ATTEMPTS } from '../../aws/sdk/connections.ts';
 import { parseDuration } from '../../config/duration.ts';
-import { QuorateError } from '../../loop/errors.ts';
-import { type Refusal, refusal } from '../../requests/reply.ts';
-import { InstanceName } from '../../requests/words.ts';
+import { QuorateError } from '../../controller/errors.ts';
 import { printable } from '../../text/printable.ts';
 import { tellAnswer } from '../shared/answer.ts';
 import { caller } from '../shared/caller.ts';

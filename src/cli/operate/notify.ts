@@ -8,7 +8,7 @@ import { wrapped } from '../shared/layout.ts';
 import { chooseFleetName, WrongUsage } from '../shared/options.ts';
 import { tellRefusal } from '../shared/refusal.ts';
 import { EXIT, type Exit, type Terminal } from '../shared/terminal.ts';
-import { LOCAL, type Run } from './order-commands.ts';
+import { LOCAL, type Run } from './action-commands.ts';
 
 /** As long as a function has for its answer. */
 const ANSWER_MS = 25_000;

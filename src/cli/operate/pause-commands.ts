@@ -1,9 +1,9 @@
 /** Commands that stop Quorate, or keep it from one instance, and let it go on. */
 import type { Command, OutputConfiguration } from 'commander';
-import { NO_REASON } from '../../requests/pause-list.ts';
+import { NO_REASON } from '../../api/pause-list.ts';
 import type { GlobalOptions } from '../shared/options.ts';
+import type { Run } from './action-commands.ts';
 import type { KeepOptions } from './keep.ts';
-import type { Run } from './order-commands.ts';
 import { type PauseOptions, pause } from './pause.ts';
 import { type ResumeOptions, resume } from './resume.ts';
 

@@ -1,7 +1,7 @@
 /** A pause stops Quorate, not Auto Scaling. An operator who then stops a service would lose its instance without this warning. */
 import { BY_TAG } from '../../config/fleet.ts';
-import type { GroupColor } from '../../core/observed/identity.ts';
-import { ConfigInvalid } from '../../loop/errors.ts';
+import { ConfigInvalid } from '../../controller/errors.ts';
+import type { GroupColor } from '../../core/model/observed/identity.ts';
 import { wrapped } from '../shared/layout.ts';
 import { chooseFleet, type GlobalOptions, WrongUsage } from '../shared/options.ts';
 

@@ -1,18 +1,19 @@
 /** `quorate pause`: a person stops every act. */
+
+import { ownerOf, pausesInForce } from '../../api/pause-list.ts';
+import type { Paused } from '../../api/pauses.ts';
+import { type Refusal, refusal } from '../../api/reply.ts';
 import { parseDuration } from '../../config/duration.ts';
-import type { Pause } from '../../core/observed/commands.ts';
-import { ConfigInvalid } from '../../loop/errors.ts';
-import { ownerOf, pausesInForce } from '../../requests/pause-list.ts';
-import type { Paused } from '../../requests/pauses.ts';
-import { type Refusal, refusal } from '../../requests/reply.ts';
+import { ConfigInvalid } from '../../controller/errors.ts';
+import type { Pause } from '../../core/model/observed/commands.ts';
 import { tellAnswer } from '../shared/answer.ts';
 import { wrapped } from '../shared/layout.ts';
 import { flagsOf, type GlobalOptions, WrongUsage } from '../shared/options.ts';
 import { tellInvalid, tellRefusal } from '../shared/refusal.ts';
 import { inTarget } from '../shared/target.ts';
 import { EXIT, type Exit, paint, type Terminal } from '../shared/terminal.ts';
-import type { Run } from './order-commands.ts';
-import { createPauseDesk } from './pause-desk.ts';
+import type { Run } from './action-commands.ts';
+import { createPauseDesk } from './pause-client.ts';
 import { elbWarning } from './pause-warning.ts';
 import {
   describe,

@@ -1,16 +1,16 @@
 /** What `pause` and `resume` have in common: which fleets are meant, and a pause in a line. */
 import * as v from 'valibot';
-import type { Pause } from '../../core/observed/commands.ts';
-import { CI_MARK, NO_REASON } from '../../requests/pause-list.ts';
-import type { Fleets } from '../../requests/pauses.ts';
-import { type Refusal, refusal } from '../../requests/reply.ts';
-import { BY_MAX, REASON_MAX, Reason } from '../../requests/words.ts';
+import { CI_MARK, NO_REASON } from '../../api/pause-list.ts';
+import type { Fleets } from '../../api/pauses.ts';
+import { type Refusal, refusal } from '../../api/reply.ts';
+import { BY_MAX, REASON_MAX, Reason } from '../../api/text-fields.ts';
+import type { Pause } from '../../core/model/observed/commands.ts';
 import { printable, quoted } from '../../text/printable.ts';
 import { caller } from '../shared/caller.ts';
 import { span } from '../shared/layout.ts';
 import { chooseFleet, type GlobalOptions, WrongUsage } from '../shared/options.ts';
 import { EXIT, type Exit, type Terminal } from '../shared/terminal.ts';
-import type { PauseDesk } from './pause-desk.ts';
+import type { PauseDesk } from './pause-client.ts';
 
 export interface Which extends GlobalOptions {
   /** Every fleet that there is. */

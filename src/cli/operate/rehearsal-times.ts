@@ -1,11 +1,11 @@
 /** What a rehearsal measures in this account, beside what the lab assumes for production (lab/conditions.ts). */
 import type { ElasticLoadBalancingV2Client } from '@aws-sdk/client-elastic-load-balancing-v2';
-import { readTargetHealth } from '../../adapters/aws/inventory/target-health.ts';
-import { readingOf, within } from '../../adapters/aws/sdk/call.ts';
-import { type InstanceId, isSame } from '../../core/observed/identity.ts';
+import { readTargetHealth } from '../../aws/inventory/target-health.ts';
+import { readingOf, within } from '../../aws/sdk/call.ts';
+import { type InstanceId, isSame } from '../../core/model/observed/identity.ts';
+import { activeGroupState, evictionsOf, type State } from '../../core/model/state.ts';
+import { type EvictionStepName, evictionStepOf } from '../../core/model/stored/eviction.ts';
 import { seconds } from '../../core/seconds.ts';
-import { activeGroupState, evictionsOf, type State } from '../../core/state.ts';
-import { type EvictionStepName, evictionStepOf } from '../../core/stored/eviction.ts';
 
 /** Each is `null` if it was not measured. The state and the load balancer are read once a second, which limits the precision. */
 export interface Times {

@@ -1,23 +1,23 @@
 /** `quorate rehearse hung-member`: a member of a staging fleet hangs, Quorate cures it, and people read in seconds what users felt. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { CreateTagsCommand, type EC2Client } from '@aws-sdk/client-ec2';
-import { readGroup } from '../../adapters/aws/inventory/group.ts';
-import { REHEARSED_TAG } from '../../adapters/aws/inventory/rehearsed-tag.ts';
-import { CallFailed, call, readingOf } from '../../adapters/aws/sdk/call.ts';
-import { createClients } from '../../adapters/aws/sdk/clients.ts';
-import { byHand } from '../../adapters/aws/sdk/failure.ts';
-import { DELIVERY_S } from '../../adapters/aws/ssm/hand-order.ts';
-import { holdMemberStill } from '../../adapters/aws/ssm/hang-order.ts';
+import { type Refusal, refusal } from '../../api/reply.ts';
+import { readGroup } from '../../aws/inventory/group.ts';
+import { REHEARSED_TAG } from '../../aws/inventory/rehearsed-tag.ts';
+import { CallFailed, call, readingOf } from '../../aws/sdk/call.ts';
+import { createClients } from '../../aws/sdk/clients.ts';
+import { byHand } from '../../aws/sdk/failure.ts';
+import { holdMemberStill } from '../../aws/ssm/hang-command.ts';
+import { DELIVERY_S } from '../../aws/ssm/run-document.ts';
 import { parseDuration } from '../../config/duration.ts';
 import { type Fleet, fleetOn, withFollowed } from '../../config/fleet.ts';
-import type { InstanceId } from '../../core/observed/identity.ts';
-import { isRestarting, restartOf } from '../../core/restart/records.ts';
-import { activeGroupState, INITIAL_STATE, type State } from '../../core/state.ts';
-import type { Affected } from '../../core/stored/history.ts';
-import { QuorateError, StoreUnavailable } from '../../loop/errors.ts';
-import type { StateStore } from '../../loop/ports.ts';
-import { isStale, type Status, statusOf } from '../../report/status.ts';
-import { type Refusal, refusal } from '../../requests/reply.ts';
+import { QuorateError, StoreUnavailable } from '../../controller/errors.ts';
+import type { StateStore } from '../../controller/ports.ts';
+import type { InstanceId } from '../../core/model/observed/identity.ts';
+import { isRestarting, restartOf } from '../../core/model/restarts.ts';
+import { activeGroupState, INITIAL_STATE, type State } from '../../core/model/state.ts';
+import type { Affected } from '../../core/model/stored/history.ts';
+import { isStale, type Status, statusOf } from '../../views/status.ts';
 import { tellAnswer } from '../shared/answer.ts';
 import { span, wrapped } from '../shared/layout.ts';
 import {
@@ -31,7 +31,6 @@ import { withProgress } from '../shared/progress.ts';
 import { tellRefusal } from '../shared/refusal.ts';
 import { inTarget } from '../shared/target.ts';
 import { EXIT, type Exit, type Session } from '../shared/terminal.ts';
-import { confirm } from './order.ts';
 import {
   createStopwatch,
   LAB_TIMES,
@@ -39,6 +38,7 @@ import {
   type Times,
   timesLines,
 } from './rehearsal-times.ts';
+import { confirm } from './send-command.ts';
 
 export interface RehearseOptions extends GlobalOptions {
   readonly for: string;

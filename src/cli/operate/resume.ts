@@ -1,14 +1,15 @@
 /** `quorate resume`: lifts the caller's pause, and others once the caller has read whose they are. */
-import type { Pause } from '../../core/observed/commands.ts';
-import { pausesInForce } from '../../requests/pause-list.ts';
-import type { Paused } from '../../requests/pauses.ts';
-import { type Refusal, refusal } from '../../requests/reply.ts';
+
+import { pausesInForce } from '../../api/pause-list.ts';
+import type { Paused } from '../../api/pauses.ts';
+import { type Refusal, refusal } from '../../api/reply.ts';
+import type { Pause } from '../../core/model/observed/commands.ts';
 import { tellAnswer } from '../shared/answer.ts';
 import { caller } from '../shared/caller.ts';
 import { wrapped } from '../shared/layout.ts';
 import { tellRefusal } from '../shared/refusal.ts';
 import { EXIT, type Exit, paint, type Session, type Terminal } from '../shared/terminal.ts';
-import { createPauseDesk, type PauseDesk } from './pause-desk.ts';
+import { createPauseDesk, type PauseDesk } from './pause-client.ts';
 import { describe, fleetsOf, reasonOf, refusedFor, type Which, worst } from './pausing.ts';
 
 export interface ResumeOptions extends Which {

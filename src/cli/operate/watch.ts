@@ -1,12 +1,13 @@
 /** `quorate watch`: the loop as a process, on a machine that reaches the nodes and may act on AWS. Each tick is a line of JSON. */
-import { isAbsent, isKeptOut } from '../../adapters/aws/sdk/call.ts';
-import { createClients } from '../../adapters/aws/sdk/clients.ts';
-import { whyNoAws } from '../../adapters/aws/sdk/connections.ts';
-import { createLog } from '../../adapters/system/log.ts';
-import { createRecordingFolder } from '../../adapters/system/recording-folder.ts';
-import { composeRecorder } from '../../compose/controller.ts';
-import { watch as watchFleet } from '../../loop/watch.ts';
-import { refusal } from '../../requests/reply.ts';
+
+import { refusal } from '../../api/reply.ts';
+import { isAbsent, isKeptOut } from '../../aws/sdk/call.ts';
+import { createClients } from '../../aws/sdk/clients.ts';
+import { whyNoAws } from '../../aws/sdk/connections.ts';
+import { watch as watchFleet } from '../../controller/loop.ts';
+import { createLog } from '../../system/log.ts';
+import { createRecordingFolder } from '../../system/recording-folder.ts';
+import { composeRecorder } from '../../wiring/controller.ts';
 import { deployedParts, localDeps, watcherId } from '../shared/local.ts';
 import {
   chooseFleet,

@@ -1,9 +1,9 @@
 /** `quorate check --cost`: what each fleet of a fleets file costs in a month, line by line. */
 import { readFleetsFile } from '../../config/read-fleets.ts';
-import { type CostLine, fleetCost, isFrugal, sharedCost, sumOf } from '../../cost/cost.ts';
-import { PRICES, PRICES_AS_OF } from '../../cost/prices.ts';
-import { readDeployed } from '../../cost/template.ts';
-import { ConfigInvalid, fileInvalid } from '../../loop/errors.ts';
+import { ConfigInvalid, fileInvalid } from '../../controller/errors.ts';
+import { type CostLine, fleetCost, isFrugal, sharedCost, sumOf } from '../../deploy/cost/cost.ts';
+import { PRICES, PRICES_AS_OF } from '../../deploy/cost/prices.ts';
+import { readDeployed } from '../../deploy/cost/template.ts';
 import { tellAnswer } from '../shared/answer.ts';
 import { WrongUsage } from '../shared/options.ts';
 import { tellInvalid } from '../shared/refusal.ts';

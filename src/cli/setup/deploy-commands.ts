@@ -1,7 +1,7 @@
 /** Commands that package Quorate, deploy it and take it away again. */
 import { type Command, InvalidArgumentError } from 'commander';
-import { ConfigInvalid, QuorateError } from '../../loop/errors.ts';
-import type { Run } from '../operate/order-commands.ts';
+import { ConfigInvalid, QuorateError } from '../../controller/errors.ts';
+import type { Run } from '../operate/action-commands.ts';
 import type { GlobalOptions } from '../shared/options.ts';
 import { refusalOfError, tellRefusal } from '../shared/refusal.ts';
 import type { RemoveOptions } from './deploying.ts';

@@ -1,14 +1,14 @@
 /** What a fleet's state means for `quorate remove`: an action to wait for, or changes that nobody will undo afterwards. */
 
 import { type Fleet, fleetOn, withFollowed } from '../../config/fleet.ts';
-import { confirmedImpacts } from '../../core/incidents/impact.ts';
-import type { GroupColor } from '../../core/observed/identity.ts';
+import { confirmedImpacts } from '../../core/alerting/impact.ts';
+import type { GroupColor } from '../../core/model/observed/identity.ts';
+import type { State } from '../../core/model/state.ts';
 import { operationsOf } from '../../core/operations.ts';
-import { suspensionsOf } from '../../core/reversible/suspension-records.ts';
-import type { State } from '../../core/state.ts';
+import { suspensionsOf } from '../../core/remediation/reversible/suspension-records.ts';
 import { quoted } from '../../doctor/fixes.ts';
-import { isStale, type Status } from '../../report/status.ts';
 import { OPERATION_NAMES } from '../../text/operations.ts';
+import { isStale, type Status } from '../../views/status.ts';
 import { commandLine, type GlobalOptions } from '../shared/options.ts';
 
 /** The action to wait for, and how; `null`: there is none that would ever end. */

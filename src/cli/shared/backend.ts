@@ -1,6 +1,6 @@
 /** Where commands are answered: by the deployed functions, or by this machine with `--local`. Both give the same replies. */
 import * as v from 'valibot';
-import { CommandReply, Refusal, refusal } from '../../requests/reply.ts';
+import { CommandReply, Refusal, refusal } from '../../api/reply.ts';
 import { type Backend, deployed } from './deployed.ts';
 import { local } from './local.ts';
 import type { GlobalOptions } from './options.ts';

@@ -1,5 +1,5 @@
 import { hostname, userInfo } from 'node:os';
-import { BY_MAX } from '../../requests/words.ts';
+import { BY_MAX } from '../../api/text-fields.ts';
 import { printable } from '../../text/printable.ts';
 
 /** The name under which others see this person's orders: a claim, not a proof. */

@@ -1,11 +1,12 @@
 /** Asks the functions of a deployment. What cannot be reached is an answer, and says what to do about it. */
-import { CallFailed, isAbsent, isKeptOut } from '../../adapters/aws/sdk/call.ts';
-import { isLate, notDeployed } from '../../adapters/aws/sdk/failure.ts';
-import { QuorateError } from '../../loop/errors.ts';
-import type { Command } from '../../requests/command.ts';
-import type { DecideContext } from '../../requests/decide.ts';
-import type { Query } from '../../requests/query.ts';
-import { type Refusal, refusal } from '../../requests/reply.ts';
+
+import type { Command } from '../../api/command.ts';
+import type { DecideContext } from '../../api/decide.ts';
+import type { Query } from '../../api/query.ts';
+import { type Refusal, refusal } from '../../api/reply.ts';
+import { CallFailed, isAbsent, isKeptOut } from '../../aws/sdk/call.ts';
+import { isLate, notDeployed } from '../../aws/sdk/failure.ts';
+import { QuorateError } from '../../controller/errors.ts';
 
 export interface Backend {
   readonly ask: (query: Query) => Promise<unknown>;
@@ -22,7 +23,7 @@ const ANSWER_MS = { look: 20_000, order: 45_000 } as const;
 /** @param stage of `quorate-STAGE-query` and `quorate-STAGE-command` */
 export const deployed = async (stage: string): Promise<Backend> => {
   // Loading takes half a second, which other commands need not wait for.
-  const { createFunctionCaller } = await import('../../adapters/aws/lambda/function-call.ts');
+  const { createFunctionCaller } = await import('../../aws/lambda/function-call.ts');
   const callers = {
     look: createFunctionCaller({ connectMs: CONNECT_MS, answerMs: ANSWER_MS.look }),
     order: createFunctionCaller({ connectMs: CONNECT_MS, answerMs: ANSWER_MS.order }),
@@ -72,7 +73,7 @@ export const isThrottled = (error: unknown): boolean =>
 
 /** Lambda throttles a function that is switched off just as one that is busy. `null`: it is not known to be off. */
 export const refusalIfDisabled = async (name: string): Promise<Refusal | null> => {
-  const { readFunctionState } = await import('../../adapters/aws/lambda/concurrency.ts');
+  const { readFunctionState } = await import('../../aws/lambda/concurrency.ts');
   const message = `function ${name} has a reserved concurrency of 0, which switches it off. Turn it on: aws lambda delete-function-concurrency --function-name ${name}`;
   return (await readFunctionState(name)) === 'disabled' ? refusal('unknown', message) : null;
 };

@@ -1,13 +1,13 @@
 /** This machine as the controller: its own eyes, AWS asked directly. For a machine that reaches the nodes, as `watch` is. */
 import { randomUUID } from 'node:crypto';
 import { hostname } from 'node:os';
-import type { AwsClients } from '../../adapters/aws/sdk/clients.ts';
-import type { Log } from '../../adapters/system/log.ts';
+import { carryOut } from '../../api/command.ts';
+import { answerQuery } from '../../api/query.ts';
+import type { AwsClients } from '../../aws/sdk/clients.ts';
 import type { Fleet } from '../../config/fleet.ts';
 import type { Target } from '../../config/target.ts';
-import type { Deps, StateStore } from '../../loop/ports.ts';
-import { carryOut } from '../../requests/command.ts';
-import { answerQuery } from '../../requests/query.ts';
+import type { Deps, StateStore } from '../../controller/ports.ts';
+import type { Log } from '../../system/log.ts';
 import type { Backend } from './deployed.ts';
 import { chooseFleet, type GlobalOptions, openStore } from './options.ts';
 import type { Terminal } from './terminal.ts';
@@ -41,9 +41,9 @@ export const deployedParts = (
 
 /** Everything that the loop needs, with this machine as its only observer. */
 export const localDeps = async (fleet: Fleet, parts: LocalParts): Promise<Deps> => {
-  const { localObserver } = await import('../../adapters/hazelcast/local-observer.ts');
-  const { withToken } = await import('../../adapters/aws/routing/with-token.ts');
-  const { composeDeps } = await import('../../compose/controller.ts');
+  const { localObserver } = await import('../../prober/local-prober.ts');
+  const { withToken } = await import('../../aws/routing/with-token.ts');
+  const { composeDeps } = await import('../../wiring/controller.ts');
   const { store, clients, log, ...names } = parts;
   const settings = { ...names, probers: [], resumer: '' };
   return {
@@ -54,7 +54,7 @@ export const localDeps = async (fleet: Fleet, parts: LocalParts): Promise<Deps> 
 
 export const local = async (options: GlobalOptions, terminal: Terminal): Promise<Backend> => {
   const fleet = chooseFleet(options);
-  const { createClients } = await import('../../adapters/aws/sdk/clients.ts');
+  const { createClients } = await import('../../aws/sdk/clients.ts');
   const { store, close } = await openStore(options.store, false);
   const clients = createClients();
   const names = `quorate-${options.stage}`;

@@ -1,11 +1,11 @@
 /** Options of all commands, and the fleet and store that they select. */
 import { existsSync } from 'node:fs';
-import { createFileStore } from '../../adapters/system/file-store.ts';
 import type { Fleet } from '../../config/fleet.ts';
 import { readFleetsFile } from '../../config/read-fleets.ts';
 import type { Target } from '../../config/target.ts';
-import { ConfigInvalid, StateUnreadable, StoreUnavailable } from '../../loop/errors.ts';
-import type { StateStore } from '../../loop/ports.ts';
+import { ConfigInvalid, StateUnreadable, StoreUnavailable } from '../../controller/errors.ts';
+import type { StateStore } from '../../controller/ports.ts';
+import { createFileStore } from '../../system/file-store.ts';
 
 /** The global options as they were typed. */
 export interface GivenOptions {
@@ -62,9 +62,9 @@ export const openStore = async (text: string, mayCreate: boolean): Promise<OpenS
   }
   if (kind === 'dynamodb') {
     // Loading takes longer than the answer, and other commands do not need it.
-    const { createTableClients } = await import('../../adapters/aws/sdk/connections.ts');
-    const { createDynamoStore } = await import('../../adapters/aws/store/dynamo-store.ts');
-    const { readFleetNames } = await import('../../adapters/aws/store/state-table.ts');
+    const { createTableClients } = await import('../../aws/sdk/connections.ts');
+    const { createDynamoStore } = await import('../../aws/store/dynamo-store.ts');
+    const { readFleetNames } = await import('../../aws/store/state-table.ts');
     const clients = createTableClients();
     return {
       store: createDynamoStore({ table: where, clients }),

@@ -1,13 +1,14 @@
 /** Prints a refused request, and gives its exit code. */
-import { byHand } from '../../adapters/aws/sdk/failure.ts';
+
+import { type Refusal, refusal } from '../../api/reply.ts';
+import { byHand } from '../../aws/sdk/failure.ts';
 import {
   type ConfigInvalid,
   problemLine,
   type QuorateError,
   StateUnreadable,
   StoreUnavailable,
-} from '../../loop/errors.ts';
-import { type Refusal, refusal } from '../../requests/reply.ts';
+} from '../../controller/errors.ts';
 import { tellAnswer } from './answer.ts';
 import { AccountUnconfirmed } from './target.ts';
 import { EXIT, type Exit, type Terminal } from './terminal.ts';

@@ -5,7 +5,7 @@ import { misnamed, readFleetsText } from '../../config/fleets-text.ts';
 import { type Place, readPlace } from '../../config/read-place.ts';
 import { followAwsCli } from '../../config/settings.ts';
 import { describeTarget, type Target } from '../../config/target.ts';
-import { ConfigInvalid, QuorateError } from '../../loop/errors.ts';
+import { ConfigInvalid, QuorateError } from '../../controller/errors.ts';
 import { DEFAULT_FLEETS, type GivenOptions, type GlobalOptions, WrongUsage } from './options.ts';
 
 export type { GivenOptions };
@@ -110,7 +110,7 @@ export const identifyTarget = async (
   const expected = options.account === ANY_ACCOUNT ? undefined : options.account;
   const isLocal = options.store.startsWith('file:');
   if (isLocal && (isStoreOnly || expected === undefined)) return null;
-  const { readIdentity } = await import('../../adapters/aws/sdk/identity.ts');
+  const { readIdentity } = await import('../../aws/sdk/identity.ts');
   const isPatient = expected !== undefined && !isPause;
   const { account, region, error } = await readIdentity(IDENTITY_MS[isPatient ? 'other' : 'pause']);
   if (isPatient && error !== undefined) {

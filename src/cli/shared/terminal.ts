@@ -2,7 +2,7 @@
 import { createInterface } from 'node:readline/promises';
 import { styleText } from 'node:util';
 import { isCi } from '../../config/settings.ts';
-import type { Verdict } from '../../report/verdict.ts';
+import type { Verdict } from '../../views/verdict.ts';
 
 export const EXIT = {
   fine: 0,

@@ -4,9 +4,9 @@
  * Where Quorate's own request cannot pass the load balancer, the nodes are verified directly. A 5xx response, or no
  * response, may come from the new group, so neither leads to that fallback.
  */
-import type { ActionOutcome, GroupAction, Tick } from '../acts.ts';
-import type { Preview, Routing } from '../observed/failover.ts';
-import type { Failover } from '../stored/failover.ts';
+import type { ActionOutcome, GroupAction, Tick } from '../model/actions.ts';
+import type { Preview, Routing } from '../model/observed/failover.ts';
+import type { Failover } from '../model/stored/failover.ts';
 
 /** `direct`: the requests say nothing about the group, so its nodes are verified directly. */
 export type BalancerCheck =

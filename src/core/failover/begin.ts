@@ -1,5 +1,8 @@
 /** Decides when a failover begins, and chooses the least costly recovery from a loss of quorum. */
 
+import { HOST_ANSWER_MS, isNewProcess, reportCountsFromMs } from '../diagnosis/host-reports.ts';
+import { lostSinceMs, onlyZoneSeen } from '../diagnosis/quorum-loss.ts';
+import { isOtherProcess } from '../diagnosis/timers.ts';
 import {
   blockedBy,
   blockedPlan,
@@ -10,28 +13,20 @@ import {
   type Situation,
   type Tick,
   withOverride,
-} from '../acts.ts';
+} from '../model/actions.ts';
 import {
   BLOCKING_CONDITIONS,
   type Diagnosis,
   isSlotFilledFrom,
   MIN_MEMBERS_FOR_QUORUM,
   quorumOf,
-} from '../diagnosis.ts';
-import { inFlightOf, interrupted } from '../evictions.ts';
-import { HOST_ANSWER_MS, isNewProcess, reportCountsFromMs } from '../judge/host-reports.ts';
-import { lostSinceMs, onlyZoneSeen } from '../judge/quorum-loss.ts';
-import { isOtherProcess } from '../judge/timers.ts';
-import { inventoryOf, type Observation } from '../observation.ts';
-import { isSame, oppositeGroup } from '../observed/identity.ts';
-import { type Instance, isInOwnStandby, type TargetState } from '../observed/inventory.ts';
-import { standingOf } from '../observed/standing.ts';
-import { mayFormOwnCluster } from '../restart/begin.ts';
-import { isRestarting, unfinishedRestarts } from '../restart/records.ts';
-import { lastCopyRisk } from '../safety/last-copy.ts';
-import { untagged } from '../safety/ownership.ts';
-import { failedRemedy } from '../safety/remedy.ts';
-import { blocksDuringRestart } from '../safety/restart-grace.ts';
+} from '../model/diagnosis.ts';
+import { inFlightOf, interrupted } from '../model/evictions.ts';
+import { inventoryOf, type Observation } from '../model/observation.ts';
+import { isSame, oppositeGroup } from '../model/observed/identity.ts';
+import { type Instance, isInOwnStandby, type TargetState } from '../model/observed/inventory.ts';
+import { standingOf } from '../model/observed/lifecycle.ts';
+import { isRestarting, unfinishedRestarts } from '../model/restarts.ts';
 import {
   activeGroupState,
   evictionsOf,
@@ -39,8 +34,13 @@ import {
   type State,
   withCommandResult,
   withGroupState,
-} from '../state.ts';
-import type { Failover, FailoverChange } from '../stored/failover.ts';
+} from '../model/state.ts';
+import type { Failover, FailoverChange } from '../model/stored/failover.ts';
+import { mayFormOwnCluster } from '../remediation/restart-begin.ts';
+import { lastCopyRisk } from '../safety/last-copy.ts';
+import { untagged } from '../safety/ownership.ts';
+import { failedRemedy } from '../safety/remedy.ts';
+import { blocksDuringRestart } from '../safety/restart-grace.ts';
 import { EVERY_SESSION, totalLoss } from './sessions.ts';
 
 /** Begins an automatic failover when quorum is lost and evictions cannot restore it; `null`: no failover is needed. */

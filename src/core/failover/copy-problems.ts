@@ -3,13 +3,13 @@
  * difference there is a defect of the copy. A planned switchover is then rolled back. Any other failover continues, pages,
  * and keeps the old group running.
  */
-import type { Tick } from '../acts.ts';
-import { BLOCKING_CONDITIONS } from '../diagnosis.ts';
-import { describeWrongMapNames } from '../map-sizes.ts';
-import type { ReplicationReport } from '../observed/failover.ts';
-import { passedSelfTest } from '../observed/probes.ts';
+import type { Tick } from '../model/actions.ts';
+import { BLOCKING_CONDITIONS } from '../model/diagnosis.ts';
+import { describeWrongMapNames } from '../model/map-sizes.ts';
+import type { ReplicationReport } from '../model/observed/failover.ts';
+import { passedSelfTest } from '../model/observed/probes.ts';
+import { type Failover, type FailoverPhase, PREPARING_PHASES } from '../model/stored/failover.ts';
 import { seconds } from '../seconds.ts';
-import { type Failover, type FailoverPhase, PREPARING_PHASES } from '../stored/failover.ts';
 import { isReplicationRequested, isRestoring, reportOf } from './sessions.ts';
 
 const JUDGED_PHASES: readonly FailoverPhase[] = PREPARING_PHASES;

@@ -3,6 +3,8 @@
  * is removed. A failback is possible until then, so the old group is kept while only it has quorum, and until the load
  * balancer reports the new targets as healthy.
  */
+
+import { unprobedMembers } from '../diagnosis/gone.ts';
 import {
   blockedBy,
   blockedPlan,
@@ -12,19 +14,18 @@ import {
   type Situation,
   type Tick,
   withOverride,
-} from '../acts.ts';
-import { clusterHasQuorum, type GroupDiagnosis, quorumOf } from '../diagnosis.ts';
-import { unprobedMembers } from '../judge/gone.ts';
-import { inventoryOf, type Observation } from '../observation.ts';
-import { type GroupColor, type InstanceId, isSame, targetOf } from '../observed/identity.ts';
-import type { Instance, Inventory, TargetState } from '../observed/inventory.ts';
-import { isLeaving } from '../observed/standing.ts';
+} from '../model/actions.ts';
+import { clusterHasQuorum, type GroupDiagnosis, quorumOf } from '../model/diagnosis.ts';
+import { inventoryOf, type Observation } from '../model/observation.ts';
+import { type GroupColor, type InstanceId, isSame, targetOf } from '../model/observed/identity.ts';
+import type { Instance, Inventory, TargetState } from '../model/observed/inventory.ts';
+import { isLeaving } from '../model/observed/lifecycle.ts';
+import { activeGroupState } from '../model/state.ts';
+import type { Failover } from '../model/stored/failover.ts';
 import { blocksGroupWithTraffic } from '../safety/group.ts';
 import { blocksKept } from '../safety/operator-intent.ts';
 import { harmProblems } from '../safety/ownership.ts';
-import { activeGroupState } from '../state.ts';
-import type { Failover } from '../stored/failover.ts';
-import { isLate, nextPhase, planFailoverActions, planUndo } from './failover.ts';
+import { isReplicationOver, restore, withRetainedGroup } from './rollback.ts';
 import {
   ensureReplication,
   hasReplicationCaughtUp,
@@ -32,7 +33,7 @@ import {
   isReplicationRequested,
   reportOf,
 } from './sessions.ts';
-import { isReplicationOver, restore, withRetainedGroup } from './undo.ts';
+import { isLate, nextPhase, planFailoverActions, planUndo } from './transitions.ts';
 
 const OLD_GROUP_KEPT_BLOCK = withOverride(
   blockedBy(

@@ -5,17 +5,26 @@
  *   replace -> (no failed member is left) -> form -> (quorum) -> settle: resume health checks
  *                                             | timeout: undo, and retry after a backoff
  */
-import { type Act, blockedBy, blockedPlan, type Member, type Planned, type Tick } from '../acts.ts';
-import { clusterHasQuorum, type Diagnosis } from '../diagnosis.ts';
-import { hasTrafficLeft } from '../following.ts';
-import { graceOf } from '../judge/grace.ts';
-import { instanceIn } from '../observation.ts';
-import { targetOf } from '../observed/identity.ts';
-import { isLeaving } from '../observed/standing.ts';
-import { withKilledMembers } from '../reversible/registrations.ts';
-import { FAILOVER_PROCESSES } from '../reversible/suspensions.ts';
-import { activeGroupState } from '../state.ts';
-import type { Failover } from '../stored/failover.ts';
+
+import { graceOf } from '../diagnosis/grace.ts';
+import { hasTrafficLeft } from '../group-by-tag.ts';
+import {
+  type Act,
+  blockedBy,
+  blockedPlan,
+  type Member,
+  type Planned,
+  type Tick,
+} from '../model/actions.ts';
+import { clusterHasQuorum, type Diagnosis } from '../model/diagnosis.ts';
+import { instanceIn } from '../model/observation.ts';
+import { targetOf } from '../model/observed/identity.ts';
+import { isLeaving } from '../model/observed/lifecycle.ts';
+import { activeGroupState } from '../model/state.ts';
+import type { Failover } from '../model/stored/failover.ts';
+import { withKilledMembers } from '../remediation/reversible/registrations.ts';
+import { FAILOVER_PROCESSES } from '../remediation/reversible/suspensions.ts';
+import { dropUnreachableUndo } from './rollback.ts';
 import {
   beginUndo,
   blocksInFailover,
@@ -24,8 +33,7 @@ import {
   nextPhase,
   planFailoverActions,
   planUndo,
-} from './failover.ts';
-import { dropUnreachableUndo } from './undo.ts';
+} from './transitions.ts';
 
 export const planRebuild = (tick: Tick, failover: Failover): Planned => {
   const { policy, state, cluster, observation } = tick;

@@ -10,13 +10,13 @@ import {
   type Planned,
   type SafetyBlock,
   type Tick,
-} from '../acts.ts';
-import { inventoryOf } from '../observation.ts';
-import { isSame } from '../observed/identity.ts';
-import { type Inventory, isDetached, isInForeignStandby } from '../observed/inventory.ts';
+} from '../model/actions.ts';
+import { inventoryOf } from '../model/observation.ts';
+import { isSame } from '../model/observed/identity.ts';
+import { type Inventory, isDetached, isInForeignStandby } from '../model/observed/inventory.ts';
+import { type OperatorCommandRecord, type State, withCommandResult } from '../model/state.ts';
+import type { Retained } from '../model/stored/failover.ts';
 import { refusalsOf } from '../safety/permit.ts';
-import { type OperatorCommandRecord, type State, withCommandResult } from '../state.ts';
-import type { Retained } from '../stored/failover.ts';
 import { isEnded, SCALE_IN_WAIT_MS, terminateLeftoverInstances } from './old-group.ts';
 
 type RetainedUpkeep = MaintenanceActions & Pick<Planned, 'state'>;

@@ -14,14 +14,14 @@ import {
   type Planned,
   type Situation,
   type Tick,
-} from '../acts.ts';
-import type { Observation } from '../observation.ts';
-import type { ReplicationReport } from '../observed/failover.ts';
-import type { GroupColor, Target } from '../observed/identity.ts';
+} from '../model/actions.ts';
+import type { Observation } from '../model/observation.ts';
+import type { ReplicationReport } from '../model/observed/failover.ts';
+import type { GroupColor, Target } from '../model/observed/identity.ts';
+import type { State } from '../model/state.ts';
+import type { Failover, SnapshotState } from '../model/stored/failover.ts';
 import { remediationsOf } from '../operations.ts';
 import { seconds } from '../seconds.ts';
-import type { State } from '../state.ts';
-import type { Failover, SnapshotState } from '../stored/failover.ts';
 
 export const reportOf = ({ move }: Observation, { fence }: Failover): ReplicationReport | null => {
   const report = move?.courier.ok === true ? move.courier.value : null;

@@ -1,17 +1,22 @@
 /** Verifies the new group before traffic is switched to it (I10): it serves requests, and its sessions are up to date. */
 
-import type { Act, GroupAction, Situation, Tick } from '../acts.ts';
-import { clusterHasQuorum, type GroupDiagnosis, isEvictable, quorumOf } from '../diagnosis.ts';
-import { lostSinceMs } from '../judge/quorum-loss.ts';
-import { inventoryOf } from '../observation.ts';
-import { targetOf } from '../observed/identity.ts';
-import type { TargetState } from '../observed/inventory.ts';
-import { failingApplications, type Probe, type Round } from '../observed/probes.ts';
-import { isLeaving } from '../observed/standing.ts';
-import { registerForFailback } from '../reversible/registrations.ts';
+import { lostSinceMs } from '../diagnosis/quorum-loss.ts';
+import type { Act, GroupAction, Situation, Tick } from '../model/actions.ts';
+import {
+  clusterHasQuorum,
+  type GroupDiagnosis,
+  isEvictable,
+  quorumOf,
+} from '../model/diagnosis.ts';
+import { inventoryOf } from '../model/observation.ts';
+import { targetOf } from '../model/observed/identity.ts';
+import type { TargetState } from '../model/observed/inventory.ts';
+import { isLeaving } from '../model/observed/lifecycle.ts';
+import { failingApplications, type Probe, type Round } from '../model/observed/probes.ts';
+import { activeGroupState, listedOn } from '../model/state.ts';
+import { type Failover, type FailoverPhase, PREPARING_PHASES } from '../model/stored/failover.ts';
+import { registerForFailback } from '../remediation/reversible/registrations.ts';
 import { ownershipProblems } from '../safety/ownership.ts';
-import { activeGroupState, listedOn } from '../state.ts';
-import { type Failover, type FailoverPhase, PREPARING_PHASES } from '../stored/failover.ts';
 import {
   addPreviewRule,
   checkThroughBalancer,

@@ -15,10 +15,10 @@ import {
   type SafetyBlock,
   type Tick,
   withBlocks,
-} from '../acts.ts';
-import type { InstanceId } from '../observed/identity.ts';
-import type { State } from '../state.ts';
-import type { Attempt } from '../stored/attempts.ts';
+} from '../model/actions.ts';
+import type { InstanceId } from '../model/observed/identity.ts';
+import type { State } from '../model/state.ts';
+import type { Attempt } from '../model/stored/attempts.ts';
 
 /** Attempts without any delay. At one tick a second they outlast the deadlines of a kill and of a fence. */
 const FREE_ATTEMPTS = 10;

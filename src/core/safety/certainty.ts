@@ -1,9 +1,10 @@
 /** I2, certainty: Quorate takes no action on what it cannot see or judge. */
-import { blockedBy, type SafetyBlock, type Situation } from '../acts.ts';
-import type { ClusterDiagnosis } from '../diagnosis.ts';
-import type { MemberFacts } from '../facts/facts.ts';
-import { blocksUnclearGroup } from '../following.ts';
+
+import { blocksUnclearGroup } from '../group-by-tag.ts';
+import { blockedBy, type SafetyBlock, type Situation } from '../model/actions.ts';
+import type { ClusterDiagnosis } from '../model/diagnosis.ts';
 import { seconds } from '../seconds.ts';
+import type { MemberFacts } from './facts/facts.ts';
 
 export const blocksBlindAction = (situation: Situation): readonly SafetyBlock[] => {
   const { policy, observation, cluster } = situation;

@@ -1,11 +1,11 @@
 /** Says which actions destroy something, and which stored operation each one belongs to. permit.ts has their rules. */
-import type { Act, Situation } from '../acts.ts';
-import { instanceIn, inventoryOf } from '../observation.ts';
-import { type GroupColor, type InstanceId, isSame } from '../observed/identity.ts';
-import { isUnnoticed } from '../observed/standing.ts';
-import { isRestarting } from '../restart/records.ts';
-import type { State } from '../state.ts';
-import { PHASES_ALLOWING_EVICTION } from '../stored/failover.ts';
+import type { Act, Situation } from '../model/actions.ts';
+import { instanceIn, inventoryOf } from '../model/observation.ts';
+import { type GroupColor, type InstanceId, isSame } from '../model/observed/identity.ts';
+import { isUnnoticed } from '../model/observed/lifecycle.ts';
+import { isRestarting } from '../model/restarts.ts';
+import type { State } from '../model/state.ts';
+import { PHASES_ALLOWING_EVICTION } from '../model/stored/failover.ts';
 import { isOverridden } from './gate.ts';
 
 export type MemberKind = 'kill' | 'fence' | 'stop' | 'replace' | 'terminate';

@@ -1,6 +1,6 @@
 /** What an eviction would lose, for the operator who is about to override the gate. */
-import type { Situation } from '../acts.ts';
-import type { InstanceId } from '../observed/identity.ts';
+import type { Situation } from '../model/actions.ts';
+import type { InstanceId } from '../model/observed/identity.ts';
 import { lastCopyRisk } from './last-copy.ts';
 
 export const evictionLoss = (situation: Situation, instanceId: InstanceId): string => {

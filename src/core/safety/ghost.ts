@@ -1,7 +1,7 @@
 /** I3 for a `Ghost`, a terminated member that is still listed: only a fence removes it. */
-import { blockedBy, type SafetyBlock, type Situation } from '../acts.ts';
-import { peersOf, refusalForFence } from '../evict/fence.ts';
-import type { MemberFacts } from '../facts/facts.ts';
+import { blockedBy, type SafetyBlock, type Situation } from '../model/actions.ts';
+import { peersOf, refusalForFence } from '../remediation/fence.ts';
+import type { MemberFacts } from './facts/facts.ts';
 
 export const blocksUnfenceableGhost = (
   situation: Situation,

@@ -1,8 +1,8 @@
 /** The rules for terminating the instances of a whole group. They read AWS's present state, because a stored role may be outdated. */
-import { blockedBy, type SafetyBlock, type Situation } from '../acts.ts';
-import { inventoryOf } from '../observation.ts';
-import { isSame } from '../observed/identity.ts';
-import { isInForeignStandby } from '../observed/inventory.ts';
+import { blockedBy, type SafetyBlock, type Situation } from '../model/actions.ts';
+import { inventoryOf } from '../model/observation.ts';
+import { isSame } from '../model/observed/identity.ts';
+import { isInForeignStandby } from '../model/observed/inventory.ts';
 import type { GroupDestruction } from './destruction.ts';
 import { blocksDestruction } from './gate.ts';
 import { blocksKept } from './operator-intent.ts';

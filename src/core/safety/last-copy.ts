@@ -3,9 +3,9 @@
  * destroyed only if backups were in sync before its fault, and every other member of that time is still there and
  * healthy. No deadline overrides this.
  */
-import type { Situation } from '../acts.ts';
-import type { BackupCover, MemberFacts } from '../facts/facts.ts';
-import { type InstanceId, isSame } from '../observed/identity.ts';
+import type { Situation } from '../model/actions.ts';
+import { type InstanceId, isSame } from '../model/observed/identity.ts';
+import type { BackupCover, MemberFacts } from './facts/facts.ts';
 
 const WITHOUT_BACKUP: Readonly<Record<Exclude<BackupCover, 'synced'>, string | null>> = {
   empty: null,

@@ -1,5 +1,5 @@
 /** The names of the safety rules. Messages show the name, and the number after it leads to docs/runbook.md. */
-import type { SafetyBlock } from '../acts.ts';
+import type { SafetyBlock } from '../model/actions.ts';
 
 const NAMES: Readonly<Record<SafetyBlock['rail'], string>> = {
   I1: 'one action at a time',

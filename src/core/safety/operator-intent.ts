@@ -2,12 +2,13 @@
  * I5, operator intent: shadow mode, a pause, a chosen cluster state, a kept instance and other people's changes take
  * precedence.
  */
-import { blockedBy, type SafetyBlock, type Situation } from '../acts.ts';
-import { operatorClusterState } from '../judge/cluster.ts';
-import { ONE_MEMBER_PER_INSTANCE } from '../judge/neighbour.ts';
-import { instanceIn, type Observation } from '../observation.ts';
-import type { InstanceId } from '../observed/identity.ts';
-import { activeGroupState, type State } from '../state.ts';
+
+import { operatorClusterState } from '../diagnosis/cluster.ts';
+import { ONE_MEMBER_PER_INSTANCE } from '../diagnosis/neighbour.ts';
+import { blockedBy, type SafetyBlock, type Situation } from '../model/actions.ts';
+import { instanceIn, type Observation } from '../model/observation.ts';
+import type { InstanceId } from '../model/observed/identity.ts';
+import { activeGroupState, type State } from '../model/state.ts';
 
 export const blocksPausedFleet = ({ policy, observation }: Situation): readonly SafetyBlock[] => {
   const { pause, rounds } = observation;

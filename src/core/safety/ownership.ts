@@ -2,11 +2,11 @@
  * I11 and I12, ownership: Quorate acts only on instances that AWS reports as the fleet's, under an address that is
  * their own.
  */
-import { blockedBy, type SafetyBlock, type Situation } from '../acts.ts';
-import type { InstanceId } from '../observed/identity.ts';
-import { type Inventory, isReused } from '../observed/inventory.ts';
-import { isLeaving, standingOf } from '../observed/standing.ts';
-import { activeGroupState } from '../state.ts';
+import { blockedBy, type SafetyBlock, type Situation } from '../model/actions.ts';
+import type { InstanceId } from '../model/observed/identity.ts';
+import { type Inventory, isReused } from '../model/observed/inventory.ts';
+import { isLeaving, standingOf } from '../model/observed/lifecycle.ts';
+import { activeGroupState } from '../model/state.ts';
 import { blocksKept } from './operator-intent.ts';
 
 export const blocksForeignTarget = (

@@ -11,9 +11,8 @@ import {
   type SafetyBlock,
   type Situation,
   type Tick,
-} from '../acts.ts';
-import type { MemberFacts } from '../facts/facts.ts';
-import { type InstanceId, isSame } from '../observed/identity.ts';
+} from '../model/actions.ts';
+import { type InstanceId, isSame } from '../model/observed/identity.ts';
 import { blocksUnjudgedCluster } from './certainty.ts';
 import {
   type Destruction,
@@ -22,6 +21,7 @@ import {
   type MemberKind,
   type Purpose,
 } from './destruction.ts';
+import type { MemberFacts } from './facts/facts.ts';
 import { blocksByGate, isOverridden } from './gate.ts';
 import { blocksUnfenceableGhost } from './ghost.ts';
 import { blocksForeignOrKept, blocksGroupWithTraffic } from './group.ts';

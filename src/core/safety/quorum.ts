@@ -7,9 +7,9 @@
  * cluster, and partitions merge by themselves. That also covers a cluster that splits before it was stable, when only
  * one partition has member slots (`seats`).
  */
-import { blockedBy, type SafetyBlock, type Situation } from '../acts.ts';
-import { MIN_MEMBERS_FOR_QUORUM, quorumOf } from '../diagnosis.ts';
-import type { MemberFacts } from '../facts/facts.ts';
+import { blockedBy, type SafetyBlock, type Situation } from '../model/actions.ts';
+import { MIN_MEMBERS_FOR_QUORUM, quorumOf } from '../model/diagnosis.ts';
+import type { MemberFacts } from './facts/facts.ts';
 import { blocksOneOfTwo } from './two-members.ts';
 
 /** The circumstances of a member's removal. */

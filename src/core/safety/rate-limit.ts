@@ -16,13 +16,13 @@ import {
   type SafetyBlock,
   type Situation,
   withOverride,
-} from '../acts.ts';
-import type { MemberFacts } from '../facts/facts.ts';
-import { hasJoined } from '../facts/membership.ts';
+} from '../model/actions.ts';
+import { activeGroupState, type State } from '../model/state.ts';
+import { type Eviction, evictionStepOf, type Kill } from '../model/stored/eviction.ts';
 import type { Policy } from '../policy.ts';
 import { seconds } from '../seconds.ts';
-import { activeGroupState, type State } from '../state.ts';
-import { type Eviction, evictionStepOf, type Kill } from '../stored/eviction.ts';
+import type { MemberFacts } from './facts/facts.ts';
+import { hasJoined } from './facts/membership.ts';
 import type { Removal } from './quorum.ts';
 
 export const blocksOverRateLimit = (

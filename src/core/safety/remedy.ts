@@ -3,11 +3,11 @@
  * and another one will not either. Hazelcast retries a call that never returns on the partition's next owner, for
  * example.
  */
-import type { Diagnosed, Situation } from '../acts.ts';
-import { type Diagnosis, isEvictable } from '../diagnosis.ts';
-import type { MemberFacts } from '../facts/facts.ts';
-import { isSame } from '../observed/identity.ts';
-import { evictionsOf, type State } from '../state.ts';
+import type { Diagnosed, Situation } from '../model/actions.ts';
+import { type Diagnosis, isEvictable } from '../model/diagnosis.ts';
+import { isSame } from '../model/observed/identity.ts';
+import { evictionsOf, type State } from '../model/state.ts';
+import type { MemberFacts } from './facts/facts.ts';
 
 /** A symptom has gone when no member has had it for this long. It equals the quiet time that ends an incident. */
 const GONE_AFTER_MS = 300_000;

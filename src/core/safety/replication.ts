@@ -3,10 +3,10 @@
  * mitigation` the wait has a deadline, and is skipped for a member that cannot hand its data over. For responsive
  * members last-copy.ts applies as well, and has no deadline.
  */
-import { blockedBy, type SafetyBlock, type Situation } from '../acts.ts';
-import type { Diagnosis } from '../diagnosis.ts';
-import type { MemberFacts } from '../facts/facts.ts';
-import { activeGroupState } from '../state.ts';
+import { blockedBy, type SafetyBlock, type Situation } from '../model/actions.ts';
+import type { Diagnosis } from '../model/diagnosis.ts';
+import { activeGroupState } from '../model/state.ts';
+import type { MemberFacts } from './facts/facts.ts';
 
 export const blocksDuringReplication = (
   { policy, state, observation }: Situation,

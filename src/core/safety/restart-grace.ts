@@ -3,11 +3,11 @@
  * costs the cluster nothing meanwhile. Its instance is terminated only on a current report from its host, or after its
  * startup grace.
  */
-import { blockedUnlessEvicted, type SafetyBlock, type Situation } from '../acts.ts';
-import type { MemberFacts } from '../facts/facts.ts';
-import { isSame } from '../observed/identity.ts';
-import { evictionsOf, hostOf } from '../state.ts';
-import { evictionStepOf } from '../stored/eviction.ts';
+import { blockedUnlessEvicted, type SafetyBlock, type Situation } from '../model/actions.ts';
+import { isSame } from '../model/observed/identity.ts';
+import { evictionsOf, hostOf } from '../model/state.ts';
+import { evictionStepOf } from '../model/stored/eviction.ts';
+import type { MemberFacts } from './facts/facts.ts';
 import { blocksReplacement } from './operator-intent.ts';
 
 export const blocksDuringRestart = (

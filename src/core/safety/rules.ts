@@ -1,6 +1,6 @@
 /** The rules for actions that destroy nothing. permit.ts has those for the others. */
-import type { SafetyBlock, Situation } from '../acts.ts';
-import type { InstanceId } from '../observed/identity.ts';
+import type { SafetyBlock, Situation } from '../model/actions.ts';
+import type { InstanceId } from '../model/observed/identity.ts';
 import { blocksBlindAction } from './certainty.ts';
 import { blocksPausedFleet } from './operator-intent.ts';
 import { blocksForeignTarget } from './ownership.ts';

@@ -1,15 +1,20 @@
 /** The rules for a silent member that may hold the last copy of some data. It cannot hand that data over, but it may come back. */
-import { blockedBy, blockedUnlessEvicted, type SafetyBlock, type Situation } from '../acts.ts';
-import type { MemberFacts } from '../facts/facts.ts';
-import type { InstanceId } from '../observed/identity.ts';
-import { evictionsOf, type State } from '../state.ts';
+import {
+  blockedBy,
+  blockedUnlessEvicted,
+  type SafetyBlock,
+  type Situation,
+} from '../model/actions.ts';
+import type { InstanceId } from '../model/observed/identity.ts';
+import { evictionsOf, type State } from '../model/state.ts';
+import type { MemberFacts } from './facts/facts.ts';
 import { lastCopyRisk, otherLoss } from './last-copy.ts';
 
 const needsRecheck = (situation: Situation, member: MemberFacts): boolean =>
   member.isSilent && lastCopyRisk(situation, member) !== null;
 
 /**
- * I2: the member has been asked with a long deadline (judge/late-answers.ts). A quorum that has dropped the member has already waited
+ * I2: the member has been asked with a long deadline (diagnosis/late-responses.ts). A quorum that has dropped the member has already waited
  * for a whole heartbeat timeout, and may split during a further wait (docs/adr/0019). Recordings of earlier versions have no rechecks.
  */
 export const blocksUntilRechecked = (

@@ -3,8 +3,8 @@
  * stale data: users are logged out, and logged-out sessions come back. So it is killed without the startup grace,
  * unless there is doubt. In doubt it is deregistered, and evicted after the grace.
  */
-import { blockedUnlessEvicted, type SafetyBlock, type Situation } from '../acts.ts';
-import type { MemberFacts } from '../facts/facts.ts';
+import { blockedUnlessEvicted, type SafetyBlock, type Situation } from '../model/actions.ts';
+import type { MemberFacts } from './facts/facts.ts';
 import { otherLoss } from './last-copy.ts';
 
 export const blocksDroppedMember = (

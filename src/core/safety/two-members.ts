@@ -3,8 +3,8 @@
  * and the victim fails for both probers and for a third source: its peer, its host, EC2, or the operator who gives the
  * command. If two healthy members are split from each other, neither is evicted.
  */
-import { blockedBy, type SafetyBlock, withOverride } from '../acts.ts';
-import type { Facts, MemberFacts } from '../facts/facts.ts';
+import { blockedBy, type SafetyBlock, withOverride } from '../model/actions.ts';
+import type { Facts, MemberFacts } from './facts/facts.ts';
 
 export const blocksOneOfTwo = (
   { cluster, members }: Facts,

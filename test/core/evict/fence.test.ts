@@ -1,15 +1,15 @@
 /** Rung 3: peers shut out a victim whose own host does nothing. */
 
 import { describe, expect, it } from 'vitest';
-import type { ActionOutcome, Plan } from '../../../src/core/acts.ts';
-import { commandBatchesOf } from '../../../src/core/evict/fence.ts';
-import { finishingOf, inFlightOf } from '../../../src/core/evictions.ts';
-import type { CommandResult, CommandStatus } from '../../../src/core/observed/commands.ts';
-import type { Instance } from '../../../src/core/observed/inventory.ts';
-import { settle } from '../../../src/core/settle.ts';
-import type { State } from '../../../src/core/state.ts';
-import type { FencedHost } from '../../../src/core/stored/eviction.ts';
-import type { Sight } from '../../../src/findings/sight.ts';
+import type { ActionOutcome, Plan } from '../../../src/core/model/actions.ts';
+import { finishingOf, inFlightOf } from '../../../src/core/model/evictions.ts';
+import type { CommandResult, CommandStatus } from '../../../src/core/model/observed/commands.ts';
+import type { Instance } from '../../../src/core/model/observed/inventory.ts';
+import type { State } from '../../../src/core/model/state.ts';
+import type { FencedHost } from '../../../src/core/model/stored/eviction.ts';
+import { settle } from '../../../src/core/record-outcome.ts';
+import { commandBatchesOf } from '../../../src/core/remediation/fence.ts';
+import type { Sight } from '../../../src/prober/evaluate/responses.ts';
 import { step } from '../../judged.ts';
 import * as w from '../world.ts';
 

@@ -1,9 +1,9 @@
 /** Members whose memory for classes fills are replaced in good order before it is full, and people are told in time. */
 import { describe, expect, it } from 'vitest';
-import { tellPeople } from '../../../src/core/alerts/notifications.ts';
+import { tellPeople } from '../../../src/core/alerting/notifications.ts';
+import { activeGroupState } from '../../../src/core/model/state.ts';
 import type { Policy } from '../../../src/core/policy.ts';
-import { activeGroupState } from '../../../src/core/state.ts';
-import type { Sight } from '../../../src/findings/sight.ts';
+import type { Sight } from '../../../src/prober/evaluate/responses.ts';
 import * as w from '../world.ts';
 
 const { T0, POLICY } = w;

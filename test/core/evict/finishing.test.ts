@@ -1,12 +1,12 @@
 /** Members that fall sick while the instance of an earlier victim still drains, or at the same time. */
 
 import { describe, expect, it } from 'vitest';
-import type { ActionOutcome } from '../../../src/core/acts.ts';
-import { finishingOf, inFlightOf } from '../../../src/core/evictions.ts';
-import type { CommandResult } from '../../../src/core/observed/commands.ts';
-import { settle } from '../../../src/core/settle.ts';
-import type { State } from '../../../src/core/state.ts';
-import type { Sight } from '../../../src/findings/sight.ts';
+import type { ActionOutcome } from '../../../src/core/model/actions.ts';
+import { finishingOf, inFlightOf } from '../../../src/core/model/evictions.ts';
+import type { CommandResult } from '../../../src/core/model/observed/commands.ts';
+import type { State } from '../../../src/core/model/state.ts';
+import { settle } from '../../../src/core/record-outcome.ts';
+import type { Sight } from '../../../src/prober/evaluate/responses.ts';
 import { step } from '../../judged.ts';
 import { hostsThat } from '../hosts.ts';
 import * as w from '../world.ts';

@@ -1,9 +1,9 @@
 /** The word of a host for a member that fails: without memory its JVM does not get well, and nothing else makes Quorate hurry. */
 import { describe, expect, it } from 'vitest';
-import { withQueryCommandIds } from '../../../src/core/evict/host-queries.ts';
-import type { CommandStatus } from '../../../src/core/observed/commands.ts';
-import { activeGroupState } from '../../../src/core/state.ts';
-import type { Sight } from '../../../src/findings/sight.ts';
+import type { CommandStatus } from '../../../src/core/model/observed/commands.ts';
+import { activeGroupState } from '../../../src/core/model/state.ts';
+import { withQueryCommandIds } from '../../../src/core/remediation/host-queries.ts';
+import type { Sight } from '../../../src/prober/evaluate/responses.ts';
 import { step } from '../../judged.ts';
 import * as w from '../world.ts';
 

@@ -1,8 +1,8 @@
 /** Kills that are late: SSM accepts them only after some tries, or they take effect just as the fence becomes due. */
 import { describe, expect, it } from 'vitest';
-import type { ActionOutcome, Plan } from '../../../src/core/acts.ts';
-import { settle } from '../../../src/core/settle.ts';
-import type { State } from '../../../src/core/state.ts';
+import type { ActionOutcome, Plan } from '../../../src/core/model/actions.ts';
+import type { State } from '../../../src/core/model/state.ts';
+import { settle } from '../../../src/core/record-outcome.ts';
 import { step } from '../../judged.ts';
 import * as w from '../world.ts';
 

@@ -1,6 +1,6 @@
 /** What was begun in good order and comes to nothing is undone: back in service, and the group has its size. */
 import { describe, expect, it } from 'vitest';
-import type { Impairment } from '../../../src/core/observed/inventory.ts';
+import type { Impairment } from '../../../src/core/model/observed/inventory.ts';
 import { play } from '../orderly.ts';
 import * as w from '../world.ts';
 

@@ -1,10 +1,10 @@
 /** Members that still work are replaced in good order; and the wait for copies after a loss. */
 
 import { describe, expect, it } from 'vitest';
-import { inFlightOf } from '../../../src/core/evictions.ts';
-import type { Impairment } from '../../../src/core/observed/inventory.ts';
-import { activeGroupState } from '../../../src/core/state.ts';
-import type { Sight } from '../../../src/findings/sight.ts';
+import { inFlightOf } from '../../../src/core/model/evictions.ts';
+import type { Impairment } from '../../../src/core/model/observed/inventory.ts';
+import { activeGroupState } from '../../../src/core/model/state.ts';
+import type { Sight } from '../../../src/prober/evaluate/responses.ts';
 import { step } from '../../judged.ts';
 import { play } from '../orderly.ts';
 import * as w from '../world.ts';

@@ -1,10 +1,10 @@
 /** Members that fail and that no other one lists: their process is started again, or has failed for good. */
 import { describe, expect, it } from 'vitest';
-import type { ActionOutcome } from '../../../src/core/acts.ts';
-import type { CommandResult } from '../../../src/core/observed/commands.ts';
-import { settle } from '../../../src/core/settle.ts';
-import { activeGroupState, type State } from '../../../src/core/state.ts';
-import type { Sight } from '../../../src/findings/sight.ts';
+import type { ActionOutcome } from '../../../src/core/model/actions.ts';
+import type { CommandResult } from '../../../src/core/model/observed/commands.ts';
+import { activeGroupState, type State } from '../../../src/core/model/state.ts';
+import { settle } from '../../../src/core/record-outcome.ts';
+import type { Sight } from '../../../src/prober/evaluate/responses.ts';
 import { step } from '../../judged.ts';
 import { ANSWER_S, hostsThat } from '../hosts.ts';
 import * as w from '../world.ts';

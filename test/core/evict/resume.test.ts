@@ -1,10 +1,10 @@
 /** Evictions that stopped half way: what a later tick makes of them, seconds or days after. */
 
 import { describe, expect, it } from 'vitest';
-import type { ActionOutcome, Outcome } from '../../../src/core/acts.ts';
-import { inFlightOf } from '../../../src/core/evictions.ts';
-import { settle } from '../../../src/core/settle.ts';
-import { activeGroupState, evictionsOf, type State } from '../../../src/core/state.ts';
+import type { ActionOutcome, Outcome } from '../../../src/core/model/actions.ts';
+import { inFlightOf } from '../../../src/core/model/evictions.ts';
+import { activeGroupState, evictionsOf, type State } from '../../../src/core/model/state.ts';
+import { settle } from '../../../src/core/record-outcome.ts';
 import { step } from '../../judged.ts';
 import { hostsThat } from '../hosts.ts';
 import * as w from '../world.ts';

@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
-import type { ActionOutcome, Plan } from '../../../src/core/acts.ts';
-import { inFlightOf } from '../../../src/core/evictions.ts';
-import { settle } from '../../../src/core/settle.ts';
-import { evictionsOf, type State } from '../../../src/core/state.ts';
+import type { ActionOutcome, Plan } from '../../../src/core/model/actions.ts';
+import { inFlightOf } from '../../../src/core/model/evictions.ts';
+import { evictionsOf, type State } from '../../../src/core/model/state.ts';
+import { settle } from '../../../src/core/record-outcome.ts';
 import type { StepResult } from '../../../src/core/step.ts';
-import { describeTick } from '../../../src/text/tick-words.ts';
+import { describeTick } from '../../../src/text/tick.ts';
 import { step } from '../../judged.ts';
 import * as w from '../world.ts';
 

@@ -1,7 +1,7 @@
 /** A fleet of two: there is no majority to keep, and doing nothing leaves users with a member that hangs. */
 import { describe, expect, it } from 'vitest';
-import type { PeerCheck } from '../../../src/core/observed/probes.ts';
-import type { Sight } from '../../../src/findings/sight.ts';
+import type { PeerCheck } from '../../../src/core/model/observed/probes.ts';
+import type { Sight } from '../../../src/prober/evaluate/responses.ts';
 import { play } from '../orderly.ts';
 import * as w from '../world.ts';
 

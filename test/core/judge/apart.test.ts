@@ -1,9 +1,9 @@
 /** Members that work, but not with the others: islands, ghosts, and links that are cut. */
 import { describe, expect, it } from 'vitest';
-import { questionsFor } from '../../../src/core/judge/questions.ts';
-import type { PeerCheck } from '../../../src/core/observed/probes.ts';
-import { activeGroupState } from '../../../src/core/state.ts';
-import type { Sight, View } from '../../../src/findings/sight.ts';
+import { questionsFor } from '../../../src/core/diagnosis/extra-probes.ts';
+import type { PeerCheck } from '../../../src/core/model/observed/probes.ts';
+import { activeGroupState } from '../../../src/core/model/state.ts';
+import type { Sight, View } from '../../../src/prober/evaluate/responses.ts';
 import { lastLook, step } from '../../judged.ts';
 import { STALLED } from '../safety/cluster.ts';
 import * as w from '../world.ts';

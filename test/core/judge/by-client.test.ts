@@ -1,9 +1,9 @@
 /** Members whose REST API is off, as by default: a client of Hazelcast is told their state and list. */
 import { describe, expect, it } from 'vitest';
-import type { Probe } from '../../../src/core/observed/probes.ts';
+import type { Probe } from '../../../src/core/model/observed/probes.ts';
+import type { State } from '../../../src/core/model/state.ts';
 import type { Policy } from '../../../src/core/policy.ts';
-import type { State } from '../../../src/core/state.ts';
-import type { ClientSight, Sight } from '../../../src/findings/sight.ts';
+import type { ClientSight, Sight } from '../../../src/prober/evaluate/responses.ts';
 import * as w from '../world.ts';
 
 const { T0 } = w;

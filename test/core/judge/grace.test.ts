@@ -1,6 +1,6 @@
 /** The start-up grace: learned from boots that were seen, and given up when it cut one short. */
 import { describe, expect, it } from 'vitest';
-import { activeGroupState, type State } from '../../../src/core/state.ts';
+import { activeGroupState, type State } from '../../../src/core/model/state.ts';
 import * as w from '../world.ts';
 
 const { T0, POLICY } = w;

@@ -1,8 +1,8 @@
 /** Rechecks tell a starved process from a silent one, and belong to the process that answered them. */
 import { expect, it } from 'vitest';
-import { answersLate } from '../../../src/core/judge/late-answers.ts';
-import { knownOf } from '../../../src/core/judge/process.ts';
-import { judgedRound } from '../../../src/findings/findings.ts';
+import { answersLate } from '../../../src/core/diagnosis/late-responses.ts';
+import { knownOf } from '../../../src/core/diagnosis/process.ts';
+import { judgedRound } from '../../../src/prober/evaluate/results.ts';
 import {
   hung,
   idOf,

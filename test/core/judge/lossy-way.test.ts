@@ -1,10 +1,10 @@
 /** Both observers lose packets to one healthy member at random: it must not be evicted. */
 
 import { expect, it } from 'vitest';
-import type { Outcome } from '../../../src/core/acts.ts';
-import { inFlightOf } from '../../../src/core/evictions.ts';
-import { settle } from '../../../src/core/settle.ts';
-import { activeGroupState } from '../../../src/core/state.ts';
+import type { Outcome } from '../../../src/core/model/actions.ts';
+import { inFlightOf } from '../../../src/core/model/evictions.ts';
+import { activeGroupState } from '../../../src/core/model/state.ts';
+import { settle } from '../../../src/core/record-outcome.ts';
 import type { Round } from '../../judged.ts';
 import { lastLook, step } from '../../judged.ts';
 import * as w from '../world.ts';

@@ -1,6 +1,6 @@
 /** A majority that comes back for a moment: for how long it was lost is remembered (ADR 0011). */
 import { describe, expect, it } from 'vitest';
-import type { Sight } from '../../../src/findings/sight.ts';
+import type { Sight } from '../../../src/prober/evaluate/responses.ts';
 import * as w from '../world.ts';
 
 const { T0, POLICY } = w;

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { quorumOf } from '../../../src/core/diagnosis.ts';
-import { type Listing, majorityPartitionOf } from '../../../src/core/judge/membership.ts';
+import { type Listing, majorityPartitionOf } from '../../../src/core/diagnosis/membership.ts';
+import { quorumOf } from '../../../src/core/model/diagnosis.ts';
 
 const listing = (address: string, ...lists: string[]): Listing => ({
   address,

@@ -7,7 +7,7 @@ import {
   memoryHistoryFrom,
   memoryLevelsFromHost,
   shortageOf,
-} from '../../../src/core/forecast/memory.ts';
+} from '../../../src/core/diagnosis/forecast/memory.ts';
 
 const SERIES: Record<string, Record<'steady' | 'leak', number[]>> = JSON.parse(
   readFileSync(new URL('../../fixtures/jvm-memory/g1-old.json', import.meta.url), 'utf8'),

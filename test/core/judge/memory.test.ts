@@ -7,8 +7,8 @@ import {
   msUntilFull,
   shortageOf,
   withReading,
-} from '../../../src/core/forecast/memory.ts';
-import type { MemorySample } from '../../../src/core/stored/side.ts';
+} from '../../../src/core/diagnosis/forecast/memory.ts';
+import type { MemorySample } from '../../../src/core/model/stored/group.ts';
 
 const MINUTE = 60;
 const HOUR = 3_600;

@@ -1,6 +1,6 @@
 /** Members that had to take the next port, because theirs was still held. */
 import { describe, expect, it } from 'vitest';
-import type { Sight } from '../../../src/findings/sight.ts';
+import type { Sight } from '../../../src/prober/evaluate/responses.ts';
 import * as w from '../world.ts';
 
 const { T0 } = w;

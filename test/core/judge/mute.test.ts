@@ -1,6 +1,6 @@
 /** Whether any canary is connected: without one, stuck members cannot be named. */
 import { describe, expect, it } from 'vitest';
-import type { Canary, Sight } from '../../../src/findings/sight.ts';
+import type { Canary, Sight } from '../../../src/prober/evaluate/responses.ts';
 import * as w from '../world.ts';
 
 const { T0 } = w;

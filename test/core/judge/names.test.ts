@@ -1,7 +1,7 @@
 /** Members whose lists hold other addresses than EC2 gives: matched by the names that they give themselves. */
 import { describe, expect, it } from 'vitest';
-import type { Sight } from '../../../src/findings/sight.ts';
-import { HOST_NAMES } from '../../../src/findings/ways.ts';
+import { HOST_NAMES } from '../../../src/prober/evaluate/probe-kinds.ts';
+import type { Sight } from '../../../src/prober/evaluate/responses.ts';
 import * as w from '../world.ts';
 
 const { T0 } = w;

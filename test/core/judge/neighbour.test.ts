@@ -1,7 +1,7 @@
 /** Two members on one instance: the one that is looked at fails, and the other one may be well. */
 import { describe, expect, it } from 'vitest';
-import { readNames, readView } from '../../../src/adapters/hazelcast/view.ts';
-import type { Sight } from '../../../src/findings/sight.ts';
+import type { Sight } from '../../../src/prober/evaluate/responses.ts';
+import { readNames, readView } from '../../../src/prober/view.ts';
 import * as w from '../world.ts';
 
 const { T0 } = w;

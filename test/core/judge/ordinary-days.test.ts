@@ -1,8 +1,8 @@
 /** Several things at once, as on ordinary days: Auto Scaling, people, a zone that is cut off. None of them may cost a healthy member. */
 import { describe, expect, it } from 'vitest';
-import type { PeerCheck } from '../../../src/core/observed/probes.ts';
-import { activeGroupState, type State } from '../../../src/core/state.ts';
-import type { Sight } from '../../../src/findings/sight.ts';
+import type { PeerCheck } from '../../../src/core/model/observed/probes.ts';
+import { activeGroupState, type State } from '../../../src/core/model/state.ts';
+import type { Sight } from '../../../src/prober/evaluate/responses.ts';
 import type { Round } from '../../judged.ts';
 import { play as playOrderly } from '../orderly.ts';
 import * as w from '../world.ts';

@@ -1,11 +1,11 @@
 /** A member that answers well again, for good or now and then: what is counted, what is begun, and what goes on (ADR 0011). */
 
 import { describe, expect, it } from 'vitest';
-import { inFlightOf } from '../../../src/core/evictions.ts';
-import type { PeerCheck } from '../../../src/core/observed/probes.ts';
-import type { State } from '../../../src/core/state.ts';
+import { inFlightOf } from '../../../src/core/model/evictions.ts';
+import type { PeerCheck } from '../../../src/core/model/observed/probes.ts';
+import type { State } from '../../../src/core/model/state.ts';
 import type { StepResult } from '../../../src/core/step.ts';
-import type { Sight } from '../../../src/findings/sight.ts';
+import type { Sight } from '../../../src/prober/evaluate/responses.ts';
 import type { Round } from '../../judged.ts';
 import { step } from '../../judged.ts';
 import * as w from '../world.ts';

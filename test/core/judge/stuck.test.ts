@@ -1,8 +1,8 @@
 /** Members whose partition threads do no work while they answer everything else. */
 import { describe, expect, it } from 'vitest';
-import { finalCheckQuestions, questionsFor } from '../../../src/core/judge/questions.ts';
-import { activeGroupState } from '../../../src/core/state.ts';
-import type { Canary, Sight } from '../../../src/findings/sight.ts';
+import { finalCheckQuestions, questionsFor } from '../../../src/core/diagnosis/extra-probes.ts';
+import { activeGroupState } from '../../../src/core/model/state.ts';
+import type { Canary, Sight } from '../../../src/prober/evaluate/responses.ts';
 import * as w from '../world.ts';
 
 const { T0, POLICY } = w;

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import type { Sight } from '../../../src/findings/sight.ts';
+import type { Sight } from '../../../src/prober/evaluate/responses.ts';
 import { step } from '../../judged.ts';
 import * as w from '../world.ts';
 

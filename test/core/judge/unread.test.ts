@@ -1,6 +1,6 @@
 /** Instances that Auto Scaling lists and EC2 tells nothing of: nothing is concluded from that. */
 import { expect, it } from 'vitest';
-import { activeGroupState } from '../../../src/core/state.ts';
+import { activeGroupState } from '../../../src/core/model/state.ts';
 import {
   actsOf,
   EVICTIONS_ONLY,

@@ -1,11 +1,11 @@
 /** Members whose answers cannot be read: Hazelcast's REST API is off by default, and closes the connection then. */
 import { describe, expect, it } from 'vitest';
-import type { Instance } from '../../../src/core/observed/inventory.ts';
-import type { Probe } from '../../../src/core/observed/probes.ts';
+import type { Instance } from '../../../src/core/model/observed/inventory.ts';
+import type { Probe } from '../../../src/core/model/observed/probes.ts';
+import { INITIAL_STATE, type State } from '../../../src/core/model/state.ts';
 import type { Policy } from '../../../src/core/policy.ts';
-import { INITIAL_STATE, type State } from '../../../src/core/state.ts';
-import { judge } from '../../../src/findings/judge.ts';
-import type { Sight, View } from '../../../src/findings/sight.ts';
+import { judge } from '../../../src/prober/evaluate/health.ts';
+import type { Sight, View } from '../../../src/prober/evaluate/responses.ts';
 import * as w from '../world.ts';
 
 const { T0 } = w;

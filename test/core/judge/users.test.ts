@@ -1,7 +1,7 @@
 /** Users' calls fail and no member is to blame: it is said, and nothing is done. */
 import { describe, expect, it } from 'vitest';
-import { requestsFailingSince } from '../../../src/core/judge/request-failures.ts';
-import { INITIAL_STATE } from '../../../src/core/state.ts';
+import { requestsFailingSince } from '../../../src/core/diagnosis/request-failures.ts';
+import { INITIAL_STATE } from '../../../src/core/model/state.ts';
 import {
   HEALTHY_THREE,
   hung,

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import { questionsFor } from '../../../src/core/judge/questions.ts';
-import { activeGroupState, type State } from '../../../src/core/state.ts';
+import { questionsFor } from '../../../src/core/diagnosis/extra-probes.ts';
+import { activeGroupState, type State } from '../../../src/core/model/state.ts';
 import type { StepResult } from '../../../src/core/step.ts';
-import type { Sight } from '../../../src/findings/sight.ts';
+import type { Sight } from '../../../src/prober/evaluate/responses.ts';
 import type { Round } from '../../judged.ts';
 import { step } from '../../judged.ts';
 import * as w from '../world.ts';

@@ -1,11 +1,11 @@
 /** Auto Scaling with health check type ELB would replace healthy members while one sick member fails users on all of them. */
 import { describe, expect, it } from 'vitest';
-import type { Act } from '../../../src/core/acts.ts';
-import { withReading } from '../../../src/core/forecast/memory.ts';
-import { settle } from '../../../src/core/settle.ts';
-import { activeGroupState, type State } from '../../../src/core/state.ts';
-import type { MemorySample } from '../../../src/core/stored/side.ts';
-import type { Sight } from '../../../src/findings/sight.ts';
+import { withReading } from '../../../src/core/diagnosis/forecast/memory.ts';
+import type { Act } from '../../../src/core/model/actions.ts';
+import { activeGroupState, type State } from '../../../src/core/model/state.ts';
+import type { MemorySample } from '../../../src/core/model/stored/group.ts';
+import { settle } from '../../../src/core/record-outcome.ts';
+import type { Sight } from '../../../src/prober/evaluate/responses.ts';
 import * as w from '../world.ts';
 
 const { T0 } = w;

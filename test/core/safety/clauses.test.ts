@@ -1,12 +1,16 @@
 /** The gate's remaining clauses, each on a played situation in which one fact is changed. */
 import { describe, expect, it } from 'vitest';
-import type { Situation } from '../../../src/core/acts.ts';
-import type { Diagnosis } from '../../../src/core/diagnosis.ts';
-import { withFacts } from '../../../src/core/facts/compute.ts';
-import { quorumThatDropped } from '../../../src/core/facts/dropped-member.ts';
-import type { MemberFacts } from '../../../src/core/facts/facts.ts';
 import { isAllGone } from '../../../src/core/failover/verify.ts';
-import type { CommandStatus } from '../../../src/core/observed/commands.ts';
+import type { Situation } from '../../../src/core/model/actions.ts';
+import type { Diagnosis } from '../../../src/core/model/diagnosis.ts';
+import type { CommandStatus } from '../../../src/core/model/observed/commands.ts';
+import { activeGroupState, type State, withNode } from '../../../src/core/model/state.ts';
+import type { Eviction, EvictionStep } from '../../../src/core/model/stored/eviction.ts';
+import type { FailureDebt, MemberState, Streak } from '../../../src/core/model/stored/group.ts';
+import type { HostRecord, HostReport, Outage } from '../../../src/core/model/stored/host-record.ts';
+import { withFacts } from '../../../src/core/safety/facts/compute.ts';
+import { quorumThatDropped } from '../../../src/core/safety/facts/dropped-member.ts';
+import type { MemberFacts } from '../../../src/core/safety/facts/facts.ts';
 import { blocksDestruction } from '../../../src/core/safety/gate.ts';
 import { lastCopyRisk } from '../../../src/core/safety/last-copy.ts';
 import { refusalsOf } from '../../../src/core/safety/permit.ts';
@@ -14,10 +18,6 @@ import { symptomOf, withRemedy } from '../../../src/core/safety/remedy.ts';
 import { blocksDuringRestart } from '../../../src/core/safety/restart-grace.ts';
 import { blocksUntilRechecked } from '../../../src/core/safety/silent-member.ts';
 import { blocksDroppedMember } from '../../../src/core/safety/stale-member.ts';
-import { activeGroupState, type State, withNode } from '../../../src/core/state.ts';
-import type { Eviction, EvictionStep } from '../../../src/core/stored/eviction.ts';
-import type { HostRecord, HostReport, Outage } from '../../../src/core/stored/host-record.ts';
-import type { FailureDebt, MemberState, Streak } from '../../../src/core/stored/side.ts';
 import { addressOf, idOf, instance, inventoryOf, result, T0, withHere } from '../world.ts';
 import { PARTLY_STALLED, play, STALLED, type Story } from './cluster.ts';
 

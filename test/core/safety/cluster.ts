@@ -1,18 +1,18 @@
 /** A small cluster that obeys, second by second, for tests of the gate: each member is in one state, and lists follow from them. */
 
-import { type ActionOutcome, blocksOf, type Situation } from '../../../src/core/acts.ts';
-import { withFacts } from '../../../src/core/facts/compute.ts';
+import { type ActionOutcome, blocksOf, type Situation } from '../../../src/core/model/actions.ts';
 import type {
   CommandResult,
   CommandStatus,
   OperatorCommand,
-} from '../../../src/core/observed/commands.ts';
-import type { Instance } from '../../../src/core/observed/inventory.ts';
+} from '../../../src/core/model/observed/commands.ts';
+import type { Instance } from '../../../src/core/model/observed/inventory.ts';
+import { INITIAL_STATE } from '../../../src/core/model/state.ts';
 import type { Policy } from '../../../src/core/policy.ts';
-import { settle } from '../../../src/core/settle.ts';
-import { INITIAL_STATE } from '../../../src/core/state.ts';
+import { settle } from '../../../src/core/record-outcome.ts';
+import { withFacts } from '../../../src/core/safety/facts/compute.ts';
 import type { StepResult } from '../../../src/core/step.ts';
-import type { Canary, Sight } from '../../../src/findings/sight.ts';
+import type { Canary, Sight } from '../../../src/prober/evaluate/responses.ts';
 import { judged, step } from '../../judged.ts';
 import { ANSWER_S, hostsThat } from '../hosts.ts';
 import * as w from '../world.ts';

@@ -1,4 +1,4 @@
-import { type Failover, toForwardPhase } from '../../../src/core/stored/failover.ts';
+import { type Failover, toForwardPhase } from '../../../src/core/model/stored/failover.ts';
 import { T0 } from '../world.ts';
 
 /** An automatic failover of three members from blue to green, about to verify. */

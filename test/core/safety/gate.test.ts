@@ -1,13 +1,17 @@
 /** The gate itself: which actions it checks, whoever planned them, and when an old group may go. */
 import { describe, expect, it } from 'vitest';
-import { type Act, actionPlan, blocksOf, type Situation } from '../../../src/core/acts.ts';
 import { mayRetireGroup } from '../../../src/core/failover/old-group.ts';
-import type { ReplicationReport } from '../../../src/core/observed/failover.ts';
+import { type Act, actionPlan, blocksOf, type Situation } from '../../../src/core/model/actions.ts';
+import type { ReplicationReport } from '../../../src/core/model/observed/failover.ts';
+import { activeGroupState, type State, withNode } from '../../../src/core/model/state.ts';
+import type {
+  Eviction,
+  Fence,
+  GracefulReplacement,
+} from '../../../src/core/model/stored/eviction.ts';
+import { type Failover, toForwardPhase } from '../../../src/core/model/stored/failover.ts';
 import { tickOf } from '../../../src/core/plan.ts';
 import { withPermit } from '../../../src/core/safety/permit.ts';
-import { activeGroupState, type State, withNode } from '../../../src/core/state.ts';
-import type { Eviction, Fence, GracefulReplacement } from '../../../src/core/stored/eviction.ts';
-import { type Failover, toForwardPhase } from '../../../src/core/stored/failover.ts';
 import { addressOf, idOf, T0 } from '../world.ts';
 import { play, STALLED, type Story } from './cluster.ts';
 import { failoverTo } from './failover.ts';

@@ -1,9 +1,9 @@
 /** I10: a group is scaled in only while the load balancer routes all traffic to the other one. */
 import { expect, it } from 'vitest';
-import type { Situation } from '../../../src/core/acts.ts';
+import type { Situation } from '../../../src/core/model/actions.ts';
+import { INITIAL_STATE } from '../../../src/core/model/state.ts';
 import type { GroupDestruction } from '../../../src/core/safety/destruction.ts';
 import { blocksGroupWithTraffic } from '../../../src/core/safety/group.ts';
-import { INITIAL_STATE } from '../../../src/core/state.ts';
 import { HEALTHY_THREE, observationAt, T0 } from '../world.ts';
 
 /** The rules that block scaling in a group after a failover to green. */

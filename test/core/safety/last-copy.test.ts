@@ -1,7 +1,7 @@
 /** I13: a responsive member is destroyed only while another member has a copy of its data. */
 import { describe, expect, it } from 'vitest';
-import { isAskingForBackups } from '../../../src/core/judge/backups.ts';
-import { activeGroupState } from '../../../src/core/state.ts';
+import { isAskingForBackups } from '../../../src/core/diagnosis/backups.ts';
+import { activeGroupState } from '../../../src/core/model/state.ts';
 import { play, STALLED, type Story } from './cluster.ts';
 
 const FIVE = { size: 5 };

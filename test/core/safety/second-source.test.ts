@@ -1,6 +1,6 @@
 /** Each clause of `isIndependentlyConfirmed`: whether a source other than the probers reports a member as unhealthy. */
 import { expect, it } from 'vitest';
-import type { Instance } from '../../../src/core/observed/inventory.ts';
+import type { Instance } from '../../../src/core/model/observed/inventory.ts';
 import { play, STALLED, type Story } from './cluster.ts';
 
 const on = (ns: readonly number[], change: Partial<Instance>) => (s: number, n: number) =>

@@ -1,13 +1,17 @@
 /** I10, each clause of `verifyNewGroup`: traffic is switched only to a group that answers, is one healthy cluster, and has the sessions. */
 import { describe, expect, it } from 'vitest';
 import { verifyNewGroup } from '../../../src/core/failover/verify.ts';
-import type { Preview, ReplicationReport, Routing } from '../../../src/core/observed/failover.ts';
-import type { TargetState } from '../../../src/core/observed/inventory.ts';
-import type { Probe } from '../../../src/core/observed/probes.ts';
+import type {
+  Preview,
+  ReplicationReport,
+  Routing,
+} from '../../../src/core/model/observed/failover.ts';
+import type { TargetState } from '../../../src/core/model/observed/inventory.ts';
+import type { Probe } from '../../../src/core/model/observed/probes.ts';
+import { withGroupState } from '../../../src/core/model/state.ts';
+import type { Failover } from '../../../src/core/model/stored/failover.ts';
 import { tickOf } from '../../../src/core/plan.ts';
 import type { Policy } from '../../../src/core/policy.ts';
-import { withGroupState } from '../../../src/core/state.ts';
-import type { Failover } from '../../../src/core/stored/failover.ts';
 import { judged } from '../../judged.ts';
 import * as w from '../world.ts';
 import { PARTLY_STALLED, play, type Story } from './cluster.ts';

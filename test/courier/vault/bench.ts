@@ -1,10 +1,10 @@
 /** A cluster, its vault and a new cluster, in memory, on a clock that jumps. */
-import type { SnapshotReport } from '../../../src/core/observed/failover.ts';
-import { carry } from '../../../src/courier/courier.ts';
-import type { KeptSource } from '../../../src/courier/ports.ts';
-import { findGeneration } from '../../../src/courier/vault/find.ts';
-import { keep } from '../../../src/courier/vault/keep.ts';
-import { generationSource } from '../../../src/courier/vault/source.ts';
+import type { SnapshotReport } from '../../../src/core/model/observed/failover.ts';
+import type { KeptSource } from '../../../src/sessions/replication/ports.ts';
+import { carry } from '../../../src/sessions/replication/replicate.ts';
+import { findGeneration } from '../../../src/sessions/snapshots/find.ts';
+import { generationSource } from '../../../src/sessions/snapshots/source.ts';
+import { keep } from '../../../src/sessions/snapshots/take-snapshot.ts';
 import { createMemoryRow, type MemoryRow } from '../../fakes/memory-row.ts';
 import { createMemoryVault, type MemoryVault } from '../../fakes/memory-vault.ts';
 import { VirtualClock } from '../../fakes/virtual-clock.ts';

@@ -1,8 +1,8 @@
 /** How a generation is taken: whole or not at all, one at a time, in bounded memory. */
 import { describe, expect, it } from 'vitest';
-import { digestOf } from '../../../src/courier/digest.ts';
-import { generationSource } from '../../../src/courier/vault/source.ts';
-import { createWriter, PART_BYTES, type Parts } from '../../../src/courier/vault/writer.ts';
+import { digestOf } from '../../../src/sessions/replication/digest.ts';
+import { generationSource } from '../../../src/sessions/snapshots/source.ts';
+import { createWriter, PART_BYTES, type Parts } from '../../../src/sessions/snapshots/writer.ts';
 import { createMemoryVault } from '../../fakes/memory-vault.ts';
 import { entryOf } from '../world.ts';
 import { benchOf, NOW_MS, namesIn } from './bench.ts';

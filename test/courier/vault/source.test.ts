@@ -1,10 +1,10 @@
 /** A generation of more parts than are read at once. */
 import { expect, it } from 'vitest';
-import { createKeyLocks } from '../../../src/courier/key-locks.ts';
-import { type Passing, pass } from '../../../src/courier/pass.ts';
-import { createRate } from '../../../src/courier/rate.ts';
-import { generationSource } from '../../../src/courier/vault/source.ts';
-import { createWriter, type Parts } from '../../../src/courier/vault/writer.ts';
+import { createKeyLocks } from '../../../src/sessions/replication/key-locks.ts';
+import { type Passing, pass } from '../../../src/sessions/replication/pass.ts';
+import { createRate } from '../../../src/sessions/replication/rate.ts';
+import { generationSource } from '../../../src/sessions/snapshots/source.ts';
+import { createWriter, type Parts } from '../../../src/sessions/snapshots/writer.ts';
 import { createMemoryVault } from '../../fakes/memory-vault.ts';
 import { VirtualClock } from '../../fakes/virtual-clock.ts';
 import { entryOf } from '../world.ts';

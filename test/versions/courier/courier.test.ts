@@ -4,11 +4,11 @@
  */
 import type { GenericRecord, IMap } from 'hazelcast-client';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { connectKept, connectRestored } from '../../../src/adapters/hazelcast/courier/connect.ts';
-import { systemClock } from '../../../src/adapters/system/clock.ts';
-import { findGeneration } from '../../../src/courier/vault/find.ts';
-import { keep } from '../../../src/courier/vault/keep.ts';
-import { generationSource } from '../../../src/courier/vault/source.ts';
+import { connectKept, connectRestored } from '../../../src/sessions/hazelcast/connect.ts';
+import { findGeneration } from '../../../src/sessions/snapshots/find.ts';
+import { generationSource } from '../../../src/sessions/snapshots/source.ts';
+import { keep } from '../../../src/sessions/snapshots/take-snapshot.ts';
+import { systemClock } from '../../../src/system/clock.ts';
 import { createMemoryVault } from '../../fakes/memory-vault.ts';
 import { eventually, loopbackAddress } from '../cluster.ts';
 import { isMissing } from '../selection.ts';

@@ -5,7 +5,7 @@ import {
   type CompactSerializer,
   type CompactWriter,
 } from 'hazelcast-client';
-import type { Side } from '../../../src/adapters/hazelcast/courier/members.ts';
+import type { Side } from '../../../src/sessions/hazelcast/members.ts';
 
 export class Device {
   readonly name: string;

@@ -1,10 +1,10 @@
 /** Two real clusters with different names, and what users do on them. */
 import { Client } from 'hazelcast-client';
-import { connectSides } from '../../../src/adapters/hazelcast/courier/connect.ts';
-import type { Side } from '../../../src/adapters/hazelcast/courier/members.ts';
-import { systemClock } from '../../../src/adapters/system/clock.ts';
-import type { ReplicationReport } from '../../../src/core/observed/failover.ts';
-import { type CourierParts, carry } from '../../../src/courier/courier.ts';
+import type { ReplicationReport } from '../../../src/core/model/observed/failover.ts';
+import { connectSides } from '../../../src/sessions/hazelcast/connect.ts';
+import type { Side } from '../../../src/sessions/hazelcast/members.ts';
+import { type CourierParts, carry } from '../../../src/sessions/replication/replicate.ts';
+import { systemClock } from '../../../src/system/clock.ts';
 import { createMemoryRow, type MemoryRow } from '../../fakes/memory-row.ts';
 import { type Cluster, eventually, startCluster } from '../cluster.ts';
 import { CLUSTER, PORT, RELEASES, type Release } from '../lines.ts';

@@ -7,11 +7,11 @@ import { once } from 'node:events';
 import { join } from 'node:path';
 import { CreateTableCommand } from '@aws-sdk/client-dynamodb';
 import { median } from '../../../lab/measure/measure.ts';
-import { createSegmentWriter } from '../../../src/adapters/aws/recording/segment-writer.ts';
-import { type AwsClients, createClients } from '../../../src/adapters/aws/sdk/clients.ts';
-import { composeDeps, composeRecorder } from '../../../src/compose/controller.ts';
-import type { Clock, TickRecord } from '../../../src/loop/ports.ts';
-import { watch } from '../../../src/loop/watch.ts';
+import { createSegmentWriter } from '../../../src/aws/recording/segment-writer.ts';
+import { type AwsClients, createClients } from '../../../src/aws/sdk/clients.ts';
+import { watch } from '../../../src/controller/loop.ts';
+import type { Clock, TickRecord } from '../../../src/controller/ports.ts';
+import { composeDeps, composeRecorder } from '../../../src/wiring/controller.ts';
 import { FLEET, SETTINGS } from '../../../test/adapters/wire-fleet.ts';
 
 export interface CalmTicks {

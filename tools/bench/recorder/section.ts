@@ -1,6 +1,6 @@
 /** The section on the flight recorder and on reports, with their goals. Pure. */
-import { recordingCost, sumOf } from '../../../src/cost/cost.ts';
-import { PRICES } from '../../../src/cost/prices.ts';
+import { recordingCost, sumOf } from '../../../src/deploy/cost/cost.ts';
+import { PRICES } from '../../../src/deploy/cost/prices.ts';
 import { table } from '../figures.ts';
 import type { Report } from '../report.ts';
 

@@ -2,10 +2,10 @@
 import { createServer } from 'node:http';
 import { text } from 'node:stream/consumers';
 import dynalite from 'dynalite';
-import { packedReply } from '../../../src/adapters/findings-wire.ts';
-import { findingsOf } from '../../../src/findings/findings.ts';
-import type { Sight } from '../../../src/findings/sight.ts';
-import type { LookRequest } from '../../../src/loop/ports.ts';
+import type { LookRequest } from '../../../src/controller/ports.ts';
+import type { Sight } from '../../../src/prober/evaluate/responses.ts';
+import { findingsOf } from '../../../src/prober/evaluate/results.ts';
+import { packedReply } from '../../../src/prober/protocol-results.ts';
 import { listen } from '../../../test/adapters/listen.ts';
 import { goodAnswers } from '../../../test/adapters/wire-fleet.ts';
 import { json, startWireServer } from '../../../test/adapters/wire-server.ts';

@@ -9,11 +9,11 @@ import {
   DescribeSubnetsCommand,
 } from '@aws-sdk/client-ec2';
 import type { TargetGroup } from '@aws-sdk/client-elastic-load-balancing-v2';
-import { targetGroupArnsOf } from '../../../adapters/aws/inventory/group.ts';
-import { readTargetGroups } from '../../../adapters/aws/inventory/target-groups.ts';
-import { call, pagesOf, readingOf, within } from '../../../adapters/aws/sdk/call.ts';
-import type { AwsClients } from '../../../adapters/aws/sdk/clients.ts';
-import { byHand } from '../../../adapters/aws/sdk/failure.ts';
+import { targetGroupArnsOf } from '../../../aws/inventory/group.ts';
+import { readTargetGroups } from '../../../aws/inventory/target-groups.ts';
+import { call, pagesOf, readingOf, within } from '../../../aws/sdk/call.ts';
+import type { AwsClients } from '../../../aws/sdk/clients.ts';
+import { byHand } from '../../../aws/sdk/failure.ts';
 import { type Route, readRoutes } from './aws-routes.ts';
 
 export interface Account {

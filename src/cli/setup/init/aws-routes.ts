@@ -6,8 +6,8 @@ import {
   type Listener,
   type TargetGroup,
 } from '@aws-sdk/client-elastic-load-balancing-v2';
-import { forwardedTo, rulesOf } from '../../../adapters/aws/routing/routing.ts';
-import { call } from '../../../adapters/aws/sdk/call.ts';
+import { forwardedTo, rulesOf } from '../../../aws/routing/routing.ts';
+import { call } from '../../../aws/sdk/call.ts';
 import { isNetworkListener } from '../../../config/balancer-arn.ts';
 
 export interface Route {

@@ -1,7 +1,7 @@
 /** The command line of `quorate init`. Each question has a flag, so that it can run without a terminal. */
 import { type Command, Option } from 'commander';
 import { followAwsCli } from '../../../config/settings.ts';
-import type { Run } from '../../operate/order-commands.ts';
+import type { Run } from '../../operate/action-commands.ts';
 import { assertAccount, type GivenOptions } from '../../shared/target.ts';
 import type { InitFlags } from './options.ts';
 

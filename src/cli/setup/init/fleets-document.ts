@@ -1,6 +1,6 @@
 /** Edits a fleets file as a YAML document, so that its comments stay. */
 import { type Document, isCollection, isMap, isScalar } from 'yaml';
-import type { SideAnswers } from './side-questions.ts';
+import type { SideAnswers } from './standby-questions.ts';
 
 export type Field = readonly [name: string, value: unknown, comment: string];
 

@@ -1,6 +1,6 @@
 /** Session replication reaches DynamoDB from the probers' subnets. An endpoint changes a team's routing, so `init` only prints it. */
 import { DescribeRouteTablesCommand, DescribeVpcEndpointsCommand } from '@aws-sdk/client-ec2';
-import { call } from '../../../adapters/aws/sdk/call.ts';
+import { call } from '../../../aws/sdk/call.ts';
 import type { Surroundings } from './aws-groups.ts';
 
 interface Wanted {

@@ -1,10 +1,10 @@
 /** Asks one host about its member, by a read-only script (infra/discover-member.sh). */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { readAgents } from '../../../adapters/aws/inventory/agents.ts';
-import { AnswerUnusable } from '../../../adapters/aws/inventory/group.ts';
-import { within } from '../../../adapters/aws/sdk/call.ts';
-import { orderByHand, outputOf } from '../../../adapters/aws/ssm/hand-order.ts';
+import { readAgents } from '../../../aws/inventory/agents.ts';
+import { AnswerUnusable } from '../../../aws/inventory/group.ts';
+import { within } from '../../../aws/sdk/call.ts';
+import { orderByHand, outputOf } from '../../../aws/ssm/run-document.ts';
 import { HOME } from '../../../deploy/home.ts';
 import { WrongUsage } from '../../shared/options.ts';
 import { withProgress } from '../../shared/progress.ts';

@@ -1,14 +1,14 @@
 /** `quorate init [FOLDER]`: discovers a fleet, writes a team's repository with its fleets file, and offers to set the tags. */
 import { existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { readingOf } from '../../../adapters/aws/sdk/call.ts';
-import { type AwsClients, createClients } from '../../../adapters/aws/sdk/clients.ts';
-import { byHand } from '../../../adapters/aws/sdk/failure.ts';
+import { readingOf } from '../../../aws/sdk/call.ts';
+import { type AwsClients, createClients } from '../../../aws/sdk/clients.ts';
+import { byHand } from '../../../aws/sdk/failure.ts';
 import { readFleetsFile } from '../../../config/read-fleets.ts';
+import { ConfigInvalid, QuorateError } from '../../../controller/errors.ts';
 import { HOME } from '../../../deploy/home.ts';
 import { ingressRules } from '../../../deploy/ingress.ts';
-import { ConfigInvalid, QuorateError } from '../../../loop/errors.ts';
-import { confirm } from '../../operate/order.ts';
+import { confirm } from '../../operate/send-command.ts';
 import { WrongUsage } from '../../shared/options.ts';
 import { withProgress } from '../../shared/progress.ts';
 import { EXIT, type Exit, type Session } from '../../shared/terminal.ts';

@@ -1,5 +1,5 @@
 /** The questions of a first `quorate init`. Each proposes what AWS or the host reported. */
-import { FLEET_TAG } from '../../../adapters/aws/inventory/group.ts';
+import { FLEET_TAG } from '../../../aws/inventory/group.ts';
 import { BY_TAG } from '../../../config/fleet.ts';
 import { WrongUsage } from '../../shared/options.ts';
 import { type Account, groupAdmitting, orElse, type Surroundings } from './aws-groups.ts';
@@ -14,7 +14,7 @@ import {
   proposeHealth,
 } from './endpoints.ts';
 import { type HostReport, readHost, UNREAD_HOST } from './host.ts';
-import { askBalancerGroup, askSide, type SideAnswers } from './side-questions.ts';
+import { askBalancerGroup, askSide, type SideAnswers } from './standby-questions.ts';
 
 export interface Answers extends Place {
   readonly fleet: string;

@@ -1,7 +1,7 @@
 /** Warns of a Lambda quota that is too low, before any question, because AWS needs time to raise it. */
 import { GetAccountSettingsCommand } from '@aws-sdk/client-lambda';
-import { call, readingOf, within } from '../../../adapters/aws/sdk/call.ts';
-import type { AwsClients } from '../../../adapters/aws/sdk/clients.ts';
+import { call, readingOf, within } from '../../../aws/sdk/call.ts';
+import type { AwsClients } from '../../../aws/sdk/clients.ts';
 import { LEAST_CONCURRENCY } from '../../../deploy/concurrency.ts';
 import type { Dialogue } from './dialogue.ts';
 

@@ -5,9 +5,9 @@ import type {
   LaunchTemplateSpecification,
 } from '@aws-sdk/client-auto-scaling';
 import { DescribeLaunchTemplateVersionsCommand } from '@aws-sdk/client-ec2';
-import { AnswerUnusable } from '../../../adapters/aws/inventory/group.ts';
-import { call } from '../../../adapters/aws/sdk/call.ts';
-import type { AwsClients } from '../../../adapters/aws/sdk/clients.ts';
+import { AnswerUnusable } from '../../../aws/inventory/group.ts';
+import { call } from '../../../aws/sdk/call.ts';
+import type { AwsClients } from '../../../aws/sdk/clients.ts';
 
 export interface Launch {
   /** The template's parameters: an id and a version for each launch template. */

@@ -5,9 +5,9 @@ import {
   type TargetGroup,
 } from '@aws-sdk/client-elastic-load-balancing-v2';
 import { stringify } from 'yaml';
-import { FLEET_TAG } from '../../../adapters/aws/inventory/group.ts';
-import { call } from '../../../adapters/aws/sdk/call.ts';
-import type { AwsClients } from '../../../adapters/aws/sdk/clients.ts';
+import { FLEET_TAG } from '../../../aws/inventory/group.ts';
+import { call } from '../../../aws/sdk/call.ts';
+import type { AwsClients } from '../../../aws/sdk/clients.ts';
 import type { Surroundings } from './aws-groups.ts';
 import { copyLaunch } from './standby-launch.ts';
 import { copiedTags, omissionLines } from './standby-omissions.ts';

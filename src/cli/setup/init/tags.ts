@@ -2,10 +2,10 @@
 import { CreateOrUpdateTagsCommand } from '@aws-sdk/client-auto-scaling';
 import { CreateTagsCommand } from '@aws-sdk/client-ec2';
 import { AddTagsCommand } from '@aws-sdk/client-elastic-load-balancing-v2';
-import { FLEET_TAG } from '../../../adapters/aws/inventory/group.ts';
-import { call, readingOf } from '../../../adapters/aws/sdk/call.ts';
-import type { AwsClients } from '../../../adapters/aws/sdk/clients.ts';
-import { byHand } from '../../../adapters/aws/sdk/failure.ts';
+import { FLEET_TAG } from '../../../aws/inventory/group.ts';
+import { call, readingOf } from '../../../aws/sdk/call.ts';
+import type { AwsClients } from '../../../aws/sdk/clients.ts';
+import { byHand } from '../../../aws/sdk/failure.ts';
 import type { Surroundings } from './aws-groups.ts';
 import type { Dialogue } from './dialogue.ts';
 

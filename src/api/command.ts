@@ -1,0 +1,190 @@
+/**
+ * What a person orders. An order to evict, replace, restart, fail over or abort is added to the row and decided by the loop like anything else,
+ * by every rail; here it is checked before and waited for after. A pause goes to the row at once.
+ *
+ * All of them may be repeated: an order is known by its request id, pauses as pauses.ts says; a test message comes again.
+ */
+
+import * as v from 'valibot';
+import { QuorateError } from '../controller/errors.ts';
+import { loadRow, type Watchable } from '../controller/evaluate-once.ts';
+import type { Row } from '../controller/ports.ts';
+import { followedIn } from '../core/group-by-tag.ts';
+import {
+  type OperatorCommand,
+  RESTART_MEMBER,
+  RETAINED_GROUP,
+} from '../core/model/observed/commands.ts';
+import type { InstanceId } from '../core/model/observed/identity.ts';
+import { activeGroupState, INITIAL_STATE, type State } from '../core/model/state.ts';
+import { type DecideContext, decide } from './decide.ts';
+import { PauseRequest, pause, ResumeRequest, resume } from './pauses.ts';
+import {
+  type CommandReply,
+  fleetIn,
+  type Refusal,
+  refusal,
+  storeRefusal,
+  wrongRequest,
+} from './reply.ts';
+import { By, FleetName, InstanceName, Reason, RequestId } from './text-fields.ts';
+
+const every = { fleet: FleetName, by: By, requestId: RequestId };
+
+const CommandSchema = v.variant('kind', [
+  v.strictObject({
+    kind: v.picklist(['evict', 'replace', 'restart']),
+    ...every,
+    instanceId: InstanceName,
+    reason: Reason,
+  }),
+  v.strictObject({
+    kind: v.picklist(['failover', 'move']),
+    ...every,
+    reason: Reason,
+    allowEmptyMaps: v.optional(v.boolean()),
+  }),
+  v.strictObject({ kind: v.picklist(['abort', 'retire']), ...every, reason: Reason }),
+  v.strictObject({ kind: v.literal('notify'), ...every }),
+  PauseRequest,
+  ResumeRequest,
+]);
+export type Command = v.InferOutput<typeof CommandSchema>;
+
+/** Rejects only for a fault of the program: the store that is down is an answer. */
+export const carryOut = async (
+  event: unknown,
+  fleets: readonly Watchable[],
+  context: DecideContext,
+): Promise<CommandReply> => {
+  const parsed = v.safeParse(CommandSchema, event);
+  if (!parsed.success) return wrongRequest(parsed.issues);
+  const command = parsed.output;
+  const fleet = fleetIn(fleets, command.fleet);
+  if ('ok' in fleet) return fleet;
+  try {
+    switch (command.kind) {
+      case 'evict':
+      case 'replace':
+      case 'restart':
+      case 'failover':
+      case 'move':
+      case 'abort':
+      case 'retire': {
+        const { kind, requestId: id, by, reason } = command;
+        const about = storedAs(kind, 'instanceId' in command ? command.instanceId : null);
+        const allows = 'allowEmptyMaps' in command && command.allowEmptyMaps === true;
+        const more = allows ? ({ allowsEmptyMaps: true } as const) : {};
+        const order = { id, ...about, ...more, by, reason, atMs: fleet.deps.clock.nowMs() };
+        return (await placeOrder(fleet, order)) ?? (await decide(fleet, order, context));
+      }
+      case 'notify':
+        return await notify(fleet, command);
+      case 'pause':
+        return paused(fleet.name, command.requestId, await pause(command, fleet.deps));
+      case 'resume':
+        return paused(fleet.name, command.requestId, await resume(command, fleet.deps));
+    }
+  } catch (error) {
+    return storeRefusal(error);
+  }
+};
+
+/** `retire` and `restart` are stored in forms that an earlier version can parse, and refuses. */
+const storedAs = (
+  kind: OperatorCommand['kind'] | 'retire' | 'restart',
+  instanceId: InstanceId | null,
+): Pick<OperatorCommand, 'kind' | 'instanceId' | 'member'> => {
+  if (kind === 'retire') return { kind: 'replace', instanceId: RETAINED_GROUP };
+  return kind === 'restart'
+    ? { kind: 'replace', instanceId: RESTART_MEMBER, member: instanceId ?? '' }
+    : { kind, instanceId };
+};
+
+const ON_ITS_WAY =
+  'a test notification was sent by email, and to Slack and PagerDuty if configured. It arrives within a minute';
+
+const notify = async (
+  { deps: { reporter } }: Watchable,
+  { by, requestId }: { readonly by: string; readonly requestId: string },
+): Promise<CommandReply> => {
+  try {
+    if (reporter.notify === undefined)
+      return refusal('refused', 'notifications are not available here');
+    await reporter.notify(by);
+    return { ok: true, answer: 'done', requestId, message: ON_ITS_WAY };
+  } catch (error) {
+    if (!(error instanceof QuorateError)) throw error;
+    return { ...refusal('unknown', `nobody was told: ${error.message}`), statesOutcome: true };
+  }
+};
+
+/** Else a fleet that is not deployed yet would seem to be paused. */
+const paused = (
+  fleet: string,
+  requestId: string,
+  reply: Awaited<ReturnType<typeof pause>>,
+): CommandReply => {
+  if (reply === 'unwatched') return refusal('refused', `fleet ${fleet} has never been watched`);
+  return reply.ok ? { ok: true, answer: 'done', requestId, message: reply.message } : reply;
+};
+
+/** Checks an order and adds it to the row, once: the same request again is the same order. */
+
+const INVENTORY_DEADLINE_MS = 5_000;
+const STORE_DEADLINE_MS = 5_000;
+
+/**
+ * @returns `null` when the row holds it, now or from before.
+ * @throws StoreUnavailable, StateUnreadable
+ */
+const placeOrder = async (fleet: Watchable, order: OperatorCommand): Promise<Refusal | null> => {
+  const row = await loadRow(fleet);
+  const known = knownAs(row, order);
+  if (known !== 'new') return known === 'same' ? null : takenId(order);
+  const instanceId = order.member ?? order.instanceId;
+  const foreign =
+    instanceId === null || instanceId === RETAINED_GROUP
+      ? null
+      : await refusalOfForeign(fleet, row.state ?? INITIAL_STATE, instanceId);
+  if (foreign !== null) return foreign;
+  await fleet.deps.store.addOrder(fleet.name, order, AbortSignal.timeout(STORE_DEADLINE_MS));
+  // Another request may have used the same id in the same second: the stored order counts.
+  return knownAs(await loadRow(fleet), order) === 'other' ? takenId(order) : null;
+};
+
+/** By its waiting order, which says everything, or by the record of what was decided. */
+const knownAs = ({ orders, state }: Row, order: OperatorCommand): 'new' | 'same' | 'other' => {
+  const waiting = orders.find(({ id }) => id === order.id);
+  const decided = state?.orders.find(({ id }) => id === order.id);
+  const known = waiting ?? decided;
+  if (known === undefined) return 'new';
+  const isSame =
+    known.kind === order.kind &&
+    known.instanceId === order.instanceId &&
+    known.member === order.member &&
+    (waiting === undefined || waiting.reason === order.reason);
+  return isSame ? 'same' : 'other';
+};
+
+const takenId = ({ id }: OperatorCommand): Refusal =>
+  refusal('refused', `request id ${id} was used for another command: choose a new one`);
+
+/** Ids come from AWS (I12): one that is neither in the group now nor was detached from it is never handed on. */
+const refusalOfForeign = async (
+  { name, deps }: Watchable,
+  state: State,
+  instanceId: InstanceId,
+): Promise<Refusal | null> => {
+  const signal = AbortSignal.timeout(INVENTORY_DEADLINE_MS);
+  const known = Object.keys(activeGroupState(state).nodes);
+  const inventory = await deps.inventory.read(state.active, signal, known, followedIn(state));
+  if (!inventory.ok) return refusal('unknown', `is it in the group? ${inventory.error}`);
+  const ids = inventory.value.instances.map((instance) => instance.instanceId);
+  return ids.includes(instanceId)
+    ? null
+    : refusal(
+        'refused',
+        `${instanceId} is not in the group of fleet ${name}, which has: ${ids.join(', ') || 'no instances'}`,
+      );
+};

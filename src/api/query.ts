@@ -1,0 +1,126 @@
+/** Read-only requests, answered from the row, from one look, or from both. Nothing is written. */
+import * as v from 'valibot';
+import { evaluateOnce, loadRow, observeOnce, type Watchable } from '../controller/evaluate-once.ts';
+import { readableMembersOf } from '../core/failover/sessions.ts';
+import type { InstanceId } from '../core/model/observed/identity.ts';
+import { type OrdersReport, ordersOf } from '../views/commands.ts';
+import { type ExplainReport, explain } from '../views/explain.ts';
+import { type FailoverReport, failoverReport } from '../views/failover.ts';
+import { manualPlanOf } from '../views/manual.ts';
+import { type PlanReport, planOf } from '../views/plan.ts';
+import { type ProbeReport, probeReport } from '../views/probe.ts';
+import { type RestartReport, restartReport } from '../views/restart.ts';
+import { statusOf, withUnwatched } from '../views/status.ts';
+import { statusReport } from '../views/status-report.ts';
+import { fleetIn, type Refusal, refusal, storeRefusal, wrongRequest } from './reply.ts';
+import { FleetName, InstanceName } from './text-fields.ts';
+
+const QuerySchema = v.variant('kind', [
+  v.strictObject({ kind: v.picklist(['status', 'plan', 'orders']), fleet: FleetName }),
+  v.strictObject({
+    kind: v.literal('failover'),
+    fleet: FleetName,
+    /** `move`: of a cluster that works. */
+    order: v.picklist(['failover', 'move']),
+    allowEmptyMaps: v.optional(v.boolean()),
+  }),
+  v.strictObject({ kind: v.literal('restart'), fleet: FleetName, instanceId: InstanceName }),
+  v.strictObject({
+    kind: v.picklist(['explain', 'probe']),
+    fleet: FleetName,
+    /** Absent: all nodes. */
+    instanceId: v.optional(InstanceName),
+  }),
+]);
+export type Query = v.InferOutput<typeof QuerySchema>;
+
+export type QueryReply =
+  | { readonly ok: true; readonly kind: 'status'; readonly report: ReturnType<typeof statusReport> }
+  | { readonly ok: true; readonly kind: 'plan'; readonly report: PlanReport }
+  | { readonly ok: true; readonly kind: 'explain'; readonly report: ExplainReport }
+  | { readonly ok: true; readonly kind: 'probe'; readonly report: ProbeReport }
+  | { readonly ok: true; readonly kind: 'failover'; readonly report: FailoverReport }
+  | { readonly ok: true; readonly kind: 'orders'; readonly report: OrdersReport }
+  | { readonly ok: true; readonly kind: 'restart'; readonly report: RestartReport }
+  | Refusal;
+
+/** Rejects only for a fault of the program: the store that is down is an answer. */
+export const answerQuery = async (
+  event: unknown,
+  fleets: readonly Watchable[],
+): Promise<QueryReply> => {
+  const parsed = v.safeParse(QuerySchema, event);
+  if (!parsed.success) return wrongRequest(parsed.issues);
+  const query = parsed.output;
+  const fleet = fleetIn(fleets, query.fleet);
+  if ('ok' in fleet) return fleet;
+  try {
+    return await answer(query, fleet);
+  } catch (error) {
+    return storeRefusal(error);
+  }
+};
+
+const answer = async (query: Query, fleet: Watchable): Promise<QueryReply> => {
+  const { kind } = query;
+  switch (kind) {
+    case 'status': {
+      const row = await loadRow(fleet);
+      const told = statusOf(fleet.name, row, fleet.deps.clock.nowMs());
+      const report = statusReport(await withUnwatched(told, fleet.deps.store));
+      return { ok: true, kind, report };
+    }
+    case 'orders':
+      return { ok: true, kind, report: ordersOf(fleet.name, await loadRow(fleet)) };
+    case 'plan': {
+      const look = await evaluateOnce(fleet);
+      return { ok: true, kind, report: planOf(look, await manualPlanOf(look, fleet.deps.cli)) };
+    }
+    case 'failover': {
+      const { standby, verifyBy } = fleet.policy;
+      const preview = standby && verifyBy === 'balancer';
+      const look = await evaluateOnce(fleet, { move: true, preview });
+      const { state } = look.stepped;
+      const members = readableMembersOf(state, state.active);
+      const check = (await fleet.deps.checkReplication?.(state.active, members)) ?? null;
+      const report = failoverReport(look, query.order, {
+        maps: fleet.sessions?.maps ?? [],
+        allowsEmptyMaps: query.allowEmptyMaps === true,
+        check,
+      });
+      return { ok: true, kind, report };
+    }
+    case 'explain': {
+      const look = await evaluateOnce(fleet);
+      const report = explain(look, query.instanceId ?? null);
+      return report === null ? noMembers(fleet, look.stepped.nodes) : { ok: true, kind, report };
+    }
+    case 'restart': {
+      const look = await evaluateOnce(fleet);
+      const report = restartReport(look, query.instanceId);
+      return report === null ? noMembers(fleet, look.stepped.nodes) : { ok: true, kind, report };
+    }
+    case 'probe':
+      return await probe(fleet, query.instanceId ?? null);
+  }
+};
+
+const NOTHING_KNOWN = { state: null, pause: null, orders: [] };
+
+const probe = async (fleet: Watchable, instanceId: InstanceId | null): Promise<QueryReply> => {
+  const observation = await observeOnce(fleet, NOTHING_KNOWN);
+  const { inventory } = observation;
+  if (!inventory.ok) return refusal('unknown', `no nodes to probe: ${inventory.error}`);
+  const report = probeReport(fleet.name, observation, inventory.value, instanceId);
+  return report === null
+    ? noMembers(fleet, inventory.value.instances)
+    : { ok: true, kind: 'probe', report };
+};
+
+const noMembers = (
+  { name }: Watchable,
+  nodes: readonly { readonly instanceId: InstanceId }[],
+): Refusal => {
+  const known = nodes.map(({ instanceId }) => instanceId).join(', ');
+  return refusal('refused', `it is not in fleet ${name}, which has: ${known || 'no instances'}`);
+};

@@ -1,0 +1,236 @@
+/**
+ * The acts, one attempt each. AWS knows nothing of our lease or fence, so every call here is one that may come twice
+ * without harm: it names one instance and a state, never an amount.
+ */
+import {
+  EnterStandbyCommand,
+  ExitStandbyCommand,
+  SetDesiredCapacityCommand,
+  TerminateInstanceInAutoScalingGroupCommand,
+} from '@aws-sdk/client-auto-scaling';
+import { TerminateInstancesCommand } from '@aws-sdk/client-ec2';
+import { type Fleet, fleetOn, noSuchSide, withFollowed } from '../../config/fleet.ts';
+import type { Actuator, Clock } from '../../controller/ports.ts';
+import {
+  type Act,
+  type GroupAction,
+  groupOfAction,
+  type HostQuery,
+  type MemberAction,
+} from '../../core/model/actions.ts';
+import type { Target } from '../../core/model/observed/identity.ts';
+import { callCourier } from '../lambda/start-replication.ts';
+import { createRouter, type Router } from '../routing/router.ts';
+import { done, failed, gone, meant, mutate, type Result } from '../sdk/action-result.ts';
+import { within } from '../sdk/call.ts';
+import type { FleetParts } from '../sdk/clients.ts';
+import { readCommandResults } from '../ssm/command-results.ts';
+import { askHost, orderHosts } from '../ssm/host-commands.ts';
+import { endJob } from '../store/replication-report.ts';
+import { changeGroup } from './group-actions.ts';
+import { deregister, register } from './registration.ts';
+import { changeProcesses } from './resumer.ts';
+
+/** One act, its own fresh reads included. Well under the lease of 12 s; the caller's signal may end it sooner. */
+const ACT_DEADLINE_MS = 4_000;
+
+interface ActuatorParts extends FleetParts {
+  readonly clock: Clock;
+}
+
+interface Means extends ActuatorParts {
+  readonly router: Router | null;
+}
+
+export const createActuator = (given: ActuatorParts): Actuator => {
+  const parts: Means = { ...given, router: createRouter(given) };
+  const perform: Actuator['perform'] = async (act, side, signal, followed) => {
+    const startedAtMs = parts.clock.nowMs();
+    const where = groupOfAction(act, side);
+    const fleet = fleetOn(withFollowed(parts.fleet, followed), where);
+    const deadline = within(ACT_DEADLINE_MS, signal);
+    const result =
+      fleet === null
+        ? failed(noSuchSide(parts.fleet, where))
+        : await ('target' in act
+            ? onNode({ ...parts, fleet }, act, deadline)
+            : onSide(parts, fleet, act, deadline));
+    return { kind: act.kind, startedAtMs, finishedAtMs: parts.clock.nowMs(), ...result };
+  };
+  return {
+    perform,
+    ask: perform,
+    commandResults: async (command, signal) =>
+      await readCommandResults(parts.clients.once.ssm, command, signal),
+  };
+};
+
+/** @param there the fleet as it is on the act's side */
+const onSide = async (
+  parts: Means,
+  there: Fleet,
+  act: GroupAction,
+  signal: AbortSignal,
+): Promise<Result> => {
+  const { clients, settings, fleet } = parts;
+  switch (act.kind) {
+    case 'suspend':
+    case 'unsuspend':
+      return await changeProcesses(parts, there, act, signal);
+    case 'scale':
+    case 'markHealthy':
+      return await changeGroup(clients.once.autoScaling, there, act, signal);
+    case 'dismiss':
+      return await replace(parts, { target: act.node, shrink: false }, signal);
+    case 'preview':
+    case 'endPreview':
+    case 'switch':
+      return await lead(parts, act, signal);
+    case 'carry':
+    case 'restore':
+    case 'keep':
+      return await callCourier(parts, act, signal);
+    case 'endCarry':
+      return await endJob({ table: settings.table, fleet: fleet.name, clients }, act.job, signal);
+  }
+};
+
+const lead = async (
+  { fleet, router }: Means,
+  { kind, side }: Extract<GroupAction, { kind: 'preview' | 'endPreview' | 'switch' }>,
+  signal: AbortSignal,
+): Promise<Result> => {
+  if (router === null) return failed(`fleet "${fleet.name}" has no routing to change`);
+  switch (kind) {
+    case 'preview':
+      return await router.preview(side, signal);
+    case 'endPreview':
+      return await router.endPreview(signal);
+    case 'switch':
+      return await router.switchTo(side, signal);
+  }
+};
+
+const onNode = async (
+  parts: ActuatorParts,
+  act: MemberAction | HostQuery,
+  signal: AbortSignal,
+): Promise<Result> => {
+  switch (act.kind) {
+    case 'deregister':
+      return await deregister(parts, act.target.instanceId, signal);
+    case 'register':
+      return await register(parts, act.target.instanceId, signal);
+    case 'kill':
+    case 'fence':
+    case 'lift':
+    case 'stop':
+    case 'start':
+      return await orderHosts(parts, act, signal);
+    case 'ask':
+      return await askHost(parts, act, signal);
+    case 'enterStandby':
+      return await enterStandby(parts, act.target, signal);
+    case 'exitStandby':
+      return await exitStandby(parts, act.target, signal);
+    case 'resize':
+      return await resize(parts, act.desired, signal);
+    case 'replace':
+      return await replace(parts, act, signal);
+    case 'terminate':
+      return await terminate(parts, act.target, signal);
+  }
+};
+
+/** Not counted and not served any more, so Auto Scaling launches another in its place; the desired capacity stays. */
+const enterStandby = async (
+  { clients, fleet }: ActuatorParts,
+  { instanceId }: Target,
+  abortSignal: AbortSignal,
+): Promise<Result> => {
+  const command = new EnterStandbyCommand({
+    AutoScalingGroupName: fleet.group,
+    InstanceIds: [instanceId],
+    ShouldDecrementDesiredCapacity: false,
+  });
+  const result = await mutate('autoscaling:EnterStandby', abortSignal, async () => {
+    const answer = await clients.once.autoScaling.send(command, { abortSignal });
+    return done(answer.Activities?.[0]?.Description ?? 'Auto Scaling lets it stand by');
+  });
+  // AWS answers this for an instance in any other state. The next reading of the group shows which.
+  return meant(result, 'ValidationError', /not in InService/i, 'out of service already');
+};
+
+/** A second call finds it in service, and takes no second place. */
+const exitStandby = async (
+  { clients, fleet }: ActuatorParts,
+  { instanceId }: Target,
+  abortSignal: AbortSignal,
+): Promise<Result> => {
+  const command = new ExitStandbyCommand({
+    AutoScalingGroupName: fleet.group,
+    InstanceIds: [instanceId],
+  });
+  const result = await mutate('autoscaling:ExitStandby', abortSignal, async () => {
+    const answer = await clients.once.autoScaling.send(command, { abortSignal });
+    return done(answer.Activities?.[0]?.Description ?? 'Auto Scaling puts it back in service');
+  });
+  return meant(result, 'ValidationError', /not in Standby/i, 'not standing by any more');
+};
+
+/** Sets the capacity to a value instead of changing it by an amount, so the call can be repeated. */
+const resize = async (
+  { clients, fleet }: ActuatorParts,
+  desired: number,
+  abortSignal: AbortSignal,
+): Promise<Result> => {
+  const command = new SetDesiredCapacityCommand({
+    AutoScalingGroupName: fleet.group,
+    DesiredCapacity: desired,
+    HonorCooldown: false,
+  });
+  return await mutate('autoscaling:SetDesiredCapacity', abortSignal, async () => {
+    await clients.once.autoScaling.send(command, { abortSignal });
+    return done(`desired capacity is ${desired}`);
+  });
+};
+
+/**
+ * Without `shrink` the desired capacity stays, so Auto Scaling launches a replacement. It waits for deregistration and hooks first. A
+ * repeated call with `shrink` finds the instance terminating and does not lower the capacity again.
+ */
+const replace = async (
+  { clients }: ActuatorParts,
+  { target: { instanceId }, shrink }: Pick<Extract<Act, { kind: 'replace' }>, 'target' | 'shrink'>,
+  abortSignal: AbortSignal,
+): Promise<Result> => {
+  const command = new TerminateInstanceInAutoScalingGroupCommand({
+    InstanceId: instanceId,
+    ShouldDecrementDesiredCapacity: shrink,
+  });
+  const action = 'autoscaling:TerminateInstanceInAutoScalingGroup';
+  const result = await mutate(action, abortSignal, async () => {
+    const answer = await clients.once.autoScaling.send(command, { abortSignal });
+    return done(answer.Activity?.Description ?? 'Auto Scaling terminates and replaces it');
+  });
+  // The text for an instance that left the group or is on its way out; there is no code of its own.
+  return gone(result, 'ValidationError', /not found|no managed instance|terminating/i);
+};
+
+const terminate = async (
+  { clients }: ActuatorParts,
+  { instanceId }: Target,
+  abortSignal: AbortSignal,
+): Promise<Result> => {
+  const command = new TerminateInstancesCommand({
+    InstanceIds: [instanceId],
+    Force: true,
+    SkipOsShutdown: true,
+  });
+  const result = await mutate('ec2:TerminateInstances', abortSignal, async () => {
+    const answer = await clients.once.ec2.send(command, { abortSignal });
+    const state = answer.TerminatingInstances?.[0]?.CurrentState?.Name;
+    return done(state === undefined ? 'EC2 terminates it' : `EC2 says ${state}`);
+  });
+  return gone(result, 'InvalidInstanceID.NotFound', /./);
+};

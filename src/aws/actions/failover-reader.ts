@@ -1,0 +1,33 @@
+/** What a move reads in AWS beyond the two groups: where users are sent, and the courier's report. */
+import type { Clock, MoveReader } from '../../controller/ports.ts';
+import { createRouter } from '../routing/router.ts';
+import { readingOf, within } from '../sdk/call.ts';
+import type { FleetParts } from '../sdk/clients.ts';
+import { readCourierReport } from '../store/replication-report.ts';
+import { readVaultReport } from '../store/snapshot-row.ts';
+
+/** As long as the inventory has, beside which it is read. */
+const ROUTING_DEADLINE_MS = 4_000;
+/** One item takes 5-10 ms. */
+const COURIER_DEADLINE_MS = 2_000;
+
+interface MoveReaderParts extends FleetParts {
+  readonly clock: Pick<Clock, 'nowMs'>;
+}
+
+/** `null`: the fleet has no routing to change. */
+export const createMoveReader = (parts: MoveReaderParts): MoveReader | null => {
+  const { fleet, settings, clients } = parts;
+  const router = createRouter(parts);
+  if (router === null) return null;
+  const courierTable = { table: settings.table, fleet: fleet.name, clients };
+  return {
+    routing: async (signal) => await readingOf(router.read(within(ROUTING_DEADLINE_MS, signal))),
+    courier: async (signal) =>
+      fleet.sessions === null
+        ? { ok: true, value: null }
+        : await readCourierReport(courierTable, within(COURIER_DEADLINE_MS, signal)),
+    vault: async (signal) =>
+      await readVaultReport(courierTable, within(COURIER_DEADLINE_MS, signal)),
+  };
+};

@@ -1,0 +1,66 @@
+/** Puts the tags on an instance that keep Quorate away from it, and takes them off. With the rights of the person: no function has them. */
+import {
+  CreateTagsCommand,
+  DeleteTagsCommand,
+  DescribeInstancesCommand,
+  type EC2Client,
+  type Tag,
+} from '@aws-sdk/client-ec2';
+import type { InstanceId } from '../../core/model/observed/identity.ts';
+import { FLEET_TAG } from '../inventory/group.ts';
+import { KEEP_REASON_TAG, KEEP_TAG } from '../inventory/kept-tag.ts';
+import { call, within } from '../sdk/call.ts';
+
+const DEADLINE_MS = 5_000;
+/** EC2's limit for the value of a tag. */
+export const TAG_VALUE_MAX = 256;
+
+export interface Found {
+  readonly state: string;
+  /** Which fleet it says that it is of; `null`: none. */
+  readonly fleet: string | null;
+  readonly isKept: boolean;
+}
+
+/** @returns `null`: there is no such instance. @throws CallFailed */
+export const findInstance = async (
+  ec2: EC2Client,
+  instanceId: InstanceId,
+): Promise<Found | null> => {
+  // As a filter: an id that EC2 does not know would be an error among others.
+  const Filters = [{ Name: 'instance-id', Values: [instanceId] }];
+  const sent = ec2.send(new DescribeInstancesCommand({ Filters }), {
+    abortSignal: within(DEADLINE_MS),
+  });
+  const { Reservations = [] } = await call('ec2:DescribeInstances', sent);
+  const [instance] = Reservations.flatMap(({ Instances = [] }) => Instances);
+  if (instance === undefined) return null;
+  const tagged = (key: string): string | undefined =>
+    (instance.Tags ?? []).find(({ Key }) => Key === key)?.Value;
+  return {
+    state: instance.State?.Name ?? 'unknown',
+    fleet: tagged(FLEET_TAG) ?? null,
+    isKept: tagged(KEEP_TAG) !== undefined,
+  };
+};
+
+/** @throws CallFailed */
+export const keepInstance = async (
+  ec2: EC2Client,
+  instanceId: InstanceId,
+  { untilMs, reason }: { readonly untilMs: number; readonly reason: string },
+): Promise<void> => {
+  const Tags: Tag[] = [
+    { Key: KEEP_TAG, Value: new Date(untilMs).toISOString() },
+    { Key: KEEP_REASON_TAG, Value: reason },
+  ];
+  const command = new CreateTagsCommand({ Resources: [instanceId], Tags });
+  await call('ec2:CreateTags', ec2.send(command, { abortSignal: within(DEADLINE_MS) }));
+};
+
+/** @throws CallFailed */
+export const releaseInstance = async (ec2: EC2Client, instanceId: InstanceId): Promise<void> => {
+  const Tags = [{ Key: KEEP_TAG }, { Key: KEEP_REASON_TAG }];
+  const command = new DeleteTagsCommand({ Resources: [instanceId], Tags });
+  await call('ec2:DeleteTags', ec2.send(command, { abortSignal: within(DEADLINE_MS) }));
+};

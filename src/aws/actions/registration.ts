@@ -1,0 +1,139 @@
+/** In and out of the load balancer, in every target group of the Auto Scaling group. */
+import {
+  DeregisterTargetsCommand,
+  RegisterTargetsCommand,
+} from '@aws-sdk/client-elastic-load-balancing-v2';
+import type { InstanceId } from '../../core/model/observed/identity.ts';
+import { readGroup } from '../inventory/group.ts';
+import { isGoneTargetGroup } from '../inventory/target-groups.ts';
+import { readTargetHealth, type TargetEntry } from '../inventory/target-health.ts';
+import {
+  done,
+  knowing,
+  meant,
+  mutate,
+  type Result,
+  skipped,
+  worstOf,
+} from '../sdk/action-result.ts';
+import type { FleetParts } from '../sdk/clients.ts';
+
+interface TargetGroup {
+  readonly arn: string;
+  readonly entries: readonly TargetEntry[];
+}
+
+interface Deregistration {
+  readonly TargetGroupArn: string;
+  readonly Targets: { readonly Id: string; readonly Port: TargetEntry['port'] }[];
+}
+
+/**
+ * The calls that take an instance out of the load balancer, or the result if none is to be made: the last target that serves
+ * stays. The health is read here, freshly: it may have changed since the plan was made.
+ *
+ * @throws QuorateError when the target groups cannot be read
+ */
+export const deregistrationsOf = async (
+  parts: FleetParts,
+  instanceId: InstanceId,
+  abortSignal: AbortSignal,
+): Promise<readonly Deregistration[] | Result> => {
+  const groups = await readTargetGroups(parts, abortSignal);
+  if (groups.length === 0) return withoutTargets(parts);
+  const holding = groups.filter((group) => ownEntries(group, instanceId).length > 0);
+  if (holding.length === 0)
+    return { ...done('not registered in any target group'), wasUnregistered: true };
+  const last = holding.find((group) => !servesWithout(group, instanceId));
+  if (last !== undefined) {
+    return skipped(`the last target that serves in ${nameOf(last.arn)}: it stays`);
+  }
+  return holding.map((group) => ({
+    TargetGroupArn: group.arn,
+    Targets: ownEntries(group, instanceId).map(({ port }) => ({ Id: instanceId, Port: port })),
+  }));
+};
+
+export const deregister = async (
+  parts: FleetParts,
+  instanceId: InstanceId,
+  abortSignal: AbortSignal,
+): Promise<Result> =>
+  await knowing(deregistrationsOf(parts, instanceId, abortSignal), async (inputs) => {
+    if ('outcome' in inputs) return inputs;
+    const results = inputs.map(async (input) => {
+      const command = new DeregisterTargetsCommand(input);
+      return await mutate('elasticloadbalancing:DeregisterTargets', abortSignal, async () => {
+        await parts.clients.once.balancing.send(command, { abortSignal });
+        return done(`deregistered from ${nameOf(input.TargetGroupArn)}`);
+      });
+    });
+    return worstOf(await Promise.all(results));
+  });
+
+/** Back into the load balancer, on each target group's default port, as Auto Scaling does it. */
+export const register = async (
+  parts: FleetParts,
+  instanceId: InstanceId,
+  abortSignal: AbortSignal,
+): Promise<Result> =>
+  await knowing(readArns(parts, abortSignal), async (arns) => {
+    if (arns.length === 0) return withoutTargets(parts);
+    const results = arns.map(async (arn) => {
+      const command = new RegisterTargetsCommand({
+        TargetGroupArn: arn,
+        Targets: [{ Id: instanceId }],
+      });
+      const result = await mutate('elasticloadbalancing:RegisterTargets', abortSignal, async () => {
+        await parts.clients.once.balancing.send(command, { abortSignal });
+        return done(`registered in ${nameOf(arn)}`);
+      });
+      return meant(result, 'TargetGroupNotFound', /./, `${nameOf(arn)} was deleted`);
+    });
+    return worstOf(await Promise.all(results));
+  });
+
+const withoutTargets = ({ fleet }: FleetParts): Result =>
+  skipped(`group "${fleet.group}" has no target group`);
+
+const readArns = async ({ clients, fleet }: FleetParts, signal: AbortSignal) =>
+  (await readGroup(clients.retried.autoScaling, fleet, signal)).targetGroupArns;
+
+const readTargetGroups = async (
+  parts: FleetParts,
+  signal: AbortSignal,
+): Promise<readonly TargetGroup[]> => {
+  const arns = await readArns(parts, signal);
+  const groups = arns.map(async (arn): Promise<TargetGroup> => {
+    try {
+      return { arn, entries: await readTargetHealth(parts.clients.retried.balancing, arn, signal) };
+    } catch (error) {
+      if (isGoneTargetGroup(error)) return { arn, entries: [] };
+      throw error;
+    }
+  });
+  return await Promise.all(groups);
+};
+
+const ownEntries = (group: TargetGroup, instanceId: InstanceId): readonly TargetEntry[] =>
+  group.entries.filter(
+    (entry) =>
+      entry.instanceId === instanceId && entry.state !== 'draining' && entry.state !== 'unused',
+  );
+
+/**
+ * Whether users are still served when the instance has left:
+ *
+ * - another target is healthy; or
+ * - none is, the victim included: then the load balancer fails open and sends calls to all targets, so the others keep getting calls.
+ *   That is the usual picture when one sick member makes every target's health check fail.
+ */
+const servesWithout = (group: TargetGroup, instanceId: InstanceId): boolean => {
+  const others = group.entries.filter((entry) => entry.instanceId !== instanceId);
+  if (others.some((entry) => entry.state === 'healthy')) return true;
+  const victimServes = ownEntries(group, instanceId).some((entry) => entry.state === 'healthy');
+  return !victimServes && others.some((entry) => entry.state === 'unhealthy');
+};
+
+/** `...:targetgroup/NAME/ID` to NAME. */
+const nameOf = (targetGroupArn: string): string => targetGroupArn.split('/')[1] ?? targetGroupArn;

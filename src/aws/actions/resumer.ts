@@ -1,0 +1,135 @@
+/**
+ * Auto Scaling's processes, suspended for a time: before that, a schedule of EventBridge is made that resumes them at its end. It calls
+ * Auto Scaling by itself, once, and then it is gone. So it comes also when no function of Quorate is left.
+ */
+import { createHash } from 'node:crypto';
+import {
+  CreateScheduleCommand,
+  type CreateScheduleInput,
+  DeleteScheduleCommand,
+  UpdateScheduleCommand,
+} from '@aws-sdk/client-scheduler';
+import type { Fleet } from '../../config/fleet.ts';
+import type { GroupAction } from '../../core/model/actions.ts';
+import type { GroupColor } from '../../core/model/observed/identity.ts';
+import { done, failed, gone, mutate, type Result } from '../sdk/action-result.ts';
+import { within } from '../sdk/call.ts';
+import type { FleetParts } from '../sdk/clients.ts';
+import { changeGroup } from './group-actions.ts';
+
+type ProcessesAct = Extract<GroupAction, { kind: 'suspend' | 'unsuspend' }>;
+
+/** It answers in 100 ms. The next look must not wait for a service that cannot be reached from here. */
+const SCHEDULE_DEADLINE_MS = 1_000;
+
+/** @param there the fleet as it is on the act's side */
+export const changeProcesses = async (
+  parts: FleetParts,
+  there: Fleet,
+  act: ProcessesAct,
+  signal: AbortSignal,
+): Promise<Result> => {
+  const name = scheduleName(parts.settings.documents, there.name, act.side);
+  const soon = within(SCHEDULE_DEADLINE_MS, signal);
+  // Without a schedule the next watcher resumes them: that is worse than with one, and better than healthy members that are replaced.
+  const scheduled =
+    act.kind === 'suspend' && act.untilMs !== undefined
+      ? await schedule(parts, { name, group: there.group, ...act, untilMs: act.untilMs }, soon)
+      : null;
+  const changed = await changeGroup(parts.clients.once.autoScaling, there, act, signal);
+  if (changed.outcome !== 'done') return changed;
+  if (scheduled !== null && scheduled.outcome !== 'done') {
+    const result = done(`${changed.detail}; only Quorate will resume them: ${scheduled.detail}`);
+    // A refusal would only be repeated; a timeout or throttling is worth another try.
+    return scheduled.outcome === 'failed' ? result : { ...result, needsSchedule: true };
+  }
+  if (act.kind === 'suspend' || act.isScheduled !== true) return changed;
+  // One that is left resumes once more what runs already.
+  const ended = await endSchedule(parts, name, within(SCHEDULE_DEADLINE_MS, signal));
+  return ended.outcome === 'done' ? changed : done(`${changed.detail}; ${ended.detail}`);
+};
+
+/** A trial schedule that is left behind fires after this long, and then deletes itself. */
+const TRIAL_MS = 300_000;
+
+/** Creates a schedule and deletes it again, for doctor. It names no existing group, so it could resume nothing. */
+export const trySchedule = async (
+  parts: FleetParts,
+  nowMs: number,
+  deadlineMs: number,
+): Promise<Result> => {
+  const name = scheduleName(parts.settings.documents, parts.fleet.name, 'trial');
+  const trial = { name, group: name, processes: ['HealthCheck'], untilMs: nowMs + TRIAL_MS };
+  const created = await schedule(parts, trial, within(deadlineMs));
+  // A creation whose reply was lost may have happened.
+  const deleted = await endSchedule(parts, name, within(deadlineMs));
+  return created.outcome === 'done' ? deleted : created;
+};
+
+const NAME_MAX = 64;
+
+/** AWS refuses a longer one: then the fleet is told by the beginning of its name and a digest. */
+const scheduleName = (deployment: string, fleet: string, side: GroupColor | 'trial'): string => {
+  const nameOf = (short: string): string => `${deployment}-resume-${short}-${side}`;
+  const excess = nameOf(fleet).length - NAME_MAX;
+  if (excess <= 0) return nameOf(fleet);
+  const digest = createHash('sha256').update(fleet).digest('hex').slice(0, 8);
+  return nameOf(`${fleet.slice(0, -excess - digest.length)}${digest}`);
+};
+
+interface Resuming {
+  readonly name: string;
+  readonly group: string;
+  readonly processes: readonly string[];
+  readonly untilMs: number;
+}
+
+const NO_ROLE =
+  'no role for a schedule is known here; the functions of a deployment have one, if it is not older than this version';
+
+/** A second one of the same name puts the first one off. */
+const schedule = async (
+  { settings: { resumer }, clients }: FleetParts,
+  { name, group, processes, untilMs }: Resuming,
+  signal: AbortSignal,
+): Promise<Result> => {
+  if (resumer === '') return failed(NO_ROLE);
+  const input: CreateScheduleInput = {
+    Name: name,
+    Description: `Resumes what Quorate has suspended in ${group}`,
+    // In UTC, without fractions.
+    ScheduleExpression: `at(${new Date(untilMs).toISOString().slice(0, 19)})`,
+    FlexibleTimeWindow: { Mode: 'OFF' },
+    ActionAfterCompletion: 'DELETE',
+    Target: {
+      Arn: 'arn:aws:scheduler:::aws-sdk:autoscaling:resumeProcesses',
+      RoleArn: resumer,
+      Input: JSON.stringify({ AutoScalingGroupName: group, ScalingProcesses: processes }),
+    },
+  };
+  const { scheduler } = clients.once;
+  const created = await mutate('scheduler:CreateSchedule', signal, async () => {
+    await scheduler.send(new CreateScheduleCommand(input), { abortSignal: signal });
+    return done(name);
+  });
+  if (created.refusal?.code !== 'ConflictException') return created;
+  return await mutate('scheduler:UpdateSchedule', signal, async () => {
+    await scheduler.send(new UpdateScheduleCommand(input), { abortSignal: signal });
+    return done(name);
+  });
+};
+
+const endSchedule = async (
+  { settings: { resumer }, clients }: FleetParts,
+  name: string,
+  signal: AbortSignal,
+): Promise<Result> => {
+  if (resumer === '') return done('there was none');
+  const ended = await mutate('scheduler:DeleteSchedule', signal, async () => {
+    await clients.once.scheduler.send(new DeleteScheduleCommand({ Name: name }), {
+      abortSignal: signal,
+    });
+    return done(name);
+  });
+  return gone(ended, 'ResourceNotFound', /./);
+};

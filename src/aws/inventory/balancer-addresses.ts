@@ -1,0 +1,85 @@
+/**
+ * The load balancer's private addresses, which observers connect to in their self-test, and its kind.
+ *
+ * They change only when the balancer scales or loses a zone, so they are kept for five minutes. A refresh that fails
+ * keeps the old ones for an hour: an address that is gone costs a self-test one more connection and can never make a
+ * blind observer look sighted. With nothing kept they are "not known", which is not "none": only the self-test and
+ * the calls through the load balancer wait for them.
+ */
+import { type EC2Client, paginateDescribeNetworkInterfaces } from '@aws-sdk/client-ec2';
+import type { ElasticLoadBalancingV2Client } from '@aws-sdk/client-elastic-load-balancing-v2';
+import type { Clock } from '../../controller/ports.ts';
+import type { Address } from '../../core/model/observed/identity.ts';
+import { CallFailed, pagesOf } from '../sdk/call.ts';
+import { keepAnswers } from '../sdk/response-cache.ts';
+import { readTargetGroups } from './target-groups.ts';
+
+const AGES = { freshMs: 300_000, usableMs: 3_600_000 };
+
+interface Clients {
+  readonly balancing: ElasticLoadBalancingV2Client;
+  readonly ec2: EC2Client;
+}
+
+interface Balancers {
+  readonly addresses: readonly Address[];
+  readonly hasNetworkBalancer: boolean;
+}
+
+/** `null`: not known this time. @throws CallFailed when AWS refuses, which another tick does not mend */
+export type BalancerAddresses = (
+  targetGroupArns: readonly string[],
+  abortSignal: AbortSignal,
+) => Promise<Balancers | null>;
+
+export const createBalancerAddresses = (clients: Clients, clock: Clock): BalancerAddresses => {
+  const read = keepAnswers(
+    clock,
+    AGES,
+    async (arns, signal) => await readAddresses(clients, arns, signal),
+  );
+  return async (targetGroupArns, abortSignal) => {
+    try {
+      return await read(targetGroupArns, abortSignal);
+    } catch (error) {
+      if (error instanceof CallFailed && error.failure.kind !== 'refused') return null;
+      throw error;
+    }
+  };
+};
+
+const readAddresses = async (
+  clients: Clients,
+  targetGroupArns: readonly string[],
+  abortSignal: AbortSignal,
+): Promise<Balancers> => {
+  const groups = await readTargetGroups(clients.balancing, targetGroupArns, abortSignal);
+  const descriptions = groups.flatMap((group) => group.LoadBalancerArns ?? []).map(descriptionOf);
+  const vpcs = groups.map((group) => group.VpcId ?? '').filter((vpc) => vpc !== '');
+  if (descriptions.length === 0) return { addresses: [], hasNetworkBalancer: false };
+  const pages = await pagesOf(
+    'ec2:DescribeNetworkInterfaces',
+    paginateDescribeNetworkInterfaces(
+      { client: clients.ec2 },
+      {
+        Filters: [
+          { Name: 'description', Values: [...new Set(descriptions)] },
+          { Name: 'vpc-id', Values: [...new Set(vpcs)] },
+        ],
+      },
+      { abortSignal },
+    ),
+  );
+  const addresses = pages
+    .flatMap((page) => page.NetworkInterfaces ?? [])
+    .map((card) => card.PrivateIpAddress ?? '')
+    .filter((address) => address !== '');
+  return {
+    addresses: [...new Set(addresses)].toSorted(),
+    hasNetworkBalancer: descriptions.some((each) => each.startsWith('ELB net/')),
+  };
+};
+
+/** `...:loadbalancer/app/NAME/ID` owns network interfaces that are described as `ELB app/NAME/ID`. */
+const descriptionOf = (loadBalancerArn: string): string =>
+  `ELB ${loadBalancerArn.slice(loadBalancerArn.indexOf(':loadbalancer/') + ':loadbalancer/'.length)}`;

@@ -1,0 +1,57 @@
+/** How long Auto Scaling lets a terminating instance drain: the longest deregistration delay of its target groups. */
+import {
+  DescribeTargetGroupAttributesCommand,
+  type ElasticLoadBalancingV2Client,
+} from '@aws-sdk/client-elastic-load-balancing-v2';
+import type { Clock } from '../../controller/ports.ts';
+import type { Inventory } from '../../core/model/observed/inventory.ts';
+import { call, readingOf } from '../sdk/call.ts';
+import { keepAnswers } from '../sdk/response-cache.ts';
+import type { Group } from './group.ts';
+import { isGoneTargetGroup } from './target-groups.ts';
+
+const AGES = { freshMs: 300_000, usableMs: 3_600_000 };
+const ATTRIBUTE = 'deregistration_delay.timeout_seconds';
+
+/** Asks AWS only while an instance is terminating, so a calm tick costs no call. Never rejects for what AWS answers. */
+export type DeregistrationDelay = (
+  group: Pick<Group, 'members' | 'targetGroupArns'>,
+  abortSignal: AbortSignal,
+) => Promise<Pick<Inventory, 'deregistrationDelayMs'>>;
+
+export const createDeregistrationDelay = (
+  client: ElasticLoadBalancingV2Client,
+  clock: Clock,
+): DeregistrationDelay => {
+  const read = keepAnswers(
+    clock,
+    AGES,
+    async (arns, signal) =>
+      await Promise.all(arns.map(async (arn) => await readDelayS(client, arn, signal))),
+  );
+  return async ({ members, targetGroupArns }, abortSignal) => {
+    if (!members.some(({ lifecycle }) => lifecycle.startsWith('Terminating'))) return {};
+    const delays = await readingOf(read(targetGroupArns, abortSignal));
+    // Without a target group the maximum is not finite: a Classic Load Balancer may drain the instance, for an unknown time.
+    const longestS = delays.ok ? Math.max(...delays.value) : Number.NaN;
+    return Number.isFinite(longestS) ? { deregistrationDelayMs: longestS * 1_000 } : {};
+  };
+};
+
+/** @returns NaN if AWS does not state the delay. @throws CallFailed */
+const readDelayS = async (
+  client: ElasticLoadBalancingV2Client,
+  TargetGroupArn: string,
+  abortSignal: AbortSignal,
+): Promise<number> => {
+  try {
+    const { Attributes = [] } = await call(
+      'elasticloadbalancing:DescribeTargetGroupAttributes',
+      client.send(new DescribeTargetGroupAttributesCommand({ TargetGroupArn }), { abortSignal }),
+    );
+    return Number(Attributes.find(({ Key }) => Key === ATTRIBUTE)?.Value);
+  } catch (error) {
+    if (isGoneTargetGroup(error)) return 0;
+    throw error;
+  }
+};

@@ -1,0 +1,43 @@
+/** Instances as EC2 describes them. Found by filters alone: naming an id that EC2 has forgotten would have all the others refused. */
+import {
+  type EC2Client,
+  type Filter,
+  type Instance,
+  paginateDescribeInstances,
+} from '@aws-sdk/client-ec2';
+import type { InstanceId } from '../../core/model/observed/identity.ts';
+import { pagesOf, slicesOf } from '../sdk/call.ts';
+
+export type Described = ReadonlyMap<InstanceId, Instance>;
+
+/** EC2's limit for one filter. */
+const FILTER_VALUES_MAX = 200;
+
+/** Auto Scaling goes on listing some that EC2 has forgotten: they are left out. @throws CallFailed */
+export const instancesById = async (
+  client: EC2Client,
+  ids: readonly InstanceId[],
+  abortSignal: AbortSignal,
+): Promise<Described> => {
+  const slices = slicesOf(ids, FILTER_VALUES_MAX).map(async (Values) => {
+    const filter = { Name: 'instance-id', Values: [...Values] };
+    return [...(await describeInstances(client, filter, abortSignal))];
+  });
+  return new Map((await Promise.all(slices)).flat());
+};
+
+/** @throws CallFailed */
+export const describeInstances = async (
+  client: EC2Client,
+  filter: Filter,
+  abortSignal: AbortSignal,
+): Promise<Described> => {
+  const pages = await pagesOf(
+    'ec2:DescribeInstances',
+    paginateDescribeInstances({ client, pageSize: 1_000 }, { Filters: [filter] }, { abortSignal }),
+  );
+  const instances = pages
+    .flatMap((page) => page.Reservations ?? [])
+    .flatMap((reservation) => reservation.Instances ?? []);
+  return new Map(instances.map((instance) => [instance.InstanceId ?? '', instance]));
+};

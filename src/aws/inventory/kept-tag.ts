@@ -1,0 +1,18 @@
+/** Tags on an instance that is to be left alone: by `quorate keep`, or by any other program. */
+import type { Tag } from '@aws-sdk/client-ec2';
+import type { Instance } from '../../core/model/observed/inventory.ts';
+import { quoted } from '../../text/printable.ts';
+import { untilTag } from './until-tag.ts';
+
+export const KEEP_TAG = 'quorate:keep-until';
+/** Who, and why. It need not be there. */
+export const KEEP_REASON_TAG = 'quorate:keep-reason';
+
+export const keptBy = (tags: readonly Tag[], nowMs: number): Pick<Instance, 'kept'> => {
+  const tag = untilTag(tags, KEEP_TAG, 'instance', nowMs);
+  if (tag === null) return {};
+  const told = tags.find(({ Key }) => Key === KEEP_REASON_TAG)?.Value ?? '';
+  const { untilMs, says } = tag;
+  const reason = untilMs === null || told === '' ? says : quoted(told);
+  return { kept: { reason, untilMs } };
+};

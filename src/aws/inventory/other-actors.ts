@@ -1,0 +1,108 @@
+/**
+ * Others that are changing the group right now (I5): an instance refresh, a person or program that suspended launching or terminating, a
+ * deployment that announces itself by a tag.
+ *
+ * If it cannot be read whether a refresh is under way, that counts as one. Two programs that replace instances at the same time may take
+ * more members than the cluster can spare, while waiting for the next reading costs seconds.
+ */
+import {
+  type AutoScalingClient,
+  type AutoScalingGroup,
+  DescribeInstanceRefreshesCommand,
+  type InstanceRefresh,
+  type TagDescription as Tag,
+} from '@aws-sdk/client-auto-scaling';
+import type { Fleet } from '../../config/fleet.ts';
+import type { Reading } from '../../core/model/observed/fallible.ts';
+import type { Inventory, OtherActor } from '../../core/model/observed/inventory.ts';
+import { quoted } from '../../text/printable.ts';
+import { call, readingOf } from '../sdk/call.ts';
+import { untilTag } from './until-tag.ts';
+
+/** Set on the group by a deployment: its end. */
+export const DEPLOYING_TAG = 'quorate:deploying-until';
+
+/** Statuses of a refresh that changes instances, or is about to. The others are over. */
+const ACTIVE: ReadonlySet<string> = new Set([
+  'Pending',
+  'InProgress',
+  'Cancelling',
+  'RollbackInProgress',
+  'Baking',
+]);
+
+type Refreshes = Reading<readonly InstanceRefresh[]>;
+
+/** The newest come first, and only one can be active. */
+const REFRESHES_MAX = 5;
+
+/** The active refreshes. Never rejects for what AWS answers. */
+export const readRefreshes = async (
+  client: AutoScalingClient,
+  fleet: Fleet,
+  abortSignal: AbortSignal,
+): Promise<Refreshes> => {
+  const input = { AutoScalingGroupName: fleet.group, MaxRecords: REFRESHES_MAX };
+  const command = new DescribeInstanceRefreshesCommand(input);
+  const answer = await readingOf(
+    call('autoscaling:DescribeInstanceRefreshes', client.send(command, { abortSignal })),
+  );
+  if (!answer.ok) return answer;
+  const { InstanceRefreshes = [] } = answer.value;
+  return { ok: true, value: InstanceRefreshes.filter(({ Status = '' }) => ACTIVE.has(Status)) };
+};
+
+export const refreshing = (refreshes: Refreshes): readonly OtherActor[] => {
+  if (!refreshes.ok) {
+    const detail = `whether an instance refresh is under way is not known: ${refreshes.error}`;
+    return [{ kind: 'instanceRefresh', detail }];
+  }
+  return refreshes.value.map(({ InstanceRefreshId, Status, PercentageComplete }) => ({
+    kind: 'instanceRefresh',
+    detail: `instance refresh ${InstanceRefreshId ?? 'without an id'} is ${Status ?? ''} (${PercentageComplete ?? 0} %)`,
+  }));
+};
+
+interface RefreshContext {
+  readonly group: string;
+  readonly region: string;
+  /** The group's own warm-up. */
+  readonly warmupS: number;
+  readonly readAtMs: number;
+}
+
+export const activeRefresh = (
+  refreshes: Refreshes,
+  { group, region, warmupS, readAtMs }: RefreshContext,
+): Pick<Inventory, 'refresh'> => {
+  const [active] = refreshes.ok ? refreshes.value : [];
+  if (active === undefined) return {};
+  return {
+    refresh: {
+      id: active.InstanceRefreshId ?? '',
+      group,
+      region,
+      isAdvancing: active.Status === 'Pending' || active.Status === 'InProgress',
+      // A pending refresh may have no start time yet.
+      startedAtMs: active.StartTime?.getTime() ?? readAtMs,
+      warmupMs: (active.Preferences?.InstanceWarmup ?? warmupS) * 1_000,
+    },
+  };
+};
+
+/** Without `Launch` nothing takes the place of what is terminated; without `Terminate` nothing goes. */
+const NEEDED: ReadonlySet<string> = new Set(['Launch', 'Terminate']);
+
+export const suspendedProcesses = (group: AutoScalingGroup): readonly OtherActor[] =>
+  (group.SuspendedProcesses ?? [])
+    .filter(({ ProcessName }) => NEEDED.has(ProcessName ?? ''))
+    .map(({ ProcessName, SuspensionReason }) => ({
+      kind: 'suspendedProcess',
+      detail: `${ProcessName ?? ''} is suspended in the Auto Scaling group (${quoted(SuspensionReason ?? 'no reason given')})`,
+    }));
+
+/** An unreadable value counts as a deployment: it was meant to keep others away. */
+export const deployment = (tags: readonly Tag[], nowMs: number): readonly OtherActor[] => {
+  const tag = untilTag(tags, DEPLOYING_TAG, 'group', nowMs);
+  return tag === null ? [] : [{ kind: 'deployment', detail: tag.says }];
+};

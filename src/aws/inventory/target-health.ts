@@ -1,0 +1,93 @@
+/** How the load balancer sees the group's instances, over all target groups. */
+import {
+  DescribeTargetHealthCommand,
+  type ElasticLoadBalancingV2Client,
+} from '@aws-sdk/client-elastic-load-balancing-v2';
+import type { InstanceId } from '../../core/model/observed/identity.ts';
+import type { TargetState } from '../../core/model/observed/inventory.ts';
+import { CallFailed, call } from '../sdk/call.ts';
+import { isGoneTargetGroup } from './target-groups.ts';
+
+export interface TargetEntry {
+  readonly instanceId: InstanceId;
+  readonly port: number | undefined;
+  readonly state: TargetState;
+  /** No load balancer uses the target group, so its targets are not checked. */
+  readonly isIdle?: true;
+}
+
+/** Worst first: with several target groups an instance is as good as its worst entry. */
+const WORST_FIRST: readonly TargetState[] = [
+  'unhealthy',
+  'draining',
+  'unused',
+  'unknown',
+  'initial',
+  'unavailable',
+  'healthy',
+];
+
+/** Entries of one target group, in no order; the listing has no pages. @throws CallFailed */
+export const readTargetHealth = async (
+  client: ElasticLoadBalancingV2Client,
+  targetGroupArn: string,
+  abortSignal: AbortSignal,
+): Promise<readonly TargetEntry[]> => {
+  const answer = await call(
+    'elasticloadbalancing:DescribeTargetHealth',
+    client.send(new DescribeTargetHealthCommand({ TargetGroupArn: targetGroupArn }), {
+      abortSignal,
+    }),
+  );
+  return (answer.TargetHealthDescriptions ?? []).map((description) => ({
+    instanceId: description.Target?.Id ?? '',
+    port: description.Target?.Port,
+    state: stateOf(description.TargetHealth?.State),
+    ...(description.TargetHealth?.Reason === 'Target.NotInUse' ? { isIdle: true } : {}),
+  }));
+};
+
+/**
+ * Entries of each target group that is there. One that was deleted can still be attached to the Auto Scaling group, and says
+ * nothing about its targets; nor does one that gives no answer this time.
+ *
+ * @throws CallFailed when AWS refuses, which another tick does not mend
+ */
+export const readTargets = async (
+  client: ElasticLoadBalancingV2Client,
+  targetGroupArns: readonly string[],
+  abortSignal: AbortSignal,
+): Promise<readonly (readonly TargetEntry[])[]> => {
+  const groups = targetGroupArns.map(async (arn): Promise<readonly (readonly TargetEntry[])[]> => {
+    try {
+      return [await readTargetHealth(client, arn, abortSignal)];
+    } catch (error) {
+      if (isGoneTargetGroup(error)) return [];
+      if (error instanceof CallFailed && error.failure.kind !== 'refused') return [[]];
+      throw error;
+    }
+  });
+  const all = (await Promise.all(groups)).flat();
+  // Beside one that is used, an unchecked one says nothing: the admin port's, while a new side is verified.
+  const used = all.filter(
+    (entries) => entries.length === 0 || entries.some(({ isIdle }) => !isIdle),
+  );
+  return used.length > 0 ? used : all;
+};
+
+/** @param groups one list of entries for each target group; no groups: `unknown`. */
+export const worstStateOf = (
+  instanceId: InstanceId,
+  groups: readonly (readonly TargetEntry[])[],
+): TargetState => {
+  const states = groups.flatMap((entries): readonly TargetState[] => {
+    const own = entries.filter((entry) => entry.instanceId === instanceId);
+    return own.length === 0 ? ['unknown'] : own.map((entry) => entry.state);
+  });
+  return WORST_FIRST.find((state) => states.includes(state)) ?? 'unknown';
+};
+
+const stateOf = (word: string | undefined): TargetState => {
+  if (word === 'unhealthy.draining') return 'draining';
+  return WORST_FIRST.find((state) => state === word) ?? 'unknown';
+};

@@ -1,0 +1,41 @@
+/** Tags by which people and programs keep Quorate away for a time. The value says until when, so a tag that is forgotten ends by itself. */
+import { quoted } from '../../text/printable.ts';
+
+interface Tag {
+  readonly Key?: string | undefined;
+  readonly Value?: string | undefined;
+}
+
+export interface UntilTag {
+  /** `null`: its value is no time. It counts all the same, because it was meant to keep others away. */
+  readonly untilMs: number | null;
+  /** For people. */
+  readonly says: string;
+}
+
+/** A date with a time and its offset: without one it would mean another moment in another place. */
+const ISO_8601 = /^\d{4}-\d\d-\d\dT\d\d:\d\d(:\d\d(\.\d+)?)?(Z|[+-]\d\d:?\d\d)$/;
+/** Seconds since 1970, as `date +%s` prints them, or ms: 10 digits last until the year 2286. */
+const UNIX = /^\d{10}(\d{3})?$/;
+
+/** @param on what carries the tags. @returns `null`: there is no such tag, or its time is over */
+export const untilTag = (
+  tags: readonly Tag[],
+  key: string,
+  on: 'group' | 'instance',
+  nowMs: number,
+): UntilTag | null => {
+  const value = tags.find((tag) => tag.Key === key)?.Value;
+  if (value === undefined) return null;
+  const untilMs = timeIn(value);
+  if (Number.isNaN(untilMs)) {
+    const says = `tag ${key} is "${quoted(value)}", which is no time in ISO 8601, such as 2026-11-23T10:00:00Z: correct it or take it off the ${on}`;
+    return { untilMs: null, says };
+  }
+  return untilMs <= nowMs ? null : { untilMs, says: `tag ${key} says ${value}` };
+};
+
+const timeIn = (value: string): number => {
+  if (UNIX.test(value)) return Number(value.padEnd(13, '0'));
+  return ISO_8601.test(value) ? Date.parse(value) : Number.NaN;
+};

@@ -1,0 +1,59 @@
+/** Calls one of our own functions from a person's machine. */
+import { InvokeCommand, LambdaClient } from '@aws-sdk/client-lambda';
+import { QuorateError } from '../../controller/errors.ts';
+import { parseJson } from '../../text/parse-json.ts';
+import { quoted } from '../../text/printable.ts';
+import { call } from '../sdk/call.ts';
+import { signing } from '../sdk/connections.ts';
+
+interface Patience {
+  readonly connectMs: number;
+  readonly answerMs: number;
+}
+
+/** The function ran and broke. */
+export class FunctionFailed extends QuorateError {
+  override readonly name = 'FunctionFailed';
+}
+
+export interface FunctionCaller {
+  /** @throws CallFailed, FunctionFailed */
+  readonly invoke: (functionName: string, event: unknown, signal?: AbortSignal) => Promise<unknown>;
+  /** Does not wait for the function. @throws CallFailed */
+  readonly start: (functionName: string, event: unknown) => Promise<void>;
+  readonly close: () => void;
+}
+
+/** Region and credentials come from the SDK's own environment. One attempt: the person can repeat the command. */
+export const createFunctionCaller = ({ connectMs, answerMs }: Patience): FunctionCaller => {
+  const client = new LambdaClient({
+    ...signing(),
+    maxAttempts: 1,
+    requestHandler: {
+      connectionTimeout: connectMs,
+      requestTimeout: answerMs,
+      throwOnRequestTimeout: true,
+    },
+  });
+  return {
+    invoke: async (functionName, event, abortSignal) => {
+      const command = new InvokeCommand({
+        FunctionName: functionName,
+        Payload: new TextEncoder().encode(JSON.stringify(event)),
+      });
+      const answer = client.send(command, abortSignal === undefined ? {} : { abortSignal });
+      const { Payload, FunctionError } = await call('lambda:InvokeFunction', answer);
+      const text = new TextDecoder().decode(Payload ?? new Uint8Array());
+      if (FunctionError !== undefined) {
+        throw new FunctionFailed(`${functionName} failed (${FunctionError}): ${quoted(text)}`);
+      }
+      return parseJson(text);
+    },
+    start: async (FunctionName, event) => {
+      const Payload = JSON.stringify(event);
+      const command = new InvokeCommand({ FunctionName, Payload, InvocationType: 'Event' });
+      await call('lambda:InvokeFunction', client.send(command));
+    },
+    close: () => client.destroy(),
+  };
+};

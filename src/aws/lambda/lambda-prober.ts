@@ -1,0 +1,277 @@
+/** An observer that is a Lambda function inside the VPC: asks it, waits no longer than a tick can, believes only what fits the question. */
+import { once } from 'node:events';
+import { InvokeCommand, type InvokeCommandOutput, type LambdaClient } from '@aws-sdk/client-lambda';
+import type { LookRequest, Observer } from '../../controller/ports.ts';
+import type { Reading } from '../../core/model/observed/fallible.ts';
+import type { InstanceId, Target } from '../../core/model/observed/identity.ts';
+import type { ExtraProbes, Round, UnservedData } from '../../core/model/observed/probes.ts';
+import type { SightedRound, Sights } from '../../prober/evaluate/responses.ts';
+import { findingsOf } from '../../prober/evaluate/results.ts';
+import {
+  BALANCER_ADDRESSES_MAX,
+  CROSSINGS_MAX,
+  type LookReply,
+  type ProberQuestion,
+  REFUSED,
+  readPreview,
+  readReply,
+  SLICE_NODES_MAX,
+} from '../../prober/protocol.ts';
+import { type JudgedReply, readJudged } from '../../prober/protocol-results.ts';
+import { parseJson } from '../../text/parse-json.ts';
+import { quoted } from '../../text/printable.ts';
+import { slicesOf, within } from '../sdk/call.ts';
+import { failureOf, sentenceOf } from '../sdk/failure.ts';
+
+/**
+ * What an answer may take beyond its probes. Warm, an invoke costs some tens of ms; 1.5 s more keeps the
+ * whole look within one suspect tick and a half, and a prober that is later than that is better left out of
+ * this tick's vote than waited for, because a late tick does not act (I2).
+ */
+const WARM_MARGIN_MS = 1_500;
+/**
+ * For the first call of this process only: the prober may start cold (about 0.5 s for a small bundle in a VPC,
+ * seconds on a bad day) and nothing is suspect yet. A call that came too late has warmed it for the next.
+ */
+const COLD_MARGIN_MS = 3_000;
+/** Lambda's own limit for a synchronous answer. 50 nodes that each list 1,000 members are 4 MB. */
+const REPLY_BYTES_MAX = 6 * 1024 * 1024;
+
+interface Prober {
+  readonly client: LambdaClient;
+  readonly functionName: string;
+}
+
+/**
+ * @param functionName also the observer's name.
+ * @param client with one attempt a call: a second one would only come after the deadline.
+ */
+export const lambdaObserver = (functionName: string, client: LambdaClient): Observer => {
+  let isFirst = true;
+  // Told by each answer: a deploy, or a way back, changes the function at any time.
+  let judges = false;
+  return {
+    name: functionName,
+    look: async (request, signal) => {
+      const marginMs = isFirst ? COLD_MARGIN_MS : WARM_MARGIN_MS;
+      isFirst = false;
+      const deadline = within(request.probeDeadlineMs + marginMs, signal);
+      const { known, ...plain } = request;
+      const asked = judges && known !== undefined ? request : plain;
+      const replies = await Promise.all(
+        questionsOf(asked).map(
+          async (question) => await askJudge({ client, functionName }, question, deadline),
+        ),
+      );
+      const seen = replies.filter((reply) => !('failed' in reply));
+      if (seen.length > 0)
+        judges = seen.every((reply) => !('sights' in reply) || reply.judges === true);
+      return merge(functionName, replies, known ?? {});
+    },
+    preview: async (request, signal) => {
+      const balancerAddresses = request.balancerAddresses.slice(0, BALANCER_ADDRESSES_MAX);
+      const question = { preview: { ...request, balancerAddresses } };
+      const deadline = within(request.deadlineMs + WARM_MARGIN_MS, signal);
+      const answer = await answerOf({ client, functionName }, question, deadline);
+      if ('token' in request && answer.ok && isRefusal(answer.value))
+        return { observer: functionName, ...WITHOUT_TOKEN };
+      const reply = answer.ok ? readPreview(answer.value) : answer;
+      return {
+        observer: functionName,
+        ...(reply.ok
+          ? reply.value
+          : {
+              answer: 'silent',
+              detail: `the prober failed: ${reply.error}`,
+              isProberFailure: true,
+            }),
+      };
+    },
+  };
+};
+
+/**
+ * An older prober refuses the token. Without it the request would miss the rule, and the old group's response would pass for
+ * the new group's. The request therefore counts as forbidden, which makes a failover verify the nodes directly.
+ */
+const WITHOUT_TOKEN = {
+  answer: 'wrong',
+  status: 403,
+  detail: "an older prober cannot send the rule's token until the deploy has finished",
+} as const;
+
+const isRefusal = (answer: unknown): boolean => {
+  const reply = readReply(answer);
+  return reply.ok && 'failed' in reply.value && reply.value.failed.startsWith(REFUSED);
+};
+
+/** At least one, so that a fleet without nodes still gets the observer's self-test. */
+const questionsOf = (request: LookRequest): readonly LookRequest[] => {
+  const { length } = request.nodes;
+  // About equal, for a member is compared with its peers of the same slice.
+  const size = Math.ceil(length / Math.ceil(length / SLICE_NODES_MAX));
+  const slices = length === 0 ? [[]] : slicesOf(request.nodes, size);
+  return slices.map((nodes, index) => ({
+    fleet: request.fleet,
+    side: request.side,
+    nodes: nodes.map(plain),
+    balancerAddresses: request.balancerAddresses.slice(0, BALANCER_ADDRESSES_MAX),
+    probeDeadlineMs: request.probeDeadlineMs,
+    questions: questionsFor(request.questions, nodes, index === 0),
+    ...(request.known !== undefined && { known: ofNodes(request.known, nodes) }),
+  }));
+};
+
+/** Each slice confirms its own nodes; peers are asked once. */
+const questionsFor = (
+  { turn, confirm, isLast, crossings, safety }: ExtraProbes,
+  nodes: readonly Target[],
+  isFirst: boolean,
+): ExtraProbes => ({
+  turn,
+  confirm: ofNodes(confirm, nodes),
+  isLast,
+  crossings: isFirst
+    ? crossings.slice(0, CROSSINGS_MAX).map(({ via, to }) => ({ via: plain(via), to: plain(to) }))
+    : [],
+  safety,
+});
+
+/** In the order of the nodes. */
+const ofNodes = <T>(
+  all: Readonly<Record<InstanceId, T>>,
+  nodes: readonly Target[],
+): Readonly<Record<InstanceId, T>> =>
+  Object.fromEntries(
+    nodes.flatMap(({ instanceId }) => {
+      const one = all[instanceId];
+      return one === undefined ? [] : [[instanceId, one]];
+    }),
+  );
+
+const plain = ({ instanceId, address }: Target): Target => ({ instanceId, address });
+
+type Reply = LookReply | JudgedReply;
+
+/** A prober that was set back to an older version refuses what it does not know: it is asked again as that one was. */
+const askJudge = async (
+  prober: Prober,
+  question: LookRequest,
+  signal: AbortSignal,
+): Promise<Reply> => {
+  const reply = await invoke(prober, question, signal);
+  const { known, ...asBefore } = question;
+  return known !== undefined && 'failed' in reply && reply.failed.startsWith(REFUSED)
+    ? await invoke(prober, asBefore, signal)
+    : reply;
+};
+
+const invoke = async (
+  prober: Prober,
+  question: LookRequest,
+  signal: AbortSignal,
+): Promise<Reply> => {
+  const answer = await answerOf(prober, question, signal);
+  if (!answer.ok) return { failed: answer.error };
+  const reply: Reading<Reply> = isJudged(answer.value)
+    ? readJudged(answer.value)
+    : readReply(answer.value);
+  return reply.ok
+    ? onlyAsked(question, reply.value)
+    : { failed: `its answer makes no sense: ${reply.error}` };
+};
+
+/** What it answered, unchecked, or why it gave no answer. */
+const answerOf = async (
+  { client, functionName }: Prober,
+  question: ProberQuestion,
+  abortSignal: AbortSignal,
+): Promise<Reading<unknown>> => {
+  const command = new InvokeCommand({
+    FunctionName: functionName,
+    Payload: new TextEncoder().encode(JSON.stringify(question)),
+  });
+  try {
+    // The SDK watches the signal only while it talks to Lambda, not while it looks for credentials.
+    const output = await Promise.race([client.send(command, { abortSignal }), end(abortSignal)]);
+    return replyOf(output);
+  } catch (error) {
+    return { ok: false, error: sentenceOf('lambda:InvokeFunction', failureOf(error)) };
+  }
+};
+
+const end = async (signal: AbortSignal): Promise<never> => {
+  if (!signal.aborted) await once(signal, 'abort');
+  signal.throwIfAborted();
+  throw new Error('ended without a reason');
+};
+
+const replyOf = ({ FunctionError, Payload }: InvokeCommandOutput): Reading<unknown> => {
+  if (Payload === undefined || Payload.length > REPLY_BYTES_MAX) {
+    return { ok: false, error: `it answered with ${Payload?.length ?? 0} bytes` };
+  }
+  const text = new TextDecoder().decode(Payload);
+  return FunctionError === undefined
+    ? { ok: true, value: parseJson(text) }
+    : { ok: false, error: `it failed (${quoted(FunctionError)}): ${quoted(text)}` };
+};
+
+const isJudged = (value: unknown): boolean =>
+  typeof value === 'object' && value !== null && 'findings' in value;
+
+/** Drops instances that were not asked for. One that the prober leaves out is missing, not failed. */
+const onlyAsked = ({ nodes, questions }: LookRequest, reply: Reply): Reply => {
+  if ('failed' in reply) return reply;
+  const crossings = reply.crossings.filter(({ via, to }) =>
+    questions.crossings.some((each) => each.via.instanceId === via && each.to.instanceId === to),
+  );
+  return 'sights' in reply
+    ? { ...reply, sights: ofNodes(reply.sights, nodes), crossings }
+    : { ...reply, findings: ofNodes(reply.findings, nodes), crossings };
+};
+
+/** A slice takes the members of other slices for outsiders, so an owner is outside the group only if every slice names it. */
+const unservedIn = (slices: readonly (UnservedData | undefined)[]): UnservedData | undefined =>
+  slices
+    .flatMap((unserved) => {
+      if (unserved?.cause !== 'outsideOwner') return unserved ?? [];
+      const names = unserved.names.filter((name) =>
+        slices.every((each) => each?.names.includes(name) === true),
+      );
+      const share = unserved.share * (names.length / unserved.names.length);
+      return names.length === 0 ? [] : { ...unserved, share, names };
+    })
+    .toSorted((a, b) => b.share - a.share)[0];
+
+/** Each slice is asked from an environment of its own, so one that cannot see takes only its nodes out of the vote. */
+const merge = (
+  observer: string,
+  replies: readonly Reply[],
+  known: NonNullable<LookRequest['known']>,
+): Round | SightedRound => {
+  const rounds = replies.flatMap((reply) => ('failed' in reply ? [] : [reply]));
+  const failures = replies.flatMap((reply) => ('failed' in reply ? [reply.failed] : []));
+  if (rounds.length === 0) return { observer, failed: failures[0] ?? 'it was not asked' };
+  const sighted = rounds.some((round) => round.sighted);
+  const counted = rounds.filter((round) => round.sighted === sighted);
+  const crossings = counted.flatMap((round) => round.crossings);
+  const [missed] = failures;
+  const unserved = unservedIn(counted.map((round) => round.unserved));
+  const rest = {
+    observer,
+    sighted,
+    crossings,
+    ...(unserved && { unserved }),
+    ...(missed !== undefined && { missed }),
+  };
+  const sights: Sights = Object.fromEntries(
+    counted.flatMap((round) => ('sights' in round ? Object.entries(round.sights) : [])),
+  );
+  const judged = counted.flatMap((round) =>
+    'findings' in round ? Object.entries(round.findings) : [],
+  );
+  // In the middle of a deploy some environments judge and some do not.
+  return judged.length === 0
+    ? { ...rest, sights }
+    : { ...rest, findings: { ...findingsOf(sights, known), ...Object.fromEntries(judged) } };
+};

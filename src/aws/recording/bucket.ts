@@ -1,0 +1,106 @@
+/** The recordings bucket as the command line uses it: find, read, delete. No function does any of this. */
+import {
+  DescribeTableCommand,
+  DynamoDBClient,
+  ListTagsOfResourceCommand,
+} from '@aws-sdk/client-dynamodb';
+import {
+  DeleteBucketCommand,
+  DeleteObjectsCommand,
+  GetObjectCommand,
+  paginateListObjectsV2,
+  S3Client,
+} from '@aws-sdk/client-s3';
+import { QuorateError, StoreUnavailable } from '../../controller/errors.ts';
+import type { SegmentReader } from '../../incidents/recording/segments.ts';
+import { CallFailed, call, pagesOf, slicesOf } from '../sdk/call.ts';
+import { createConnections } from '../sdk/connections.ts';
+import { ofTable } from '../store/table-call.ts';
+
+/**
+ * CloudFormation names the bucket, so that a retained one never blocks the next deploy. This tag on the state table holds the name,
+ * because the table is retained and deleted together with the bucket.
+ */
+const BUCKET_TAG = 'quorate:recordings';
+const ATTEMPTS = 3;
+/** From an operator's computer, over a VPN. */
+const REQUEST_TIMEOUT_MS = 20_000;
+/** The limit of one `DeleteObjects` request. */
+const DELETE_MAX = 1_000;
+
+export interface Buckets {
+  /** @returns `null` for a deployment of a version without a recorder. @throws StoreUnavailable */
+  find(table: string): Promise<string | null>;
+  reader(bucket: string): SegmentReader;
+  /** Deletes the bucket with all recordings. Succeeds when it is already gone. @throws QuorateError */
+  remove(bucket: string): Promise<void>;
+  close(): void;
+}
+
+export const openBuckets = (): Buckets => {
+  const { options, destroy } = createConnections();
+  const s3 = new S3Client(options(ATTEMPTS, REQUEST_TIMEOUT_MS));
+  const dynamo = new DynamoDBClient(options(ATTEMPTS));
+  return {
+    find: async (table) => await ofTable(table, bucketOf(dynamo, table)),
+    reader: (bucket) => ({
+      location: `s3://${bucket}`,
+      list: async (folder) => await ofBucket(bucket, keysIn(s3, bucket, `${folder}/`)),
+      get: async (name) => await ofBucket(bucket, call('s3:GetObject', download(s3, bucket, name))),
+    }),
+    remove: async (bucket) => {
+      try {
+        await removeBucket(s3, bucket);
+      } catch (error) {
+        if (!(error instanceof CallFailed && error.failure.code === 'NoSuchBucket')) throw error;
+      }
+    },
+    close: destroy,
+  };
+};
+
+const bucketOf = async (client: DynamoDBClient, table: string): Promise<string | null> => {
+  const describe = client.send(new DescribeTableCommand({ TableName: table }));
+  const { Table } = await call('dynamodb:DescribeTable', describe);
+  let NextToken: string | undefined;
+  do {
+    const command = new ListTagsOfResourceCommand({ ResourceArn: Table?.TableArn, NextToken });
+    const page = await call('dynamodb:ListTagsOfResource', client.send(command));
+    const bucket = page.Tags?.find(({ Key }) => Key === BUCKET_TAG)?.Value;
+    if (bucket !== undefined) return bucket;
+    ({ NextToken } = page);
+  } while (NextToken !== undefined);
+  return null;
+};
+
+const ofBucket = async <T>(bucket: string, answer: Promise<T>): Promise<T> => {
+  try {
+    return await answer;
+  } catch (cause) {
+    if (!(cause instanceof CallFailed)) throw cause;
+    throw new StoreUnavailable(`bucket ${bucket}: ${cause.message}`, { cause });
+  }
+};
+
+const keysIn = async (client: S3Client, Bucket: string, Prefix: string): Promise<string[]> => {
+  const listing = paginateListObjectsV2({ client }, { Bucket, Prefix });
+  const pages = await pagesOf('s3:ListBucket', listing);
+  return pages.flatMap(({ Contents = [] }) => Contents.flatMap(({ Key }) => Key ?? []));
+};
+
+const download = async (s3: S3Client, Bucket: string, Key: string): Promise<Uint8Array> => {
+  const { Body } = await s3.send(new GetObjectCommand({ Bucket, Key }));
+  return (await Body?.transformToByteArray()) ?? new Uint8Array();
+};
+
+const removeBucket = async (s3: S3Client, Bucket: string): Promise<void> => {
+  for (const keys of slicesOf(await keysIn(s3, Bucket, ''), DELETE_MAX)) {
+    const Delete = { Objects: keys.map((Key) => ({ Key })), Quiet: true };
+    const deleting = s3.send(new DeleteObjectsCommand({ Bucket, Delete }));
+    const [refused] = (await call('s3:DeleteObject', deleting)).Errors ?? [];
+    if (refused !== undefined) {
+      throw new QuorateError(`s3:DeleteObject in ${Bucket}: ${refused.Code} ${refused.Message}`);
+    }
+  }
+  await call('s3:DeleteBucket', s3.send(new DeleteBucketCommand({ Bucket })));
+};

@@ -1,0 +1,23 @@
+/** Reads the whole output of a kill command. `ListCommandInvocations`, which the loop uses, returns only its first 2,500 characters. */
+import { GetCommandInvocationCommand, type SSMClient } from '@aws-sdk/client-ssm';
+import type { ReadOutput } from '../../incidents/recording/evidence-collector.ts';
+import { call, readingOf, within } from '../sdk/call.ts';
+
+const DEADLINE_MS = 2_000;
+const RUNNING: readonly string[] = ['Pending', 'InProgress', 'Delayed', 'Cancelling'];
+
+export const createOutputReader =
+  (ssm: SSMClient): ReadOutput =>
+  async ({ commandId, instanceId }) => {
+    const command = new GetCommandInvocationCommand({
+      CommandId: commandId,
+      InstanceId: instanceId,
+    });
+    const sent = ssm.send(command, { abortSignal: within(DEADLINE_MS) });
+    const read = await readingOf(call('ssm:GetCommandInvocation', sent));
+    if (!read.ok) return { waiting: read.error };
+    const { Status = 'Pending', StandardOutputContent = '' } = read.value;
+    return RUNNING.includes(Status)
+      ? { waiting: `the host did not answer the kill command (SSM status ${Status})` }
+      : { output: StandardOutputContent };
+  };

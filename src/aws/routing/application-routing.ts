@@ -1,0 +1,64 @@
+/** All that a change of an Application Load Balancer rests on, and what of it a tick needs to know. */
+import type { Rule } from '@aws-sdk/client-elastic-load-balancing-v2';
+import type { Routing } from '../../core/model/observed/failover.ts';
+import type { GroupColor } from '../../core/model/observed/identity.ts';
+import { findObstacle } from './obstacles.ts';
+import { type OtherRule, readOtherRules } from './other-rules.ts';
+import {
+  type ByRules,
+  forwardedTo,
+  type KnownRules,
+  readRules,
+  readSideTargets,
+  sideOf,
+} from './routing.ts';
+import { describeTargets, type Pairs, pairsOf, type SideTargets } from './target-pairs.ts';
+
+export interface KnownRouting {
+  readonly rules: KnownRules;
+  readonly targets: SideTargets;
+  readonly others: readonly OtherRule[];
+  readonly pairs: Pairs;
+}
+
+/** @throws CallFailed, AnswerUnusable */
+export const readKnown = async (parts: ByRules, signal: AbortSignal): Promise<KnownRouting> => {
+  const [rules, attached] = await Promise.all([
+    readRules(parts, signal),
+    readSideTargets(parts, signal),
+  ]);
+  const sides = await describeTargets(parts.layout, attached, signal);
+  const { targets } = sides;
+  const balancers = sides.described.flatMap(({ LoadBalancerArns = [] }) => LoadBalancerArns);
+  const others = await readOtherRules(parts, { rules, targets, balancers }, signal);
+  const led = [rules.users, ...others.filter(({ isTagged }) => isTagged)];
+  // A move is refused before it begins when it is unclear where some users would be sent.
+  const pairs = pairsOf(parts.fleet, sides, led.flatMap(forwardedTo));
+  return { rules, targets, others, pairs };
+};
+
+/** @throws CallFailed, AnswerUnusable */
+export const readRouting = async (parts: ByRules, signal: AbortSignal): Promise<Routing> => {
+  const { rules, targets, others } = await readKnown(parts, signal);
+  const side = sideOf(rules.users, targets);
+  const obstacle = await findObstacle(parts, { rules, targets }, signal);
+  const [preview] = rules.previews;
+  const leadTo = (to: GroupColor | null, rule: OtherRule): boolean =>
+    to !== null && forwardedTo(rule).some((arn) => targets[to].includes(arn));
+  const stranded = others.filter((each) => !each.isTagged && leadTo(side, each));
+  const isHalf = others.some((each) => each.isTagged && side !== null && !leadTo(side, each));
+  return {
+    side,
+    preview: preview === undefined ? null : sideOf(preview, targets),
+    ...(stranded.length === 0 ? {} : { stranded: stranded.map(({ arn }) => arn) }),
+    ...(isHalf ? { isHalf } : {}),
+    ...(obstacle === null ? {} : { obstacle }),
+  };
+};
+
+/** The same on another side: the counterparts of what a rule leads to; another target group stays. */
+export const counterparts = (
+  rule: Pick<Rule, 'Actions'>,
+  side: GroupColor,
+  pairs: Pairs,
+): readonly string[] => [...new Set(forwardedTo(rule).map((arn) => pairs.get(arn)?.[side] ?? arn))];

@@ -1,0 +1,106 @@
+/**
+ * Reads and changes which group of a fleet a Classic Load Balancer is attached to: that group's instances get all users. Unproven: tested
+ * against the wire protocol, never with a real one.
+ *
+ * It cannot be moved from one group to the other in one change, so it is detached first. For some seconds, until the new targets have
+ * passed its health check, users get a 503. That way no user alternates between two clusters.
+ */
+import {
+  AttachLoadBalancersCommand,
+  type AutoScalingClient,
+  DetachLoadBalancersCommand,
+  paginateDescribeLoadBalancers,
+} from '@aws-sdk/client-auto-scaling';
+import { fleetOn, noSuchSide } from '../../config/fleet.ts';
+import type { Routing } from '../../core/model/observed/failover.ts';
+import { type GroupColor, oppositeGroup } from '../../core/model/observed/identity.ts';
+import { done, failed, knowing, mutate, type Result } from '../sdk/action-result.ts';
+import { pagesOf } from '../sdk/call.ts';
+import type { RoutedBy } from './routing.ts';
+
+type Attached = Readonly<Record<GroupColor, boolean>>;
+
+/** @throws CallFailed */
+export const readClassicRouting = async (
+  parts: RoutedBy<'classic'>,
+  signal: AbortSignal,
+): Promise<Routing> => {
+  const { blue, green } = await readAttached(parts, signal);
+  if (!blue && !green) return { side: null, preview: null, isHalf: true };
+  return { side: blue && green ? null : blue ? 'blue' : 'green', preview: null };
+};
+
+/** Off the other group, then to this one; interrupted in between, it goes on from there. */
+export const switchClassic = async (
+  parts: RoutedBy<'classic'>,
+  side: GroupColor,
+  signal: AbortSignal,
+): Promise<Result> =>
+  await knowing(readAttached(parts, signal), async (attached) => {
+    if (fleetOn(parts.fleet, side) === null) return failed(noSuchSide(parts.fleet, side));
+    const other = oppositeGroup(side);
+    const left = attached[other] ? await detach(parts, other, signal) : done('');
+    if (left.outcome !== 'done') return left;
+    return attached[side]
+      ? done(`users go to the ${side} side already`)
+      : await attach(parts, side, signal);
+  });
+
+const readAttached = async (
+  { fleet, clients, routing }: RoutedBy<'classic'>,
+  signal: AbortSignal,
+): Promise<Attached> => {
+  const isOn = async (side: GroupColor): Promise<boolean> => {
+    const there = fleetOn(fleet, side);
+    if (there === null) return false;
+    const states = await readStates(clients.retried.autoScaling, there.group, signal);
+    return ATTACHED.includes(states.get(routing.balancer) ?? '');
+  };
+  const [blue, green] = await Promise.all([isOn('blue'), isOn('green')]);
+  return { blue, green };
+};
+
+/** The rest, `Removing` and `Removed`, get no new calls. */
+const ATTACHED: readonly string[] = ['Adding', 'Added', 'InService'];
+
+const readStates = async (
+  client: AutoScalingClient,
+  AutoScalingGroupName: string,
+  abortSignal: AbortSignal,
+): Promise<ReadonlyMap<string, string>> => {
+  const pages = await pagesOf(
+    'autoscaling:DescribeLoadBalancers',
+    paginateDescribeLoadBalancers({ client }, { AutoScalingGroupName }, { abortSignal }),
+  );
+  const all = pages.flatMap((page) => page.LoadBalancers ?? []);
+  return new Map(all.map(({ LoadBalancerName = '', State = '' }) => [LoadBalancerName, State]));
+};
+
+const inputOf = ({ fleet, routing }: RoutedBy<'classic'>, side: GroupColor) => ({
+  AutoScalingGroupName: fleetOn(fleet, side)?.group,
+  LoadBalancerNames: [routing.balancer],
+});
+
+const detach = async (
+  parts: RoutedBy<'classic'>,
+  side: GroupColor,
+  abortSignal: AbortSignal,
+): Promise<Result> => {
+  const command = new DetachLoadBalancersCommand(inputOf(parts, side));
+  return await mutate('autoscaling:DetachLoadBalancers', abortSignal, async () => {
+    await parts.clients.once.autoScaling.send(command, { abortSignal });
+    return done(`users go to the ${side} side no more`);
+  });
+};
+
+const attach = async (
+  parts: RoutedBy<'classic'>,
+  side: GroupColor,
+  abortSignal: AbortSignal,
+): Promise<Result> => {
+  const command = new AttachLoadBalancersCommand(inputOf(parts, side));
+  return await mutate('autoscaling:AttachLoadBalancers', abortSignal, async () => {
+    await parts.clients.once.autoScaling.send(command, { abortSignal });
+    return done(`users go to the ${side} side`);
+  });
+};

@@ -1,0 +1,128 @@
+/** Finds what keeps the verification request from passing an Application Load Balancer. Quorate changes none of it. */
+import type { Rule } from '@aws-sdk/client-elastic-load-balancing-v2';
+import { balancerOf } from '../../config/balancer-arn.ts';
+import type { VerificationObstacle } from '../../core/model/observed/failover.ts';
+import {
+  type VerificationRequest,
+  verificationRequestOf,
+} from '../../prober/verification-request.ts';
+import { CallFailed } from '../sdk/call.ts';
+import { authenticates, type ByRules, forwardedTo, type KnownRules } from './routing.ts';
+import { limitsSource, tokenOf } from './rule-guards.ts';
+import { mayMatch, onlyPathOf } from './rule-match.ts';
+import type { SideTargets } from './target-pairs.ts';
+
+interface Known {
+  readonly rules: KnownRules;
+  readonly targets: SideTargets;
+}
+
+/** ELBv2's highest priority. */
+const PRIORITY_MAX = 50_000;
+
+const priorityOf = ({ IsDefault, Priority }: Rule): number =>
+  IsDefault === true ? PRIORITY_MAX + 1 : Number(Priority);
+
+/**
+ * The priority for the verification rule, or why there must be no such rule. It is the first free one, because rules are
+ * evaluated in that order.
+ */
+export const placeForRule = (
+  { rules: { all, users, previews }, targets }: Known,
+  request: VerificationRequest,
+): { readonly priority: number } | { readonly refusal: string } => {
+  if (onlyPathOf(request).length === 0)
+    return {
+      refusal:
+        'a rule cannot be limited to the path to verify: set routing.verify.path to letters, digits and /_-.~',
+    };
+  // Which rule protects the verification request's path cannot always be predicted, so any rule that authenticates counts.
+  const ours = [...targets.blue, ...targets.green];
+  const isProtected = (rule: Rule): boolean =>
+    authenticates(rule) && forwardedTo(rule).some((arn) => ours.includes(arn));
+  if (all.some(isProtected))
+    return {
+      refusal: 'the listener authenticates users, and a verification rule would bypass that',
+    };
+  const taken = new Set(all.filter((rule) => !previews.includes(rule)).map(priorityOf));
+  for (let priority = 1; priority < priorityOf(users); priority += 1) {
+    if (!taken.has(priority)) return { priority };
+  }
+  return {
+    refusal: `no priority is free before the rule that routes traffic (priority ${users.Priority}): give that rule a higher number`,
+  };
+};
+
+/** @returns `null` if no obstacle is known. @throws CallFailed */
+export const findObstacle = async (
+  parts: ByRules,
+  known: Known,
+  signal: AbortSignal,
+): Promise<VerificationObstacle | null> => {
+  const place = placeForRule(known, verificationRequestOf(parts.fleet, parts.routing));
+  if ('refusal' in place) return { cause: 'rule', reason: place.refusal };
+  const [interception, otherPort] = await Promise.all([
+    findInterception(parts, known.rules, place.priority, signal),
+    findOtherPort(parts, known.rules, signal),
+  ]);
+  if (interception !== null) return interception;
+  return otherPort === null ? null : { cause: 'path', reason: otherPort };
+};
+
+/** An earlier rule may forward the request to the old group, whose response would then pass for the new group's. */
+const findInterception = async (
+  { fleet, routing, layout, probers }: ByRules,
+  { all, previews, listener }: KnownRules,
+  freePriority: number,
+  signal: AbortSignal,
+): Promise<VerificationObstacle | null> => {
+  const [rule] = previews;
+  const request = verificationRequestOf(fleet, routing, tokenOf(rule));
+  if (rule !== undefined && probers.length === 0 && limitsSource(rule))
+    return { cause: 'request', reason: 'the verification rule admits only the deployed probers' };
+  if (rule !== undefined && !mayMatch(rule, request))
+    return {
+      cause: 'request',
+      reason: 'the path to verify was changed after the verification rule was created',
+    };
+  const own = rule === undefined ? freePriority : priorityOf(rule);
+  const matching = all.filter((each) => priorityOf(each) < own && mayMatch(each, request));
+  const earlier = matching.find((each) => !onlyRefuses(each)) ?? matching[0];
+  if (earlier !== undefined) {
+    const reason = `the rule with priority ${earlier.Priority} may match the verification request first: free a priority before it, or change routing.verify`;
+    // A refusal explains a 3xx or 4xx, as a wrong path does. Any other response still comes from the new group.
+    return { cause: onlyRefuses(earlier) ? 'path' : 'request', reason };
+  }
+  if (!routing.isSecure) return null;
+  const listeners = await layout.listeners([balancerOf(listener)], signal);
+  const described = listeners.find(({ ListenerArn }) => ListenerArn === listener);
+  return described?.MutualAuthentication?.Mode === 'verify'
+    ? { cause: 'request', reason: 'the listener requires a client certificate' }
+    : null;
+};
+
+const onlyRefuses = ({ Actions = [] }: Rule): boolean =>
+  Actions.every(
+    ({ Type, FixedResponseConfig }) =>
+      Type === 'redirect' || FixedResponseConfig?.StatusCode?.startsWith('4') === true,
+  );
+
+/** The default path of the request is `application.path`, which may exist only on a management port. */
+const findOtherPort = async (
+  { fleet: { application }, routing, layout }: ByRules,
+  { users }: KnownRules,
+  signal: AbortSignal,
+): Promise<string | null> => {
+  if (application === null || routing.verify?.path !== undefined) return null;
+  try {
+    const groups = await layout.targetGroups(forwardedTo(users), signal);
+    const other = groups.find(({ Port = application.port }) => Port !== application.port);
+    return other === undefined
+      ? null
+      : `${application.path} is served on port ${application.port}, but the load balancer forwards to port ${other.Port}: set routing.verify.path to a page on that port`;
+  } catch (error) {
+    // The port only explains a response. Without it the request is judged as usual, and the routing is still known.
+    if (error instanceof CallFailed) return null;
+    throw error;
+  }
+};

@@ -1,0 +1,139 @@
+/**
+ * Reads and changes which of two weighted Route 53 records has all the weight and so gets a fleet's users. Unproven: tested against the
+ * wire protocol, never with a real hosted zone.
+ *
+ * Both records are changed in one batch. Clients keep an old answer for the record's time to live, so the old side must drain for longer
+ * than that (config/routing-problems.ts).
+ */
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { ResourceRecordSet, Route53Client } from '@aws-sdk/client-route-53';
+import type { Routing } from '../../core/model/observed/failover.ts';
+import type { GroupColor } from '../../core/model/observed/identity.ts';
+import { AnswerUnusable } from '../inventory/group.ts';
+import { done, knowing, mutate, type Result } from '../sdk/action-result.ts';
+import { call } from '../sdk/call.ts';
+import type { AwsClients } from '../sdk/clients.ts';
+import { RETRIED_ATTEMPTS } from '../sdk/connections.ts';
+import type { RoutedBy } from './routing.ts';
+
+/** The SDK's client for it, which no fleet without such records loads. */
+const loadRoute53 = async () => await import('./route-53.ts');
+
+type Records = Readonly<Record<GroupColor, ResourceRecordSet>>;
+
+/** Route 53's largest page. No fleet has so many weighted records for one name. */
+const RECORDS_MAX = 300;
+const LOOK_EVERY_MS = 1_000;
+
+/** @throws CallFailed, AnswerUnusable */
+export const readRecordRouting = async (
+  parts: RoutedBy<'record'>,
+  signal: AbortSignal,
+): Promise<Routing> => ({
+  side: sideOf(await readRecords(parts, signal)),
+  preview: null,
+});
+
+/** All of the weight to one side, in one change; then it is waited for until all name servers have it, or until time is over. */
+export const switchRecords = async (
+  parts: RoutedBy<'record'>,
+  side: GroupColor,
+  abortSignal: AbortSignal,
+): Promise<Result> =>
+  await knowing(readRecords(parts, abortSignal), async (records) => {
+    if (sideOf(records) === side) return done(`users go to the ${side} side already`);
+    const { clients, routing } = parts;
+    const { ChangeResourceRecordSetsCommand } = await loadRoute53();
+    const command = new ChangeResourceRecordSetsCommand({
+      HostedZoneId: routing.zone,
+      ChangeBatch: {
+        Changes: (['blue', 'green'] as const).map((each) => ({
+          Action: 'UPSERT' as const,
+          ResourceRecordSet: { ...records[each], Weight: each === side ? 1 : 0 },
+        })),
+      },
+    });
+    return await mutate('route53:ChangeResourceRecordSets', abortSignal, async () => {
+      const { ChangeInfo } = await (await clientOf(clients, 1)).send(command, { abortSignal });
+      const isKnown = await isInSync(clients, ChangeInfo?.Id ?? '', abortSignal);
+      const where = isKnown ? 'all name servers say so' : 'not all name servers say so yet';
+      return done(`users go to the ${side} side: ${where}`);
+    });
+  });
+
+const clientOf = async (
+  { options }: Pick<AwsClients, 'options'>,
+  maxAttempts: number,
+): Promise<Route53Client> => {
+  const { Route53Client } = await loadRoute53();
+  return new Route53Client(options(maxAttempts));
+};
+
+/** Whatever keeps it from being known, the change itself is made. */
+const isInSync = async (
+  clients: Pick<AwsClients, 'options'>,
+  Id: string,
+  signal: AbortSignal,
+): Promise<boolean> => {
+  try {
+    const { GetChangeCommand } = await loadRoute53();
+    const client = await clientOf(clients, RETRIED_ATTEMPTS);
+    for (;;) {
+      const asked = client.send(new GetChangeCommand({ Id }), { abortSignal: signal });
+      const { ChangeInfo } = await call('route53:GetChange', asked);
+      if (ChangeInfo?.Status === 'INSYNC') return true;
+      await sleep(LOOK_EVERY_MS, undefined, { signal });
+    }
+  } catch {
+    return false;
+  }
+};
+
+const sideOf = ({ blue, green }: Records): GroupColor | null => {
+  const isBlue = (blue.Weight ?? 0) > 0;
+  const isGreen = (green.Weight ?? 0) > 0;
+  return isBlue === isGreen ? null : isBlue ? 'blue' : 'green';
+};
+
+const readRecords = async (
+  { fleet, clients, routing }: RoutedBy<'record'>,
+  abortSignal: AbortSignal,
+): Promise<Records> => {
+  const { zone, name, type } = routing;
+  const { ListResourceRecordSetsCommand } = await loadRoute53();
+  const client = await clientOf(clients, RETRIED_ATTEMPTS);
+  const command = new ListResourceRecordSetsCommand({
+    HostedZoneId: zone,
+    StartRecordName: name,
+    StartRecordType: type,
+    MaxItems: RECORDS_MAX,
+  });
+  const { ResourceRecordSets = [] } = await call(
+    'route53:ListResourceRecordSets',
+    client.send(command, { abortSignal }),
+  );
+  // The listing goes on with the names after it.
+  const all = ResourceRecordSets.filter((each) => each.Name === `${name}.` && each.Type === type);
+  const blue = all.find(({ SetIdentifier }) => SetIdentifier === 'blue');
+  const green = all.find(({ SetIdentifier }) => SetIdentifier === 'green');
+  const problem =
+    blue === undefined || green === undefined || all.length > 2
+      ? 'is not the name of two records, with the set identifiers blue and green'
+      : problemOf([blue, green]);
+  if (problem !== null || blue === undefined || green === undefined) {
+    throw new AnswerUnusable(`${name} ${problem} (\`routing\` of fleet "${fleet.name}")`);
+  }
+  return { blue, green };
+};
+
+/** What would lead users somewhere else than the weights say. */
+const problemOf = (records: readonly ResourceRecordSet[]): string | null => {
+  if (records.some(({ Weight }) => Weight === undefined)) return 'has records without a weight';
+  const isChecked = records.some(
+    ({ HealthCheckId, AliasTarget }) =>
+      HealthCheckId !== undefined || AliasTarget?.EvaluateTargetHealth === true,
+  );
+  return isChecked
+    ? 'has a record with a health check, by which Route 53 would send users back by itself: take it off'
+    : null;
+};

@@ -1,0 +1,214 @@
+/**
+ * Changes of an Application Load Balancer. Each sets an absolute state and does nothing when that state is there already, so it can be
+ * repeated.
+ */
+import {
+  type Action,
+  CreateRuleCommand,
+  DeleteRuleCommand,
+  ModifyListenerCommand,
+  ModifyRuleCommand,
+} from '@aws-sdk/client-elastic-load-balancing-v2';
+import { balancerOf, isNetworkListener } from '../../config/balancer-arn.ts';
+import { type Fleet, noSuchSide } from '../../config/fleet.ts';
+import type { GroupColor } from '../../core/model/observed/identity.ts';
+import { PREVIEW_HEADER } from '../../prober/preview-header.ts';
+import { verificationRequestOf } from '../../prober/verification-request.ts';
+import { FLEET_TAG } from '../inventory/group.ts';
+import { done, failed, gone, knowing, mutate, type Result, worstOf } from '../sdk/action-result.ts';
+import { counterparts, type KnownRouting, readKnown } from './application-routing.ts';
+import { placeForRule } from './obstacles.ts';
+import type { OtherRule } from './other-rules.ts';
+import { findProberSource } from './prober-source.ts';
+import { type ByRules, forwardedTo, forwardTo, type KnownRules, readRules } from './routing.ts';
+import { newGuards } from './rule-guards.ts';
+import { onlyPathOf } from './rule-match.ts';
+
+type Parts = ByRules;
+
+interface Known extends KnownRouting {
+  /** Where users shall go: the counterparts, on the side that the act leads to, of what they use now. */
+  readonly wanted: readonly string[];
+}
+
+/** Most target groups that one action may name. */
+const GROUPS_MAX = 5;
+/**
+ * AWS refuses a forward to several target groups without group stickiness if one of them is sticky (ALB guide, "Forward
+ * actions"). The probers keep no cookies, so the setting has no other effect. 1 s is the minimum.
+ */
+const STICKY: Action = {
+  Type: 'forward',
+  ForwardConfig: { TargetGroupStickinessConfig: { Enabled: true, DurationSeconds: 1 } },
+};
+
+/**
+ * All users to one side; who else is asked on the way there (authentication) stays. What is led along goes first: when one of those
+ * changes fails, users are still where they were, and the rest is led back.
+ */
+export const switchTo = async (
+  parts: Parts,
+  side: GroupColor,
+  signal: AbortSignal,
+): Promise<Result> =>
+  await leading(parts, side, signal, async ({ rules, others, pairs, wanted }) => {
+    const { users, listener } = rules;
+    const led = others
+      .filter(({ isTagged }) => isTagged)
+      .map((rule) => ({ rule, to: counterparts(rule, side, pairs) }))
+      .filter(({ rule, to }) => !isSame(forwardedTo(rule), to))
+      .map(async ({ rule, to }) => {
+        // A refusal ends the failover, and a rule that a deploy tool has just deleted must not.
+        const code = rule.isDefault ? 'ListenerNotFound' : 'RuleNotFound';
+        return gone(await lead(parts, rule, to, signal), code, /./);
+      });
+    const ledAlong = worstOf(await Promise.all(led));
+    if (ledAlong.outcome !== 'done') return ledAlong;
+    if (isSame(forwardedTo(users), wanted)) return done(`users go to the ${side} side already`);
+    const isDefault = users.IsDefault === true;
+    const arn = isDefault ? listener : (users.RuleArn ?? '');
+    const rule = { arn, isDefault, Actions: users.Actions ?? [] };
+    const result = await lead(parts, rule, wanted, signal);
+    return result.outcome === 'done' ? done(`users go to the ${side} side`) : result;
+  });
+
+/** One rule, or the default action of one listener, in one change. */
+const lead = async (
+  { clients }: Parts,
+  { arn, isDefault, Actions }: Omit<OtherRule, 'isTagged'>,
+  to: readonly string[],
+  abortSignal: AbortSignal,
+): Promise<Result> => {
+  const { balancing } = clients.once;
+  const changed = isNetworkListener(arn)
+    ? to.map((TargetGroupArn) => ({ Type: 'forward' as const, TargetGroupArn }))
+    : withForward(Actions, to);
+  const action = isDefault
+    ? 'elasticloadbalancing:ModifyListener'
+    : 'elasticloadbalancing:ModifyRule';
+  return await mutate(action, abortSignal, async () => {
+    await (isDefault
+      ? balancing.send(new ModifyListenerCommand({ ListenerArn: arn, DefaultActions: changed }), {
+          abortSignal,
+        })
+      : balancing.send(new ModifyRuleCommand({ RuleArn: arn, Actions: changed }), { abortSignal }));
+    return done(`${arn} is led along`);
+  });
+};
+
+/** Adds the verification rule before the rule that routes traffic. It matches only the probers' verification request. */
+export const preview = async (
+  parts: Parts,
+  side: GroupColor,
+  signal: AbortSignal,
+): Promise<Result> =>
+  await leading(parts, side, signal, async (known) => {
+    const { rules, wanted } = known;
+    const place = placeForRule(known, verificationRequestOf(parts.fleet, parts.routing));
+    if ('refusal' in place) return failed(place.refusal);
+    const others = rules.previews.filter((rule) => !isSame(forwardedTo(rule), wanted));
+    const ended = await deleteAll(parts, others, signal);
+    if (ended.outcome !== 'done') return ended;
+    return rules.previews.length > others.length
+      ? done(`calls with the header ${PREVIEW_HEADER} go to the ${side} side already`)
+      : await create(parts, side, { ...known, ...place }, signal);
+  });
+
+const create = async (
+  parts: Parts,
+  side: GroupColor,
+  { rules, others, pairs, wanted, priority }: Known & { readonly priority: number },
+  abortSignal: AbortSignal,
+): Promise<Result> => {
+  const { fleet, clients, routing } = parts;
+  const source = await findProberSource(parts, wanted, abortSignal);
+  // Those that are led along later have their health checked from now on as well; AWS refuses what belongs to another load balancer.
+  const idle = others
+    .filter(({ isTagged, arn }) => isTagged && balancerOf(arn) === balancerOf(rules.listener))
+    .flatMap((rule) => counterparts(rule, side, pairs))
+    .filter((arn, at, all) => !wanted.includes(arn) && all.indexOf(arn) === at)
+    .slice(0, Math.max(0, GROUPS_MAX - wanted.length));
+  const command = new CreateRuleCommand({
+    ListenerArn: rules.listener,
+    Priority: priority,
+    Conditions: [
+      {
+        Field: 'http-header',
+        HttpHeaderConfig: { HttpHeaderName: PREVIEW_HEADER, Values: [fleet.name] },
+      },
+      ...onlyPathOf(verificationRequestOf(fleet, routing)),
+      ...newGuards(source),
+    ],
+    Actions: [forwardTo(wanted, wanted.length + idle.length > 1 ? STICKY : undefined, idle)],
+    Tags: [{ Key: FLEET_TAG, Value: fleet.name }],
+  });
+  return await mutate('elasticloadbalancing:CreateRule', abortSignal, async () => {
+    await clients.once.balancing.send(command, { abortSignal });
+    return done(`calls with the header ${PREVIEW_HEADER} go to the ${side} side`);
+  });
+};
+
+export const endPreview = async (parts: Parts, signal: AbortSignal): Promise<Result> =>
+  await knowing(
+    readRules(parts, signal),
+    async ({ previews }) => await deleteAll(parts, previews, signal),
+  );
+
+const deleteAll = async (
+  { clients }: Parts,
+  rules: KnownRules['previews'],
+  abortSignal: AbortSignal,
+): Promise<Result> => {
+  if (rules.length === 0) return done('there is no rule for verifying');
+  const results = rules.map(async ({ RuleArn }) => {
+    const command = new DeleteRuleCommand({ RuleArn });
+    const result = await mutate('elasticloadbalancing:DeleteRule', abortSignal, async () => {
+      await clients.once.balancing.send(command, { abortSignal });
+      return done('the rule for verifying is deleted');
+    });
+    return gone(result, 'RuleNotFound', /./);
+  });
+  return worstOf(await Promise.all(results));
+};
+
+/** An act that leads users to a side, by the present rules. */
+const leading = async (
+  parts: Parts,
+  side: GroupColor,
+  signal: AbortSignal,
+  act: (known: Known) => Promise<Result>,
+): Promise<Result> =>
+  await knowing(readKnown(parts, signal), async (known) => {
+    const ours = known.targets[side];
+    if (ours.length === 0) return failed(withoutTargets(parts.fleet, side));
+    const all = counterparts(known.rules.users, side, known.pairs);
+    const wanted = all.filter((arn) => ours.includes(arn));
+    return wanted.length > 0
+      ? await act({ ...known, wanted })
+      : failed('users are sent to neither of the two sides: it is unknown which port is theirs');
+  });
+
+/** For people, when there is nothing that a side could be led to by. */
+export const withoutTargets = (fleet: Fleet, side: GroupColor): string =>
+  side === 'green' && fleet.standby === null
+    ? noSuchSide(fleet, side)
+    : `the group of the ${side} side has no target group: attach one`;
+
+export const isSame = (found: readonly string[], wanted: readonly string[]): boolean =>
+  found.length === wanted.length && wanted.every((arn) => found.includes(arn));
+
+/** What does not forward stays as it is and where it is. */
+const withForward = (actions: readonly Action[], wanted: readonly string[]): Action[] => {
+  const others = actions.filter(({ Type }) => Type !== 'forward').map(withSecret);
+  const before = actions.find(({ Type }) => Type === 'forward');
+  return [...others, forwardTo(wanted, before)];
+};
+
+/** The secret is never told, and has to be sent or said to stay. */
+const withSecret = (action: Action): Action =>
+  action.AuthenticateOidcConfig === undefined
+    ? action
+    : {
+        ...action,
+        AuthenticateOidcConfig: { ...action.AuthenticateOidcConfig, UseExistingClientSecret: true },
+      };

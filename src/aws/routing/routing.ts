@@ -1,0 +1,147 @@
+/**
+ * Where an Application Load Balancer sends a fleet's users: the rules of a listener, its default action among them. One of them is
+ * the fleet's to change; another one, with our header, leads to the side in preview.
+ */
+import {
+  type Action,
+  type ElasticLoadBalancingV2Client,
+  paginateDescribeRules,
+  type Rule,
+} from '@aws-sdk/client-elastic-load-balancing-v2';
+import { listenerOf } from '../../config/balancer-arn.ts';
+import { type Fleet, type FleetRouting, fleetOn } from '../../config/fleet.ts';
+import type { GroupColor } from '../../core/model/observed/identity.ts';
+import { PREVIEW_HEADER } from '../../prober/preview-header.ts';
+import { AnswerUnusable, readGroup } from '../inventory/group.ts';
+import { pagesOf } from '../sdk/call.ts';
+import type { FleetParts } from '../sdk/clients.ts';
+import type { Layout } from './layout.ts';
+import type { SideTargets } from './target-pairs.ts';
+
+export type RoutingParts = Pick<FleetParts, 'fleet' | 'clients'>;
+
+/** The same, for a fleet with one kind of routing. */
+export interface RoutedBy<Kind extends FleetRouting['kind']> extends RoutingParts {
+  readonly routing: Extract<FleetRouting, { kind: Kind }>;
+}
+
+/** An Application Load Balancer, with what is kept of it. */
+export interface ByRules extends RoutedBy<'application'> {
+  readonly layout: Layout;
+  /** The prober functions' names; empty where the controller probes by itself. */
+  readonly probers: readonly string[];
+}
+
+export interface KnownRules {
+  readonly listener: string;
+  /** The one that leads users. */
+  readonly users: Rule;
+  /** Those that lead calls with our header; one is enough. */
+  readonly previews: readonly Rule[];
+  /** Every rule of the listener, those above included. */
+  readonly all: readonly Rule[];
+}
+
+/** @throws CallFailed, AnswerUnusable */
+export const readRules = async (
+  { fleet, clients, routing: { arn } }: RoutedBy<'application'>,
+  abortSignal: AbortSignal,
+): Promise<KnownRules> => {
+  const listener = listenerOf(arn);
+  const rules = await rulesOf(clients.retried.balancing, listener, abortSignal);
+  const users = rules.find((rule) =>
+    arn === listener ? rule.IsDefault === true : rule.RuleArn === arn,
+  );
+  if (users === undefined) {
+    throw new AnswerUnusable(
+      `the load balancer has no ${arn === listener ? 'default action' : 'rule'} ${arn}: correct \`routing\` of fleet "${fleet.name}"`,
+    );
+  }
+  const previews = rules.filter((rule) => isPreview(rule, fleet));
+  return { listener, users, previews, all: rules };
+};
+
+/** @throws CallFailed */
+export const rulesOf = async (
+  client: ElasticLoadBalancingV2Client,
+  ListenerArn: string,
+  abortSignal: AbortSignal,
+): Promise<readonly Rule[]> => {
+  const pages = await pagesOf(
+    'elasticloadbalancing:DescribeRules',
+    paginateDescribeRules({ client }, { ListenerArn }, { abortSignal }),
+  );
+  return pages.flatMap((page) => page.Rules ?? []);
+};
+
+export const isPreview = ({ Conditions = [] }: Rule, { name }: Fleet): boolean =>
+  Conditions.some(
+    ({ HttpHeaderConfig }) =>
+      HttpHeaderConfig?.HttpHeaderName?.toLowerCase() === PREVIEW_HEADER &&
+      HttpHeaderConfig.Values?.includes(name) === true,
+  );
+
+/** @throws CallFailed, AnswerUnusable when the two sides cannot be distinguished */
+export const readSideTargets = async (
+  { fleet, clients }: RoutingParts,
+  signal: AbortSignal,
+): Promise<SideTargets> => {
+  const of = async (side: GroupColor): Promise<readonly string[]> => {
+    const there = fleetOn(fleet, side);
+    if (there === null) return [];
+    return (await readGroup(clients.retried.autoScaling, there, signal)).targetGroupArns;
+  };
+  const [blue, green] = await Promise.all([of('blue'), of('green')]);
+  const common = blue.find((arn) => green.includes(arn));
+  if (common !== undefined) {
+    throw new AnswerUnusable(
+      `both groups of fleet "${fleet.name}" register in target group ${common}: give each one of its own`,
+    );
+  }
+  return { blue, green };
+};
+
+/** `null`: the rule does not send all calls to one of the sides. */
+export const sideOf = (rule: Pick<Rule, 'Actions'>, targets: SideTargets): GroupColor | null => {
+  const used = forwardedTo(rule);
+  if (used.length === 0) return null;
+  const all = (arns: readonly string[]): boolean => used.every((arn) => arns.includes(arn));
+  if (all(targets.blue)) return 'blue';
+  return all(targets.green) ? 'green' : null;
+};
+
+/** Target groups that get anything. A rule that redirects or answers itself leads nowhere. */
+export const forwardedTo = ({ Actions = [] }: Pick<Rule, 'Actions'>): readonly string[] => {
+  const forwards = Actions.filter(({ Type }) => Type === 'forward');
+  return forwards.flatMap(({ TargetGroupArn, ForwardConfig }) => {
+    const weighted = (ForwardConfig?.TargetGroups ?? []).filter(({ Weight = 1 }) => Weight > 0);
+    const arns = weighted.flatMap(({ TargetGroupArn: arn }) => arn ?? []);
+    return arns.length === 0 && TargetGroupArn !== undefined ? [TargetGroupArn] : arns;
+  });
+};
+
+/** Whether the rule authenticates users. */
+export const authenticates = ({ Actions = [] }: Rule): boolean =>
+  Actions.some(
+    ({ Type }) => Type?.startsWith('authenticate-') === true || Type === 'jwt-validation',
+  );
+
+/** A forward to all of `arns` alike, in one change; stickiness stays as it was. `idle` ones get no calls, and health checks. */
+export const forwardTo = (
+  arns: readonly string[],
+  before?: Action,
+  idle: readonly string[] = [],
+): Action => {
+  const stickiness = before?.ForwardConfig?.TargetGroupStickinessConfig;
+  return {
+    Type: 'forward',
+    ...(before?.Order === undefined ? {} : { Order: before.Order }),
+    ForwardConfig: {
+      TargetGroups: [
+        ...arns.map((arn) => ({ TargetGroupArn: arn, Weight: 1 })),
+        ...idle.map((arn) => ({ TargetGroupArn: arn, Weight: 0 })),
+      ],
+      ...(stickiness === undefined ? {} : { TargetGroupStickinessConfig: stickiness }),
+    },
+  };
+};

@@ -1,0 +1,23 @@
+/** Makes an observer send the verification rule's token with its verification request. */
+import type { Observer } from '../../controller/ports.ts';
+import type { TokenRequest } from '../../prober/protocol.ts';
+import { readingOf } from '../sdk/call.ts';
+import { type RoutingParts, readRules } from './routing.ts';
+import { tokenOf } from './rule-guards.ts';
+
+export const withToken = (observer: Observer, { fleet, clients }: RoutingParts): Observer => {
+  const { routing } = fleet;
+  if (routing?.kind !== 'application') return observer;
+  return {
+    ...observer,
+    preview: async (request, signal) => {
+      const rules = await readingOf(readRules({ fleet, clients, routing }, signal));
+      // A request without the token would be answered by the old group, so none is sent.
+      if (!rules.ok)
+        return { observer: observer.name, answer: 'silent', detail: rules.error, isUnsent: true };
+      const token = tokenOf(rules.value.previews[0]);
+      const asked: TokenRequest = token === undefined ? request : { ...request, token };
+      return await observer.preview(asked, signal);
+    },
+  };
+};

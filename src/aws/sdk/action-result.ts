@@ -1,0 +1,96 @@
+/** How the result of an act is classified: certain, postponed, refused or unknown. */
+import type { Performed } from '../../core/model/actions.ts';
+import { CallFailed, call } from './call.ts';
+import type { Failure } from './failure.ts';
+
+export type Result = Pick<
+  Performed,
+  'outcome' | 'detail' | 'commandId' | 'needsSchedule' | 'wasUnregistered'
+> & {
+  /** AWS's refusal, for callers that can interpret it. */
+  readonly refusal?: Failure;
+};
+
+export const done = (detail: string): Result => ({ outcome: 'done', detail, commandId: null });
+
+export const skipped = (detail: string): Result => ({
+  outcome: 'skipped',
+  detail,
+  commandId: null,
+});
+
+export const failed = (detail: string): Result => ({ outcome: 'failed', detail, commandId: null });
+
+const deferred = (detail: string): Result => ({ outcome: 'deferred', detail, commandId: null });
+
+/**
+ * One attempt at changing the world.
+ *
+ * - not sent because the lease is about to end, throttled, busy, no connection: `deferred`, nothing happened;
+ * - a refusal with a code: `failed`;
+ * - no reply, or one that says nothing: `unknown`.
+ */
+export const mutate = async (
+  action: string,
+  signal: AbortSignal,
+  send: () => Promise<Result>,
+): Promise<Result> => {
+  if (signal.aborted) return deferred(`${action} was not sent: out of time`);
+  try {
+    return await call(action, send());
+  } catch (error) {
+    if (!(error instanceof CallFailed)) throw error;
+    const { failure, message } = error;
+    if (failure.kind === 'refused') return { ...failed(message), refusal: failure };
+    if (failure.kind === 'notNow') return deferred(message);
+    const detail = `no usable reply to ${action} (${failure.code}): it may have happened`;
+    return { outcome: 'unknown', detail, commandId: null };
+  }
+};
+
+/** An act that rests on what is there now. Where that cannot be read, nothing is done, whatever the reason. */
+export const knowing = async <T>(
+  reading: Promise<T>,
+  act: (known: T) => Promise<Result>,
+): Promise<Result> => {
+  let known: T;
+  try {
+    known = await reading;
+  } catch (error) {
+    const mayPass = error instanceof CallFailed && error.failure.kind !== 'refused';
+    const why = error instanceof Error ? error.message : String(error);
+    return (mayPass ? deferred : failed)(`nothing done: ${why}`);
+  }
+  return await act(known);
+};
+
+/** A refusal that means "it is already gone" is what was wanted. */
+export const gone = (result: Result, code: string, message: RegExp): Result =>
+  meant(result, code, message, 'already gone or on its way out');
+
+/** A refusal because it is so already is what was wanted. Codes are compared without the suffix `Exception`. */
+export const meant = (result: Result, code: string, message: RegExp, is: string): Result => {
+  const { refusal, ...plain } = result;
+  if (
+    refusal === undefined ||
+    refusal.code.replace(/Exception$/, '') !== code ||
+    !message.test(refusal.message)
+  ) {
+    return plain;
+  }
+  return done(`${is} (${refusal.code}: ${refusal.message})`);
+};
+
+/** Replaces a refusal's text when AWS's own words do not name cause and remedy. */
+export const explained = (result: Result, code: string, detail: string): Result =>
+  result.refusal?.code === code ? { ...result, detail } : result;
+
+const WORST_FIRST: readonly Result['outcome'][] = ['unknown', 'failed', 'deferred', 'skipped'];
+
+/** The same act on several target groups is as certain as its worst part. */
+export const worstOf = (results: readonly Result[]): Result => {
+  const worst = WORST_FIRST.map((outcome) => results.find((one) => one.outcome === outcome));
+  return (
+    worst.find((one) => one !== undefined) ?? done(results.map((one) => one.detail).join('; '))
+  );
+};

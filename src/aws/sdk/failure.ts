@@ -1,0 +1,196 @@
+/** Classifies an SDK error: the call was certainly refused, was postponed, or its outcome is unknown. */
+import * as v from 'valibot';
+import { quoted } from '../../text/printable.ts';
+
+export type Failure =
+  /** AWS understood and said no: nothing happened. */
+  | { readonly kind: 'refused'; readonly code: string; readonly message: string }
+  /** Nothing happened, and asking again later may work: throttled, busy, or never sent. */
+  | { readonly kind: 'notNow'; readonly code: string; readonly message: string }
+  /** The reply was lost or unclear: the call may have had an effect. */
+  | { readonly kind: 'lost'; readonly code: string; readonly message: string };
+
+/** The services spell it in many ways; EC2 sends RequestLimitExceeded with status 503. */
+const THROTTLED = new Set([
+  'Throttling',
+  'ThrottlingException',
+  'ThrottledException',
+  'RequestThrottled',
+  'RequestThrottledException',
+  'RequestLimitExceeded',
+  'TooManyRequestsException',
+  'ProvisionedThroughputExceededException',
+  'PriorRequestNotComplete',
+  'BandwidthLimitExceeded',
+  // Of Lambda, in the name of its own caller.
+  'EC2ThrottledException',
+]);
+
+/** The services' own "try again later": documented as done nothing. The codes come with and without a suffix. */
+const BUSY = new Set([
+  'ScalingActivityInProgress',
+  'ResourceContention',
+  'ResourceInUse',
+  // Another rule took it a moment ago.
+  'PriorityInUse',
+  // A function that was not called for weeks.
+  'CodeArtifactUserPending',
+  'ResourceNotReady',
+  // Its way into the VPC is not there yet, or finds no room.
+  'ENINotReady',
+  'ENILimitReached',
+  'SubnetIPAddressLimitReached',
+]);
+
+const isBusy = (name: string): boolean => BUSY.has(name.replace(/(Exception|Fault)$/, ''));
+
+const AWAKE = 'it was not called for weeks, and Lambda makes it ready: ask again in two minutes';
+
+/** The environment names a profile that is not there; the error's message is its name. */
+export const NO_PROFILE = 'NoProfile';
+
+/** The request never left this machine. */
+const UNSENT = new Set([
+  NO_PROFILE,
+  'ECONNREFUSED',
+  'ENOTFOUND',
+  'EAI_AGAIN',
+  'CredentialsProviderError',
+  'TokenProviderError',
+]);
+
+/** The SDK has no name for it, only this message. */
+const NO_REGION = 'Region is missing';
+
+const EXPIRED = 'the AWS session has expired; sign in again, for example with `aws sso login`';
+
+/** What keeps a person from AWS altogether, whichever call met it. A function has its region and its role. */
+const KEPT_OUT: Readonly<Record<string, string>> = {
+  NoRegion:
+    'no AWS region is set; set AWS_REGION to that of the deployment, or AWS_PROFILE to a profile that names one',
+  CredentialsProviderError:
+    'no AWS credentials were found; set AWS_PROFILE, or AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or sign in with `aws sso login`',
+  TokenProviderError: EXPIRED,
+  ExpiredToken: EXPIRED,
+  ExpiredTokenException: EXPIRED,
+  // So says EC2.
+  RequestExpired: EXPIRED,
+};
+
+/** `null`: the call reached AWS with credentials that are in force. */
+export const keptOut = ({ code, message }: Failure): string | null => {
+  if (code === NO_PROFILE) {
+    return `there is no AWS profile ${message}; \`aws configure list-profiles\` lists those that there are`;
+  }
+  // Of a session that is over the SDK says so under the same name as of one that never was.
+  return code === 'CredentialsProviderError' && message.includes('expired')
+    ? EXPIRED
+    : (KEPT_OUT[code] ?? null);
+};
+
+/** What is not there, and where it may be. */
+export const notDeployed = (what: string): string =>
+  `there is no ${what} in this region; --region and --stage choose another deployment, and npx --no-install quorate deploy makes one`;
+
+/** What a person at a command line meets, and can mend. */
+const REMEDIES: Readonly<Record<string, string>> = {
+  ENOTFOUND: 'is AWS_REGION a region, and is there a network?',
+  EAI_AGAIN: 'is there a network?',
+  ResourceNotFoundException: 'is it deployed in this region, under this stage?',
+  CodeArtifactUserPendingException: AWAKE,
+  ResourceNotReadyException: AWAKE,
+  SubnetIPAddressLimitReachedException: 'give the functions subnets with free addresses',
+  ENILimitReachedException: 'ask AWS for more network interfaces in the VPC',
+  InvalidClientTokenId: 'are these the credentials of the account with the deployment?',
+  UnrecognizedClientException: 'are these the credentials of the account with the deployment?',
+};
+
+const DENIED = new Set([
+  'AccessDenied',
+  'AccessDeniedException',
+  'UnauthorizedOperation',
+  'NotAuthorized',
+]);
+
+/** AWS's words when a policy on the resource itself says no: then no right of the caller's own helps. */
+const BY_RESOURCE = /explicit deny in a resource-based policy/;
+
+/** Names that the SDK gives to answers it could not understand, whatever their status. */
+const MEANINGLESS = new Set(['', 'Error', 'Unknown', 'UnknownError', 'SyntaxError', 'TypeError']);
+
+/** The few fields that SDK errors, socket errors and aborts have between them. */
+const ErrorShape = v.object({
+  name: v.fallback(v.string(), ''),
+  code: v.fallback(v.string(), ''),
+  message: v.fallback(v.string(), ''),
+  $metadata: v.fallback(v.object({ httpStatusCode: v.fallback(v.nullable(v.number()), null) }), {
+    httpStatusCode: null,
+  }),
+});
+
+const firstLine = (message: string): string => quoted(message.split('\n', 1)[0]?.trim() ?? '');
+
+export const failureOf = (error: unknown): Failure => {
+  const parsed = v.safeParse(ErrorShape, error);
+  if (!parsed.success) return { kind: 'lost', code: 'NoReply', message: firstLine(String(error)) };
+  const { name, code: systemCode } = parsed.output;
+  const status = parsed.output.$metadata.httpStatusCode;
+  const message = firstLine(parsed.output.message) || name;
+  if (THROTTLED.has(name) || isBusy(name) || status === 429) {
+    return { kind: 'notNow', code: name, message };
+  }
+  if (message === NO_REGION) return { kind: 'notNow', code: 'NoRegion', message };
+  if (UNSENT.has(systemCode) || UNSENT.has(name)) {
+    return { kind: 'notNow', code: systemCode || name, message };
+  }
+  const isRefusal = status !== null && status >= 400 && status < 500;
+  if (isRefusal && !MEANINGLESS.has(name)) return { kind: 'refused', code: name, message };
+  const code = systemCode || (MEANINGLESS.has(name) ? '' : name);
+  return { kind: 'lost', code: code || (status === null ? 'NoReply' : `HTTP ${status}`), message };
+};
+
+/**
+ * One sentence for people, with the fix where there is one.
+ *
+ * @param action as IAM spells it, for example `ec2:DescribeInstances`.
+ */
+export const sentenceOf = (action: string, failure: Failure): string => {
+  const outside = keptOut(failure);
+  if (outside !== null) return outside;
+  // Whatever is asked for there.
+  if (failure.code === 'ECONNREFUSED') {
+    return `AWS was not reached (${failure.message}): is AWS_ENDPOINT_URL right?`;
+  }
+  if (failure.kind === 'refused' && DENIED.has(failure.code)) {
+    const remedy = BY_RESOURCE.test(failure.message)
+      ? 'only the principals that the resource names may do that: docs/security.md, "Entry points"'
+      : 'allow that action to the role or user that asked';
+    return `AWS denied ${action} (${failure.code}): ${remedy}`;
+  }
+  if (failure.kind === 'refused') {
+    return `${action} was refused (${failure.code}): ${failure.message}${remedyOf(failure)}`;
+  }
+  if (failure.kind === 'lost') {
+    return isLate(failure)
+      ? `${action} gave no answer in time (${failure.code}): asked again at the next tick`
+      : `${action} gave no usable answer (${failure.code}: ${failure.message}): asked again at the next tick`;
+  }
+  if (THROTTLED.has(failure.code)) {
+    return `${action} was throttled (${failure.code}): asked again at the next tick; if it lasts, ask AWS for a higher rate or tick less often`;
+  }
+  return `${action} was not possible now (${failure.code}): ${failure.message}${remedyOf(failure)}`;
+};
+
+/** The same for a person, who has to repeat the command by hand. */
+export const byHand = (sentence: string): string =>
+  sentence
+    .replaceAll(/: asked again at the next tick(?=.*: asked again)/g, '')
+    .replaceAll(': asked again at the next tick', ': ask again');
+
+const remedyOf = ({ code }: Failure): string => {
+  const remedy = REMEDIES[code];
+  return remedy === undefined ? '' : `; ${remedy}`;
+};
+
+export const isLate = ({ code }: Failure): boolean =>
+  ['TimeoutError', 'AbortError', 'ETIMEDOUT'].includes(code);

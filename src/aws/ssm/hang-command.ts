@@ -1,0 +1,36 @@
+/** Has a host hold its member still for a time, with the rights of the person who asks: no function has them. */
+import type { SSMClient } from '@aws-sdk/client-ssm';
+import type { Fleet } from '../../config/fleet.ts';
+import type { InstanceId } from '../../core/model/observed/identity.ts';
+import { AnswerUnusable } from '../inventory/group.ts';
+import { memberParameters } from './member-parameters.ts';
+import { DELIVERY_S, orderByHand, outputOf } from './run-document.ts';
+
+interface Held {
+  readonly member: Fleet['member'];
+  readonly stage: string;
+  readonly seconds: number;
+  readonly nowMs: number;
+}
+
+/** @returns when the host has done it. @throws CallFailed, AnswerUnusable */
+export const holdMemberStill = async (
+  client: SSMClient,
+  instanceId: InstanceId,
+  { member, stage, seconds, nowMs }: Held,
+): Promise<void> => {
+  const [told] = await orderByHand(client, {
+    document: `quorate-${stage}-hang-member`,
+    hosts: [instanceId],
+    comment: 'quorate rehearse',
+    parameters: {
+      InstanceId: instanceId,
+      NotAfter: nowMs + DELIVERY_S * 1_000,
+      Seconds: seconds,
+      ...memberParameters(member),
+    },
+  });
+  if (told?.Status === 'Success') return;
+  const said = told === undefined ? 'SSM lost the order' : `${told.Status}: ${outputOf(told)}`;
+  throw new AnswerUnusable(`${instanceId} did not do it: ${said}`);
+};

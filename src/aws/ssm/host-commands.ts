@@ -1,0 +1,166 @@
+/**
+ * Orders to hosts, through our own SSM documents only. Each order names its target, its expiry time and its fence number, and the host
+ * refuses an order that does not fit. So an order can come late or twice without harm.
+ */
+import { SendCommandCommand, type SendCommandCommandInput } from '@aws-sdk/client-ssm';
+import type { Fleet } from '../../config/fleet.ts';
+import type { Act, HostQuery } from '../../core/model/actions.ts';
+import type { InstanceId } from '../../core/model/observed/identity.ts';
+import { done, explained, mutate, type Result } from '../sdk/action-result.ts';
+import type { FleetParts } from '../sdk/clients.ts';
+import { reachedMemberParameters } from './member-parameters.ts';
+
+/** SSM's smallest allowed delivery deadline. The document's own `NotAfter` is the one that counts. */
+const DELIVERY_TIMEOUT_S = 30;
+
+type HostAct = Extract<Act, { kind: 'kill' | 'fence' | 'lift' | 'stop' | 'start' }>;
+
+type NamedOrder = HostOrder & { readonly words: readonly string[] };
+
+/** The call that `orderHosts` makes for a kill. `plan` prints it in shadow mode. */
+export const hostCommandOf = (parts: FleetParts, act: HostAct): SendCommandCommandInput =>
+  inputOf(parts, numberedOrderOf(parts.fleet, act));
+
+const numberedOrderOf = (fleet: Fleet, act: HostAct): NamedOrder => {
+  const { document, hosts, parameters } = orderOf(fleet, act);
+  const numbered = {
+    ...parameters,
+    Fence: act.fence,
+    NotAfter: Math.floor(act.notAfterMs),
+    ...reachedMemberParameters(fleet.member, 'port' in act ? act.port : undefined),
+  };
+  const words = [act.kind, `${act.fence}`];
+  return { document, hosts, parameters: numbered, words };
+};
+
+export const orderHosts = async (
+  parts: FleetParts,
+  act: HostAct,
+  abortSignal: AbortSignal,
+): Promise<Result> => {
+  const order = numberedOrderOf(parts.fleet, act);
+  const others = act.kind === 'fence' ? (act.otherAddresses ?? []) : [];
+  const parameters = {
+    ...order.parameters,
+    ...(others.length > 0 && { OtherAddresses: others.join(',') }),
+  };
+  return await sendCompatibly(
+    parts,
+    { ...order, parameters },
+    ['OtherAddresses', 'Reached'],
+    abortSignal,
+  );
+};
+
+/** The answer is one word, and the last line of the command's output. */
+export const askHost = async (
+  parts: FleetParts,
+  { kind, target: { instanceId }, port }: HostQuery,
+  abortSignal: AbortSignal,
+): Promise<Result> => {
+  const parameters = {
+    InstanceId: instanceId,
+    ...reachedMemberParameters(parts.fleet.member, port),
+  };
+  const order = { document: 'ask-host', hosts: [instanceId], parameters, words: [kind] } as const;
+  return await sendCompatibly(parts, order, ['Port', 'Reached'], abortSignal);
+};
+
+/** @param newer parameters that the document of an older version lacks, so that SSM refuses the command as a whole */
+const sendCompatibly = async (
+  parts: FleetParts,
+  order: NamedOrder,
+  newer: readonly string[],
+  abortSignal: AbortSignal,
+): Promise<Result> => {
+  const result = await send(parts, order, abortSignal);
+  const all = Object.entries(order.parameters);
+  const older = all.filter(([name]) => !newer.includes(name));
+  return result.refusal?.code === 'InvalidParameters' && older.length < all.length
+    ? await send(parts, { ...order, parameters: Object.fromEntries(older) }, abortSignal)
+    : result;
+};
+
+const inputOf = (
+  { fleet, settings }: FleetParts,
+  { document, hosts, parameters, words }: NamedOrder,
+): SendCommandCommandInput => ({
+  DocumentName: `${settings.documents}-${document}`,
+  InstanceIds: [...hosts],
+  TimeoutSeconds: DELIVERY_TIMEOUT_S,
+  // By default SSM sends to no further host after one has failed, which would leave half a fence.
+  MaxErrors: '100%',
+  Comment: ['quorate', fleet.name, ...words].join(' ').slice(0, 100),
+  Parameters: Object.fromEntries(
+    Object.entries(parameters).map(([name, value]) => [name, [`${value}`]]),
+  ),
+});
+
+const send = async (
+  parts: FleetParts,
+  order: NamedOrder,
+  abortSignal: AbortSignal,
+): Promise<Result> => {
+  const { clients } = parts;
+  const command = new SendCommandCommand(inputOf(parts, order));
+  const result = await mutate('ssm:SendCommand', abortSignal, async () => {
+    const commandId = (await clients.once.ssm.send(command, { abortSignal })).Command?.CommandId;
+    return commandId === undefined
+      ? { outcome: 'unknown', detail: 'SSM gave no command id', commandId: null }
+      : { ...done(`SSM took it as command ${commandId}`), commandId };
+  });
+  return explained(result, 'InvalidInstanceId', WITHOUT_AGENT);
+};
+
+interface HostOrder {
+  readonly document: 'kill-member' | 'fence-peer' | 'stop-member' | 'start-member' | 'ask-host';
+  readonly hosts: readonly InstanceId[];
+  readonly parameters: Readonly<Record<string, string | number>>;
+}
+
+const orderOf = (fleet: Fleet, act: HostAct): HostOrder => {
+  switch (act.kind) {
+    case 'kill':
+      return {
+        document: 'kill-member',
+        hosts: [act.target.instanceId],
+        parameters: {
+          InstanceId: act.target.instanceId,
+          StartedBefore: Math.floor(act.startedBeforeMs),
+          CaptureMs: Math.floor(fleet.policy.captureMs),
+          // A document that lacks this parameter refuses the command, which must never be repeated without it.
+          ...(act.ifSilentAtMs !== undefined && { IfSilentAt: Math.ceil(act.ifSilentAtMs) }),
+        },
+      };
+    case 'stop':
+      return {
+        document: 'stop-member',
+        hosts: [act.target.instanceId],
+        parameters: { InstanceId: act.target.instanceId, StopMs: Math.floor(act.stopMs) },
+      };
+    case 'start':
+      return {
+        document: 'start-member',
+        hosts: [act.target.instanceId],
+        parameters: { InstanceId: act.target.instanceId },
+      };
+    case 'fence':
+    case 'lift':
+      return {
+        document: 'fence-peer',
+        hosts: act.hosts,
+        parameters: {
+          Action: act.kind,
+          Hosts: act.hosts.join(','),
+          PeerId: act.target.instanceId,
+          PeerAddress: act.target.address,
+          Until: act.kind === 'fence' ? Math.floor(act.untilMs) : 0,
+          Seats: act.seats,
+          Networks: fleet.networks.join(','),
+        },
+      };
+  }
+};
+
+const WITHOUT_AGENT =
+  'SSM knows no agent on this host (InvalidInstanceId): it must run, and its role must allow what AmazonSSMManagedInstanceCore allows';

@@ -1,0 +1,67 @@
+/** Has hosts run one of our documents with the rights of the person who asks, and waits for what they say. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import {
+  type CommandInvocation,
+  paginateListCommandInvocations,
+  SendCommandCommand,
+  type SSMClient,
+} from '@aws-sdk/client-ssm';
+import type { InstanceId } from '../../core/model/observed/identity.ts';
+import { AnswerUnusable } from '../inventory/group.ts';
+import { CallFailed, call, pagesOf } from '../sdk/call.ts';
+
+export interface HandOrder {
+  readonly document: string;
+  /** At most 50: SSM takes no more at once. */
+  readonly hosts: readonly InstanceId[];
+  /** What people read in SSM's list. */
+  readonly comment: string;
+  readonly parameters: Readonly<Record<string, string | number>>;
+  /** Ends the waiting early. */
+  readonly signal?: AbortSignal;
+}
+
+/** SSM's smallest delivery deadline. */
+export const DELIVERY_S = 30;
+const POLL_MS = 1_000;
+/** Delivery, what a host does, and the report of it. */
+const PATIENCE_MS = 45_000;
+
+/** @returns how far each host has come when all have ended, or no more is waited for. @throws CallFailed, AnswerUnusable */
+export const orderByHand = async (
+  client: SSMClient,
+  { document, hosts, comment, parameters, signal }: HandOrder,
+): Promise<readonly CommandInvocation[]> => {
+  const command = new SendCommandCommand({
+    DocumentName: document,
+    InstanceIds: [...hosts],
+    TimeoutSeconds: DELIVERY_S,
+    // By default SSM sends to no further host after one has failed.
+    MaxErrors: '100%',
+    Comment: comment,
+    Parameters: Object.fromEntries(
+      Object.entries(parameters).map(([name, value]) => [name, [`${value}`]]),
+    ),
+  });
+  const sent = await call('ssm:SendCommand', client.send(command)).catch((error: unknown) => {
+    if (!(error instanceof CallFailed) || error.failure.code !== 'InvalidDocument') throw error;
+    throw new AnswerUnusable(`there is no document ${document} yet: deploy this version`);
+  });
+  const asked = { CommandId: sent.Command?.CommandId ?? '', Details: true };
+  const untilMs = performance.now() + PATIENCE_MS;
+  for (;;) {
+    await sleep(POLL_MS);
+    const pages = paginateListCommandInvocations({ client }, asked);
+    const told = (await pagesOf('ssm:ListCommandInvocations', pages)).flatMap(
+      ({ CommandInvocations = [] }) => CommandInvocations,
+    );
+    const isOver = told.length === hosts.length && told.every(hasEnded);
+    if (isOver || signal?.aborted === true || performance.now() > untilMs) return told;
+  }
+};
+
+const hasEnded = ({ Status }: CommandInvocation): boolean =>
+  Status !== 'Pending' && Status !== 'InProgress' && Status !== 'Delayed';
+
+export const outputOf = ({ CommandPlugins = [] }: CommandInvocation): string =>
+  CommandPlugins.map(({ Output = '' }) => Output.trim()).join('\n');

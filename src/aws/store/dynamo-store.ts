@@ -1,0 +1,151 @@
+/**
+ * One item per fleet. Every write to it is conditional or raises `version`, so an invocation notices when the row has changed since it
+ * was loaded:
+ *
+ *   holder   load v7 ........ plan ........ save if v7 -> conflict: load again, plan again, nothing was done
+ *   operator        setPause -> v8
+ *
+ *   holder   load v7 ........ save if v7 -> v8, the reply is lost: StoreUnavailable, hold
+ *   holder                    load v8: the lease is its own, the plan is recorded and not yet carried out: settle it
+ *
+ *   holder   load v7, dies before it acts ...... its lease runs out ......
+ *   successor     register -> v8 ............................... load v8, save if v8 -> v9 with its own lease
+ *
+ * `save` is one attempt: a second would take its own first one for a conflict. The other calls can be repeated.
+ * The row has no `ttl`: expiring it would forget evictions in flight and the fence number.
+ */
+import type { AttributeValue } from '@aws-sdk/client-dynamodb';
+import { withOrder } from '../../controller/command-queue.ts';
+import { StoreUnavailable } from '../../controller/errors.ts';
+import type { StateStore, StateWrite } from '../../controller/ports.ts';
+import { EMPTY_ROW, type RowColumns, rowOf, textOfState } from '../../controller/state-row.ts';
+import type { OperatorCommand, Pause } from '../../core/model/observed/commands.ts';
+import { within } from '../sdk/call.ts';
+import { createHistory } from './history-items.ts';
+import { changeItem, type Item, readItem, type TableClients } from './items.ts';
+import { createNotes } from './notes-items.ts';
+import { packed, unpacked } from './packed-text.ts';
+import { ofTable } from './table-call.ts';
+
+/** A write takes 5-10 ms; a tick that waits longer than this for its row is better spent holding. */
+const STORE_DEADLINE_MS = 2_000;
+
+/** A holder writes once a second at most, so a second try almost always gets through. */
+const ORDER_TRIES = 5;
+
+interface StoreParts {
+  readonly table: string;
+  readonly clients: TableClients;
+}
+
+export const createDynamoStore = ({
+  table,
+  clients: { once, retried },
+}: StoreParts): StateStore => {
+  const placeOf = (fleet: string) => ({ table, pk: `fleet#${fleet}` });
+  const load: StateStore['load'] = async (fleet, signal) => {
+    const read = readItem(retried.dynamo, placeOf(fleet), within(STORE_DEADLINE_MS, signal));
+    const item = await ofTable(table, read);
+    return item === null ? EMPTY_ROW : rowOf(fleet, columnsOf(item));
+  };
+  /** @returns whether the condition held. @throws StoreUnavailable when that is not known. */
+  const update = async (
+    { dynamo }: TableClients['once'],
+    fleet: string,
+    change: Change,
+    signal: AbortSignal | undefined,
+  ): Promise<boolean> => {
+    const changed = changeItem(dynamo, placeOf(fleet), change, within(STORE_DEADLINE_MS, signal));
+    return (await ofTable(table, changed)) !== 'refused';
+  };
+  return {
+    history: createHistory(table, retried.dynamo),
+    notes: createNotes(table, retried.dynamo),
+    load,
+    save: async (fleet, write, signal) =>
+      (await update(once, fleet, saveOf(write), signal))
+        ? { version: write.expectedVersion + 1 }
+        : 'conflict',
+    register: async (fleet, { id, sinceMs }, signal) =>
+      await update(retried, fleet, { ...REGISTER, values: { id, sinceMs, one: 1 } }, signal),
+    setPause: async (fleet, pause, signal, expectedVersion) =>
+      (await update(retried, fleet, pauseOf(pause, expectedVersion), signal))
+        ? undefined
+        : 'conflict',
+    addOrder: async (fleet, order, signal) => {
+      for (let tries = 0; tries < ORDER_TRIES; tries += 1) {
+        const row = await load(fleet, signal);
+        const orders = withOrder(row.orders, order);
+        if (orders === null) return;
+        if (await update(once, fleet, ordersOf(row.version, orders), signal)) return;
+      }
+      throw new StoreUnavailable('the row is written all the time: ask again');
+    },
+  };
+};
+
+type Change = Parameters<typeof changeItem>[2];
+
+/** As it was loaded; version 0: there was no row. */
+const isUnchanged = (version: number): string =>
+  version === 0 ? 'attribute_not_exists(#pk)' : '#version = :expected';
+
+const saveOf = ({ expectedVersion, state, lease }: StateWrite): Change => ({
+  onlyIf: isUnchanged(expectedVersion),
+  update: [
+    'SET #state = :state, #version = :version',
+    lease === null
+      ? ' REMOVE #leaseHolder, #leaseUntilMs'
+      : ', #leaseHolder = :leaseHolder, #leaseUntilMs = :leaseUntilMs',
+  ].join(''),
+  values: {
+    state: packed(textOfState(state)),
+    version: expectedVersion + 1,
+    expected: expectedVersion,
+    leaseHolder: lease?.holder,
+    leaseUntilMs: lease?.untilMs,
+  },
+});
+
+const REGISTER = {
+  onlyIf: [
+    'attribute_not_exists(#watcherSinceMs)',
+    '#watcherSinceMs < :sinceMs',
+    // Of two invocations in the same millisecond the one with the greater id counts as newer.
+    '(#watcherSinceMs = :sinceMs AND #watcherId <= :id)',
+  ].join(' OR '),
+  update: 'SET #watcherId = :id, #watcherSinceMs = :sinceMs ADD #version :one',
+};
+
+/** No other attributes than these: the right to pause ends at them (docs/security.md). */
+const pauseOf = (pause: Pause | null, expectedVersion: number | undefined): Change => ({
+  ...(expectedVersion !== undefined && { onlyIf: '#version = :expected' }),
+  update: `${pause === null ? 'REMOVE #pause' : 'SET #pause = :pause'} ADD #version :one`,
+  values: { one: 1, expected: expectedVersion, pause: JSON.stringify(pause) },
+});
+
+const ordersOf = (version: number, orders: readonly OperatorCommand[]): Change => ({
+  onlyIf: isUnchanged(version),
+  update: 'SET #orders = :orders ADD #version :one',
+  values: { orders: JSON.stringify(orders), one: 1, expected: version },
+});
+
+const columnsOf = (item: Item): Record<keyof RowColumns, unknown> => ({
+  version: numberIn(item['version']),
+  state: textIn(item['state']),
+  leaseHolder: textIn(item['leaseHolder']),
+  leaseUntilMs: numberIn(item['leaseUntilMs']),
+  watcherId: textIn(item['watcherId']),
+  watcherSinceMs: numberIn(item['watcherSinceMs']),
+  pause: textIn(item['pause']),
+  orders: textIn(item['orders']),
+});
+
+/** An attribute of another type is handed on as it is, and found wanting by `rowOf`: it is not "absent". */
+const textIn = (value: AttributeValue | undefined): unknown =>
+  value === undefined ? null : unpacked(value);
+
+const numberIn = (value: AttributeValue | undefined): unknown => {
+  if (value === undefined) return null;
+  return value.N === undefined ? value : Number(value.N);
+};

@@ -1,0 +1,50 @@
+/**
+ * The history of fleets: an item a day, with an attribute for each incident that began then. Days are found by name, so that nobody
+ * needs the right to scan the table, which holds users' sessions while a fleet moves. DynamoDB deletes an item after 90 days by its `ttl`.
+ */
+import type { DynamoDBClient } from '@aws-sdk/client-dynamodb';
+import { incidentIn } from '../../controller/incident-text.ts';
+import type { History } from '../../controller/ports.ts';
+import { within } from '../sdk/call.ts';
+import { changeItem, readItem } from './items.ts';
+import { ofTable } from './table-call.ts';
+
+const DAY_MS = 86_400_000;
+const KEPT_MS = 90 * DAY_MS;
+/** Of one write, or of all days together. */
+const DEADLINE_MS = 3_000;
+
+export const createHistory = (table: string, dynamo: DynamoDBClient): History => ({
+  note: async (fleet, incident, signal) => {
+    const day = Math.floor(incident.sinceMs / DAY_MS);
+    const ttl = ((day + 1) * DAY_MS + KEPT_MS) / 1_000;
+    const change = {
+      update: `SET #${incident.sinceMs} = :incident, #ttl = :ttl`,
+      values: { incident: JSON.stringify(incident), ttl },
+    };
+    const place = { table, pk: keyOf(fleet, day) };
+    await ofTable(table, changeItem(dynamo, place, change, within(DEADLINE_MS, signal)));
+  },
+  recall: async (fleet, fromMs, toMs, signal) => {
+    const first = Math.floor(fromMs / DAY_MS);
+    const days = Array.from({ length: Math.floor(toMs / DAY_MS) - first + 1 }, (_, n) => first + n);
+    const deadline = within(DEADLINE_MS, signal);
+    const read = days.map(
+      async (day) => await readItem(dynamo, { table, pk: keyOf(fleet, day) }, deadline),
+    );
+    const items = await ofTable(table, Promise.all(read));
+    return (
+      items
+        .flatMap((item) => Object.values(item ?? {}))
+        // The key and the time to live are no incidents.
+        .flatMap(({ S }) => incidentIn(S ?? ''))
+        .filter(({ sinceMs }) => sinceMs >= fromMs && sinceMs <= toMs)
+        .toSorted((a, b) => a.sinceMs - b.sinceMs)
+    );
+  },
+});
+
+const keyOf = (fleet: string, day: number): string => {
+  const date = new Date(day * DAY_MS).toISOString().slice(0, 10);
+  return `history#${fleet}#${date}`;
+};

@@ -1,0 +1,41 @@
+/** The courier's journal: items of the state table that are written once, and expire by themselves. */
+import { PutItemCommand } from '@aws-sdk/client-dynamodb';
+import type { Journal } from '../../sessions/replication/ports.ts';
+import { call, readingOf, within } from '../sdk/call.ts';
+import { readItem } from './items.ts';
+import type { CourierTable } from './replication-row.ts';
+
+/** 380 KB take 50 ms. */
+const ITEM_DEADLINE_MS = 3_000;
+/** No move takes a day. */
+const KEPT_S = 86_400;
+
+/** The item's key begins as the row's does, so that one condition in the courier's role covers both. */
+export const createCourierJournal = (
+  { table, fleet, clients }: CourierTable,
+  job: number,
+  nowMs: () => number,
+): Journal => {
+  const { dynamo } = clients.retried;
+  const keyOf = (segment: string, item: number): string =>
+    `courier#${fleet}#${job}#${segment}#${item}`;
+  return {
+    append: async (segment, item, bytes) => {
+      const ttl = { N: `${Math.floor(nowMs() / 1_000) + KEPT_S}` };
+      const command = new PutItemCommand({
+        TableName: table,
+        Item: { pk: { S: keyOf(segment, item) }, lines: { B: bytes }, ttl },
+      });
+      const sent = dynamo.send(command, { abortSignal: within(ITEM_DEADLINE_MS) });
+      const written = await readingOf(call('dynamodb:PutItem', sent));
+      return written.ok ? { ok: true, value: null } : written;
+    },
+    read: async (segment, item) => {
+      const place = { table, pk: keyOf(segment, item) };
+      const read = await readingOf(readItem(dynamo, place, within(ITEM_DEADLINE_MS)));
+      if (!read.ok) return read;
+      const lines = read.value?.['lines']?.B;
+      return { ok: true, value: lines === undefined ? null : Buffer.from(lines) };
+    },
+  };
+};

@@ -1,0 +1,86 @@
+/**
+ * The courier's own item in the state table, from the courier's side. The courier that holds it writes it. The controller reads `word` and
+ * writes `endJob`, which only grows.
+ */
+import * as v from 'valibot';
+import type { Reading } from '../../core/model/observed/fallible.ts';
+import { type CourierRow, type Instruction, Standing } from '../../sessions/replication/ports.ts';
+import { parseJson } from '../../text/parse-json.ts';
+import { readingOf, within } from '../sdk/call.ts';
+import { changeItem, type Item, readItem, type TableClients } from './items.ts';
+import { packed, unpacked } from './packed-text.ts';
+
+/** A write takes 5-10 ms; a courier that waits longer for its row than `HELD_MS` writes nothing to the new side. */
+export const ROW_DEADLINE_MS = 2_000;
+
+export interface CourierTable {
+  readonly table: string;
+  readonly fleet: string;
+  readonly clients: TableClients;
+}
+
+export const createCourierRow = ({ table, fleet, clients }: CourierTable): CourierRow => {
+  const place = { table, pk: `courier#${fleet}` };
+  const write = async (
+    { dynamo }: TableClients['once'],
+    own: Standing,
+    onlyIf: string,
+    before: Standing | null = null,
+  ): Promise<Reading<Item | 'refused'>> => {
+    const values = { ...valuesOf(own), before: before?.holder, beatBefore: before?.word.beat };
+    const change = { onlyIf, update: WRITE, values, isTold: true } as const;
+    return await readingOf(changeItem(dynamo, place, change, within(ROW_DEADLINE_MS)));
+  };
+  return {
+    read: async () => {
+      const read = readItem(clients.retried.dynamo, place, within(ROW_DEADLINE_MS));
+      const item = await readingOf(read);
+      return item.ok ? rowIn(item.value ?? {}) : item;
+    },
+    // One attempt: a second would take its own first one for a faster courier.
+    claim: async (own, before) => {
+      const isFree =
+        before === null
+          ? 'attribute_not_exists(#holder)'
+          : '#holder = :before AND #beat = :beatBefore';
+      const written = await write(clients.once, own, isFree, before);
+      return written.ok ? { ok: true, value: written.value !== 'refused' } : written;
+    },
+    report: async (own) => {
+      const written = await write(clients.retried, own, '#holder = :holder AND #job = :job');
+      if (!written.ok) return written;
+      return {
+        ok: true,
+        value: written.value === 'refused' ? 'lost' : instructionIn(written.value),
+      };
+    },
+  };
+};
+
+const WRITE =
+  'SET #job = :job, #holder = :holder, #beat = :beat, #word = :word, #standing = :standing';
+
+const valuesOf = (own: Standing) => ({
+  job: own.job,
+  holder: own.holder,
+  beat: own.word.beat,
+  // In the clear, for the controller.
+  word: JSON.stringify(own.word),
+  standing: packed(JSON.stringify(own)),
+});
+
+const instructionIn = (item: Item): Instruction => ({
+  endJob: Number(item['endJob']?.N ?? 0),
+});
+
+const rowIn = (
+  item: Item,
+): Reading<{ readonly standing: Standing | null; readonly instruction: Instruction }> => {
+  const instruction = instructionIn(item);
+  const text = item['standing'];
+  if (text === undefined) return { ok: true, value: { standing: null, instruction } };
+  const standing = v.safeParse(Standing, parseJson(String(unpacked(text))));
+  return standing.success
+    ? { ok: true, value: { standing: standing.output, instruction } }
+    : { ok: false, error: `its row makes no sense: ${standing.issues[0].message}` };
+};

@@ -1,0 +1,32 @@
+/** What courier and vault report, each in an item of its own: JSON, in `word`. */
+import * as v from 'valibot';
+import type { Reading } from '../../core/model/observed/fallible.ts';
+import { parseJson } from '../../text/parse-json.ts';
+import { readingOf } from '../sdk/call.ts';
+import { type Item, readItem } from './items.ts';
+import type { CourierTable } from './replication-row.ts';
+
+interface Kind<T> {
+  readonly schema: v.GenericSchema<unknown, T>;
+  /** For people. */
+  readonly whose: string;
+}
+
+/** Never rejects. `null` inside: there was no report yet. */
+export const readReport = async <T>(
+  { table, clients }: Pick<CourierTable, 'table' | 'clients'>,
+  pk: string,
+  kind: Kind<T>,
+  signal: AbortSignal,
+): Promise<Reading<T | null>> => {
+  const item = await readingOf(readItem(clients.retried.dynamo, { table, pk }, signal));
+  return item.ok ? reportIn(item.value ?? {}, kind) : item;
+};
+
+export const reportIn = <T>({ word }: Item, { schema, whose }: Kind<T>): Reading<T | null> => {
+  if (word?.S === undefined) return { ok: true, value: null };
+  const report = v.safeParse(schema, parseJson(word.S));
+  return report.success
+    ? { ok: true, value: report.output }
+    : { ok: false, error: `the ${whose}'s report makes no sense: ${report.issues[0].message}` };
+};

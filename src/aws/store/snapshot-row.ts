@@ -1,0 +1,53 @@
+/**
+ * The item of the state table with the vault's report. Its key begins like the courier's, so that one condition in the courier's role
+ * covers both.
+ */
+
+import { SnapshotReport } from '../../core/model/observed/failover.ts';
+import type { Reading } from '../../core/model/observed/fallible.ts';
+import type { KeeperRow } from '../../sessions/replication/ports.ts';
+import { readingOf, within } from '../sdk/call.ts';
+import { changeItem } from './items.ts';
+import { type CourierTable, ROW_DEADLINE_MS } from './replication-row.ts';
+import { readReport, reportIn } from './report-item.ts';
+
+const VAULT = { schema: SnapshotReport, whose: 'vault' };
+
+const keyOf = (fleet: string): string => `courier#${fleet}#vault`;
+
+/** Never rejects. `null` inside: there was no report yet. */
+export const readVaultReport = async (
+  parts: CourierTable,
+  signal: AbortSignal,
+): Promise<Reading<SnapshotReport | null>> =>
+  await readReport(parts, keyOf(parts.fleet), VAULT, signal);
+
+export const createKeeperRow = ({ table, fleet, clients }: CourierTable): KeeperRow => {
+  // One attempt: a second would take its own first one for another function.
+  const write = async (change: Parameters<typeof changeItem>[2]) =>
+    await readingOf(
+      changeItem(clients.once.dynamo, { table, pk: keyOf(fleet) }, change, within(ROW_DEADLINE_MS)),
+    );
+  return {
+    claim: async (holder, nowMs, untilMs) => {
+      const claimed = await write({
+        onlyIf: 'attribute_not_exists(#untilMs) OR #untilMs < :nowMs',
+        update: 'SET #holder = :holder, #untilMs = :untilMs',
+        values: { holder, nowMs, untilMs },
+        isTold: true,
+      });
+      if (!claimed.ok) return claimed;
+      if (claimed.value === 'refused') return { ok: true, value: 'taken' };
+      const word = reportIn(claimed.value, VAULT);
+      return { ok: true, value: { before: word.ok ? word.value : null } };
+    },
+    finish: async (holder, word) => {
+      const told = await write({
+        onlyIf: '#holder = :holder',
+        update: 'SET #word = :word, #untilMs = :over',
+        values: { holder, word: JSON.stringify(word), over: 0 },
+      });
+      return told.ok ? { ok: true, value: null } : told;
+    },
+  };
+};

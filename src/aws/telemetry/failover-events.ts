@@ -1,0 +1,88 @@
+/** Turns one tick's report of a failover into events: its beginning, each step, and its end. */
+
+import type { Report } from '../../controller/ports.ts';
+import type { Act, Performed } from '../../core/model/actions.ts';
+import { type Failover, reasonToUndo } from '../../core/model/stored/failover.ts';
+import { FAILOVER_PHASES } from '../../text/operations.ts';
+import { announcements, counted, sessionsOf } from './announcements.ts';
+import type { QuorateEvent } from './event-schemas.ts';
+
+export const failoverEvents = (report: Report): readonly QuorateEvent[] => [
+  ...startEvents(report),
+  ...phaseEvents(report),
+  ...announcements(report),
+  ...endEvents(report),
+];
+
+const everyOf = ({ fleet, atMs, mode }: Report, { fence, path, from, to }: Failover) => ({
+  fleet,
+  atMs,
+  mode,
+  fence,
+  path,
+  from,
+  to,
+});
+
+const startEvents = (report: Report): readonly QuorateEvent[] => {
+  const { failover, failoverBefore } = report;
+  if (failover === null || failover.fence === failoverBefore?.fence) return [];
+  const { begunBy, because, expected, size } = failover;
+  const detail = { ...everyOf(report, failover), begunBy, because, expected, size };
+  return [{ name: 'FailoverStarted', detail }];
+};
+
+/** Each phase is announced when it begins: `switch` before users move, `drain` after that. */
+const phaseEvents = (report: Report): readonly QuorateEvent[] => {
+  const { failover, failoverBefore } = report;
+  if (failover === null) return [];
+  const { fence, phase } = failover;
+  if (failoverBefore?.fence === fence && failoverBefore.phase === phase) return [];
+  return [
+    {
+      name: 'FailoverStepped',
+      detail: {
+        ...everyOf(report, failover),
+        phase,
+        act: null,
+        side: null,
+        instanceId: null,
+        outcome: null,
+        detail: reasonToUndo(failover) ?? FAILOVER_PHASES[phase],
+      },
+    },
+  ];
+};
+
+/** `null`: the act is no failover's. */
+export const failoverActEvent = (
+  report: Report,
+  act: Act,
+  { outcome, detail }: Pick<Performed, 'outcome' | 'detail'>,
+): QuorateEvent | null => {
+  const failover = report.failover ?? report.failoverBefore;
+  if (failover === null) return null;
+  const about =
+    'target' in act
+      ? { side: null, instanceId: act.target.instanceId }
+      : { side: act.side, instanceId: null };
+  const { phase } = failover;
+  return {
+    name: 'FailoverStepped',
+    detail: { ...everyOf(report, failover), phase, act: act.kind, ...about, outcome, detail },
+  };
+};
+
+const endEvents = (report: Report): readonly QuorateEvent[] => {
+  const { failover, failoverBefore: ended, carried } = report;
+  if (ended === null || failover?.fence === ended.fence) return [];
+  const undoneFor = reasonToUndo(ended) ?? failover?.because ?? null;
+  const detail = {
+    ...everyOf(report, ended),
+    ended: undoneFor === null ? ('completed' as const) : ('undone' as const),
+    because: undoneFor ?? ended.because,
+    tookMs: report.atMs - ended.startedAtMs,
+    sessions: counted(sessionsOf(carried, ended.fence)),
+  };
+  return [{ name: 'FailoverEnded', detail }];
+};

@@ -1,0 +1,235 @@
+/** One tick's report as events for other programs and for people. */
+
+import { describeTarget, type Target } from '../../config/target.ts';
+import type { Advice, Report } from '../../controller/ports.ts';
+import { blocksOf, type Change } from '../../core/model/actions.ts';
+import { evictionsFrom } from '../../core/model/evictions.ts';
+import { unfinishedRestarts } from '../../core/model/restarts.ts';
+import type { Eviction } from '../../core/model/stored/eviction.ts';
+import { printable } from '../../text/printable.ts';
+import { type Written, writeAdvice, writeMessage, writeTest } from '../../views/message.ts';
+import { postsOf } from '../../views/posts.ts';
+import type { QuorateEvent } from './event-schemas.ts';
+import { failoverActEvent, failoverEvents } from './failover-events.ts';
+
+/** @param toldHolds keys of the holds that were reported already */
+export const eventsOf = (report: Report, toldHolds: readonly string[]): readonly QuorateEvent[] => [
+  ...report.changes.map((change) => changeEvent(report, change)),
+  ...startEvents(report),
+  ...stepEvents(report),
+  ...proofEvents(report),
+  ...endEvents(report),
+  ...failoverEvents(report),
+  ...holdEvents(report, toldHolds),
+  ...usersFailingEvents(report),
+  ...memoryEvents(report),
+];
+
+export const holdKeysOf = (report: Report): readonly string[] => blocksOf(report.plan).map(keyOf);
+
+/** What another invocation told, as the row says. */
+export const knownHoldsOf = ({ heldBefore = [] }: Report): readonly string[] =>
+  heldBefore.map(keyOf);
+
+const everyOf = ({ fleet, atMs, mode }: Report) => ({ fleet, atMs, mode });
+
+const evictionOf = ({ fence, instanceId, address }: Eviction) => ({ fence, instanceId, address });
+
+const changeEvent = (report: Report, change: Change): QuorateEvent => {
+  const { from, because } = change;
+  const every = { ...everyOf(report), from, because };
+  if (change.instanceId === null) {
+    const { core } = report.cluster;
+    const detail = { ...every, to: report.cluster.condition, core: [...core], seats: report.seats };
+    return { name: 'ClusterConditionChanged', detail };
+  }
+  const node = report.nodes.find((one) => one.instanceId === change.instanceId);
+  const detail = {
+    ...every,
+    instanceId: change.instanceId,
+    address: node?.address ?? null,
+    to: node?.condition ?? 'Unknown',
+  };
+  return { name: 'NodeConditionChanged', detail };
+};
+
+/** Both events carry the time of the tick that decided them, so they need no memory. */
+const startEvents = (report: Report): readonly QuorateEvent[] => {
+  const { inFlight, plan } = report;
+  if (inFlight === null || inFlight.startedAtMs !== report.atMs) return [];
+  const detail = {
+    ...everyOf(report),
+    ...evictionOf(inFlight),
+    condition: inFlight.condition,
+    failingSinceMs: inFlight.failingSinceMs,
+    reason: plan.kind === 'act' ? plan.reason : report.sentence,
+  };
+  return [{ name: 'EvictionStarted', detail }];
+};
+
+/** An eviction that ends in a restart ends in the tick that finds its member gone. */
+const proofEvents = (report: Report): readonly QuorateEvent[] =>
+  [
+    ...evictionsFrom(report).filter(({ evictedAtMs }) => evictedAtMs === report.atMs),
+    ...endedIn(report).filter((each) => each.evictedAtMs === null && isRestarted(report, each)),
+  ].map((eviction) => ({
+    name: 'MemberEvicted',
+    detail: {
+      ...everyOf(report),
+      ...evictionOf(eviction),
+      afterMs: report.atMs - eviction.failingSinceMs,
+    },
+  }));
+
+const isRestarted = ({ restarts = [] }: Report, { fence }: Eviction): boolean =>
+  restarts.some((each) => each.fence === fence);
+
+/** Outcomes come in the order of the plan's acts. */
+const stepEvents = (report: Report): readonly QuorateEvent[] => {
+  const { plan, outcome } = report;
+  const evictions = evictionsFrom(report);
+  if (plan.kind !== 'act' || outcome?.kind !== 'acted') return [];
+  return outcome.outcomes.flatMap((one, index): QuorateEvent[] => {
+    const act = plan.acts[index];
+    // A kill that the host decides on is no step yet. If the host carries it out, an eviction starts.
+    if (act === undefined || act.kind === 'ask' || 'ifSilentAtMs' in act) return [];
+    const ofFailover = evictions.length === 0 ? failoverActEvent(report, act, one) : null;
+    if (ofFailover !== null) return [ofFailover];
+    if (!('target' in act)) return [];
+    const { instanceId } = act.target;
+    const detail = {
+      ...everyOf(report),
+      fence:
+        [...evictions, ...unfinishedRestarts(report)].find((each) => each.instanceId === instanceId)
+          ?.fence ?? null,
+      instanceId,
+      address: act.target.address,
+      act: act.kind,
+      outcome: one.outcome,
+      detail: one.detail,
+    };
+    return [{ name: 'EvictionStepped', detail }];
+  });
+};
+
+const endedIn = (report: Report): readonly Eviction[] => {
+  // An eviction that stood down in the tick that decided it was never in flight.
+  const { inFlightBefore: inFlight, finishingBefore: finishing } = report;
+  const before = evictionsFrom({ inFlight, finishing });
+  const left = evictionsFrom(report);
+  return before.filter(({ fence }) => left.every((each) => each.fence !== fence));
+};
+
+const endEvents = (report: Report): readonly QuorateEvent[] =>
+  endedIn(report).map((ended) => ({
+    name: 'EvictionEnded',
+    detail: {
+      ...everyOf(report),
+      ...evictionOf(ended),
+      ended: ended.confirmedAtMs === null ? ('stoodDown' as const) : ('completed' as const),
+      ...(isRestarted(report, ended) && { isRestarted: true }),
+      tookMs: report.atMs - ended.startedAtMs,
+    },
+  }));
+
+const usersFailingEvents = (report: Report): readonly QuorateEvent[] => {
+  const { usersFail, symptoms } = report;
+  if (usersFail?.isNew !== true) return [];
+  const detail = { ...everyOf(report), sinceMs: usersFail.sinceMs, instanceIds: [...symptoms] };
+  return [{ name: 'UsersFailing', detail }];
+};
+
+/** The deployment that a notification comes from. */
+export interface Sender {
+  /** The flags with which a command reaches this fleet. */
+  readonly flags: string;
+  readonly target: Target | null;
+  readonly runbookUrl?: string | undefined;
+}
+
+const signed = ({ subject, text }: Written, { target }: Sender): Written => ({
+  subject,
+  text: target === null ? text : `${text}\nDeployment: ${printable(describeTarget(target))}`,
+});
+
+/** The notification of this tick, if there is one. */
+export const messageEvents = (report: Report, sender: Sender): readonly QuorateEvent[] => {
+  const { fleet, message } = report;
+  if (message === undefined) return [];
+  const written = writeMessage(report, message, sender.flags, sender.runbookUrl);
+  const told = {
+    moment: message.moment,
+    severity: SEVERITIES[message.moment],
+    incident: `${fleet}-${message.sinceMs}`,
+    ...signed(written, sender),
+  };
+  const posts = postsOf(told, written.link);
+  return [{ name: 'Message', detail: { ...everyOf(report), ...told, ...posts } }];
+};
+
+export type Every = Pick<Report, 'fleet' | 'atMs' | 'mode'>;
+
+/** As urgent as the worst of them: what it is to prove is that it wakes a person. */
+export const testEvent = (every: Every, by: string, sender: Sender): QuorateEvent =>
+  noticeOf(
+    every,
+    { moment: 'test', severity: 'critical' },
+    signed(writeTest(every.fleet, by, sender.flags), sender),
+  );
+
+export const adviceEvent = (every: Every, advice: Advice, sender: Sender): QuorateEvent =>
+  noticeOf(
+    every,
+    { moment: 'advice', severity: 'info' },
+    signed(writeAdvice(advice, sender.flags), sender),
+  );
+
+/** A message that is about no incident. */
+const noticeOf = (
+  every: Every,
+  kind: { readonly moment: 'test' | 'advice'; readonly severity: 'critical' | 'info' },
+  { subject, text }: Written,
+): QuorateEvent => {
+  const incident = `${every.fleet}-${kind.moment}-${every.atMs}`;
+  const told = { ...kind, incident, subject, text };
+  return { name: 'Message', detail: { ...every, ...told, ...postsOf(told) } };
+};
+
+const SEVERITIES = {
+  begun: 'warning',
+  person: 'critical',
+  reminder: 'critical',
+  over: 'info',
+  advice: 'info',
+} as const;
+
+/** Once for each member, when it is foreseen. */
+const memoryEvents = (report: Report): readonly QuorateEvent[] =>
+  report.nodes.flatMap(({ instanceId, address, shortage, because }): QuorateEvent[] =>
+    shortage !== undefined && report.changes.some((change) => change.instanceId === instanceId)
+      ? [
+          {
+            name: 'MemoryRunsOut',
+            detail: {
+              ...everyOf(report),
+              instanceId,
+              address,
+              fullInMs: shortage.inMs,
+              because,
+            },
+          },
+        ]
+      : [],
+  );
+
+const holdEvents = (report: Report, told: readonly string[]): readonly QuorateEvent[] =>
+  blocksOf(report.plan)
+    .filter((hold) => !told.includes(keyOf(hold)))
+    .map(({ rail, instanceId, reason, untilMs }) => ({
+      name: 'ActHeld',
+      detail: { ...everyOf(report), rail, instanceId, reason, untilMs },
+    }));
+
+/** Without the reason, which may count seconds: one event for each new hold, not one a tick. */
+const keyOf = ({ rail, instanceId }: { rail: string; instanceId: string | null }): string =>
+  `${rail} ${instanceId ?? ''}`;

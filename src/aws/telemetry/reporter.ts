@@ -1,0 +1,240 @@
+/**
+ * Reports each tick by a log line, events and metrics. Reporting never changes a decision, so nothing here rejects and every call has a
+ * short deadline. A failing channel is logged once, and once more when it works again.
+ */
+import { PutMetricDataCommand } from '@aws-sdk/client-cloudwatch';
+import {
+  PutEventsCommand,
+  type PutEventsRequestEntry,
+  type PutEventsResultEntry,
+} from '@aws-sdk/client-eventbridge';
+import type { Fleet, Settings } from '../../config/fleet.ts';
+import { QuorateError } from '../../controller/errors.ts';
+import type { Clock, History, Report, Reporter } from '../../controller/ports.ts';
+import type { Log } from '../../system/log.ts';
+import { printableIn } from '../../text/printable.ts';
+import { call, slicesOf, within } from '../sdk/call.ts';
+import type { AwsClients } from '../sdk/clients.ts';
+import type { QuorateEvent } from './event-schemas.ts';
+import {
+  adviceEvent,
+  type Every,
+  eventsOf,
+  holdKeysOf,
+  knownHoldsOf,
+  messageEvents,
+  type Sender,
+  testEvent,
+} from './report-events.ts';
+import {
+  actsStartedIn,
+  EMPTY_TALLY,
+  emptied,
+  metricsOf,
+  type Tally,
+  tallied,
+} from './report-metrics.ts';
+
+/** The calls run side by side and the next tick waits for them. */
+const SEND_DEADLINE_MS = 1_000;
+/** Custom metrics cost by the call as well; alarms look at minutes. */
+const METRICS_EVERY_MS = 60_000;
+/** Of a fleet that is looked at once a minute: its alarm for silence waits longer too (infra/alarms.cjs). */
+const FRUGAL_METRICS_EVERY_MS = 300_000;
+/** An invocation may begin a moment before its minute. */
+const EARLY_MS = 5_000;
+/** Most entries of one PutEvents. */
+const EVENTS_PER_CALL = 10;
+/** Events that could not be sent are kept for later ticks; a flood loses its oldest. */
+const UNSENT_MAX = 200;
+/** A channel that failed is left alone this long, so that it does not slow down every tick. */
+const REST_MS = 10_000;
+/** After this long a hold is reported again: another invocation may have ended it meanwhile. */
+const MEMORY_MS = 30_000;
+
+interface ReporterParts {
+  readonly fleet: Fleet;
+  readonly settings: Settings;
+  readonly clients: Pick<AwsClients, 'retried'>;
+  readonly clock: Clock;
+  readonly log: Log;
+  /** Absent: incidents are not written down. */
+  readonly history?: History | undefined;
+}
+
+export const createReporter = (parts: ReporterParts): Reporter => {
+  const events = createEvents(parts);
+  const metrics = createMetrics(parts);
+  const incidents = createIncidents(parts);
+  return {
+    report: async (report, signal) => {
+      logTick(parts.log, report);
+      const deadline = within(SEND_DEADLINE_MS, signal);
+      await Promise.all(
+        [events, metrics, incidents].map(async (send) => await send(report, deadline)),
+      );
+    },
+    notify: async (by) => await sendOne(parts, (every, sender) => testEvent(every, by, sender)),
+    advise: async (advice) =>
+      await sendOne(parts, (every, sender) => adviceEvent(every, advice, sender)),
+  };
+};
+
+const logTick = (log: Log, report: Report): void => {
+  const { fleet, mode, tookMs, cluster, nodes, plan } = report;
+  log.info(report.sentence, {
+    fleet,
+    mode,
+    tookMs,
+    cluster: cluster.condition,
+    nodes: Object.fromEntries(nodes.map((node) => [node.instanceId, node.condition])),
+    suspects: nodes.filter((node) => node.suspicion !== null).map((node) => node.instanceId),
+    plan: plan.kind,
+  });
+};
+
+type Send = (report: Report, signal: AbortSignal) => Promise<void>;
+
+const createEvents = (parts: ReporterParts): Send => {
+  const { name, runbookUrl } = parts.fleet;
+  const sender = { ...senderOf(name, parts.settings), runbookUrl };
+  const sendEvents = createQueue('events', parts);
+  // Messages have their own queue, so that a page never waits behind a backlog of events.
+  const sendMessages = createQueue('messages', parts);
+  let told: { readonly atMs: number; readonly holds: readonly string[] } | null = null;
+  return async (report, signal) => {
+    const isRecent = told !== null && report.atMs - told.atMs <= MEMORY_MS;
+    const events = eventsOf(report, isRecent ? (told?.holds ?? []) : knownHoldsOf(report));
+    told = { atMs: report.atMs, holds: holdKeysOf(report) };
+    await Promise.all([
+      // A message's lines are printable already, and must stay separate lines.
+      sendMessages(messageEvents(report, sender), signal),
+      sendEvents(events.map(printableIn), signal),
+    ]);
+  };
+};
+
+/** Sends events in order, and keeps for later ticks those that could not be sent. */
+const createQueue = (channel: string, { clients, settings, clock, log }: ReporterParts) => {
+  const attempt = createAttempt(channel, { clock, log });
+  let unsent: readonly PutEventsRequestEntry[] = [];
+  return async (events: readonly QuorateEvent[], abortSignal: AbortSignal): Promise<void> => {
+    unsent = [...unsent, ...events.map((event) => entryOf(settings, event))].slice(-UNSENT_MAX);
+    await attempt(unsent.length > 0, async () => {
+      for (const slice of slicesOf(unsent, EVENTS_PER_CALL)) {
+        const command = new PutEventsCommand({ Entries: [...slice] });
+        const sent = clients.retried.events.send(command, { abortSignal });
+        const results = (await call('events:PutEvents', sent)).Entries ?? [];
+        unsent = [
+          ...slice.filter((_, index) => mayPass(results[index])),
+          ...unsent.slice(slice.length),
+        ];
+        throwIfRefused(results);
+      }
+    });
+  };
+};
+
+const entryOf = (
+  { eventBus }: Pick<Settings, 'eventBus'>,
+  { name, detail }: QuorateEvent,
+): PutEventsRequestEntry => ({
+  EventBusName: eventBus,
+  Source: 'quorate',
+  DetailType: name,
+  Time: new Date(detail.atMs),
+  Detail: JSON.stringify(detail),
+});
+
+/** A person waits for it, and asks again when it fails. */
+const TEST_DEADLINE_MS = 5_000;
+
+const sendOne = async (
+  { fleet, settings, clients, clock }: ReporterParts,
+  eventOf: (every: Every, sender: Sender) => QuorateEvent,
+): Promise<void> => {
+  const { name, policy } = fleet;
+  const every = { fleet: name, atMs: clock.nowMs(), mode: policy.mode };
+  const event = eventOf(every, senderOf(name, settings));
+  const command = new PutEventsCommand({ Entries: [entryOf(settings, event)] });
+  const abortSignal = within(TEST_DEADLINE_MS);
+  const sent = clients.retried.events.send(command, { abortSignal });
+  throwIfRefused((await call('events:PutEvents', sent)).Entries ?? []);
+};
+
+/** With stage, region and account, a command reaches this deployment or none, whatever the folder and the credentials. */
+const senderOf = (fleet: string, { target, eventBus }: Settings): Sender => {
+  // The bus is named after its stage (infra/telling.yml).
+  const stage = target?.stage ?? /^quorate-(.+)$/.exec(eventBus)?.[1] ?? 'prod';
+  const region = target?.region ?? null;
+  const account = target?.account ?? null;
+  const place = `${region === null ? '' : ` --region ${region}`}${account === null ? '' : ` --account ${account}`}`;
+  const flags = `--fleet ${fleet}${stage === 'prod' && region === null ? '' : ` --stage ${stage}`}${place}`;
+  return { flags, target: target ?? null };
+};
+
+/** A status of 200 may still hold entries that were refused; of those only these are worth another try. */
+const mayPass = (result: PutEventsResultEntry | undefined): boolean =>
+  result?.ErrorCode === 'ThrottlingException' || result?.ErrorCode === 'InternalFailure';
+
+const throwIfRefused = (results: readonly PutEventsResultEntry[]): void => {
+  const [first] = results.filter((result) => result.ErrorCode !== undefined);
+  if (first === undefined) return;
+  throw new QuorateError(
+    `events:PutEvents refused an entry (${first.ErrorCode ?? ''}): ${first.ErrorMessage ?? 'no reason given'}`,
+  );
+};
+
+const createMetrics = ({ fleet, clients, clock, log }: ReporterParts): Send => {
+  const attempt = createAttempt('metrics', { clock, log });
+  const isFrugal = fleet.policy.tickEveryMs >= METRICS_EVERY_MS;
+  const everyMs = isFrugal ? FRUGAL_METRICS_EVERY_MS - EARLY_MS : METRICS_EVERY_MS;
+  let tally: Tally = EMPTY_TALLY;
+  let sentAtMs = Number.NEGATIVE_INFINITY;
+  return async (report, abortSignal) => {
+    tally = tallied(tally, report);
+    const nowMs = clock.nowMs();
+    const isNews =
+      report.changes.length > 0 || actsStartedIn(report) > 0 || report.usersFail?.isNew === true;
+    await attempt(isNews || nowMs - sentAtMs >= everyMs, async () => {
+      const MetricData = metricsOf(report, tally, isFrugal);
+      const command = new PutMetricDataCommand({ Namespace: 'Quorate', MetricData });
+      const sent = clients.retried.cloudWatch.send(command, { abortSignal });
+      await call('cloudwatch:PutMetricData', sent);
+      tally = emptied(tally);
+      sentAtMs = nowMs;
+    });
+  };
+};
+
+/** An incident is written down when it begins, once by each invocation that goes on with it, and when it has ended. */
+const createIncidents = ({ history, clock, log }: ReporterParts): Send => {
+  const attempt = createAttempt('incidents for the history', { clock, log });
+  let notedMs: number | null = null;
+  return async ({ fleet, incident }, abortSignal) => {
+    if (history === undefined || incident === undefined) return;
+    const isDue = incident.endedMs !== null || incident.sinceMs !== notedMs;
+    await attempt(isDue, async () => {
+      await history.note(fleet, incident, abortSignal);
+      notedMs = incident.sinceMs;
+    });
+  };
+};
+
+/** Runs `send` when it is due; says once that it fails, and once that it works again. */
+const createAttempt = (channel: string, { clock, log }: Pick<ReporterParts, 'clock' | 'log'>) => {
+  let failedAtMs: number | null = null;
+  return async (isDue: boolean, send: () => Promise<void>): Promise<void> => {
+    const isResting = failedAtMs !== null && clock.nowMs() - failedAtMs < REST_MS;
+    if (!isDue || isResting) return;
+    try {
+      await send();
+      if (failedAtMs !== null) log.info(`${channel} are sent again`, {});
+      failedAtMs = null;
+    } catch (error) {
+      const reason = error instanceof Error ? error.message : String(error);
+      if (failedAtMs === null) log.warn(`${channel} cannot be sent`, { reason });
+      failedAtMs = clock.nowMs();
+    }
+  };
+};

@@ -1,0 +1,99 @@
+/** `quorate plan`, `explain`, `probe` and `failover --dry-run`: one look, of which nothing is stored. */
+import type * as v from 'valibot';
+import type { Query } from '../../api/query.ts';
+import { ExplainReport } from '../../views/explain.ts';
+import { FailoverReport } from '../../views/failover.ts';
+import { PlanReport } from '../../views/plan.ts';
+import { ProbeReport } from '../../views/probe.ts';
+import { RestartReport } from '../../views/restart.ts';
+import type { Verdict } from '../../views/verdict.ts';
+import { tellAnswer } from '../shared/answer.ts';
+import { type BackendOptions, openBackend, reportIn } from '../shared/backend.ts';
+import { chooseFleetName, flagsOf } from '../shared/options.ts';
+import { tellRefusal } from '../shared/refusal.ts';
+import { type Exit, exitOf, type Terminal } from '../shared/terminal.ts';
+import { EvictionReport, evictionLines } from './eviction-lines.ts';
+import { explainLines } from './explain-lines.ts';
+import { planLines } from './plan-lines.ts';
+import { probeLines } from './probe-lines.ts';
+import { restartLines } from './restart-lines.ts';
+
+export const plan = async (options: BackendOptions, terminal: Terminal): Promise<Exit> =>
+  await show(options, terminal, { kind: 'plan' }, [PlanReport, planLines]);
+
+/** @param instanceId absent: all nodes */
+export const explain = async (
+  options: BackendOptions,
+  terminal: Terminal,
+  instanceId?: string,
+): Promise<Exit> =>
+  await show(options, terminal, { kind: 'explain', instanceId }, [ExplainReport, explainLines]);
+
+/** @param instanceId absent: all nodes */
+export const probe = async (
+  options: BackendOptions,
+  terminal: Terminal,
+  instanceId?: string,
+): Promise<Exit> =>
+  await show(options, terminal, { kind: 'probe', instanceId }, [ProbeReport, probeLines]);
+
+/** Shows what a failover would do, and doctor's checks of it; nothing is ordered. */
+export const failover = async (
+  options: BackendOptions & { readonly allowEmptyMaps?: true },
+  terminal: Terminal,
+  order: FailoverReport['kind'],
+): Promise<Exit> => {
+  const { withChecks, checkedFailoverLines } = await import('./failover-checks.ts');
+  const { allowEmptyMaps } = options;
+  const query = { kind: 'failover', order, ...(allowEmptyMaps && { allowEmptyMaps }) } as const;
+  const flag = allowEmptyMaps ? ' --allow-empty-maps' : '';
+  return await show(options, terminal, query, [
+    FailoverReport,
+    (report, screen, flags) => checkedFailoverLines(report, screen, `${flags}${flag}`),
+    async (report) => await withChecks(report, options, terminal),
+  ]);
+};
+
+/** Shows what would be said to an order to evict this node; nothing is ordered. */
+export const eviction = async (
+  options: BackendOptions,
+  terminal: Terminal,
+  instanceId: string,
+): Promise<Exit> =>
+  await show(options, terminal, { kind: 'explain', instanceId }, [EvictionReport, evictionLines]);
+
+/** Shows what would be said to a command to restart this member; nothing is ordered. */
+export const restart = async (
+  options: BackendOptions,
+  terminal: Terminal,
+  instanceId: string,
+): Promise<Exit> =>
+  await show(options, terminal, { kind: 'restart', instanceId }, [RestartReport, restartLines]);
+
+/** A query, before its fleet is known. */
+type Asked = Query extends infer Each ? (Each extends Query ? Omit<Each, 'fleet'> : never) : never;
+
+type Shown<T> = readonly [
+  schema: v.GenericSchema<unknown, T>,
+  linesOf: (report: T, terminal: Terminal, flags: string) => readonly string[],
+  complete?: (report: T) => Promise<T>,
+];
+
+const show = async <T extends { readonly verdict: Verdict }>(
+  options: BackendOptions,
+  terminal: Terminal,
+  asked: Asked,
+  [schema, linesOf, complete]: Shown<T>,
+): Promise<Exit> => {
+  const fleet = chooseFleetName(options);
+  const backend = await openBackend(options, terminal);
+  try {
+    const reply = reportIn(await backend.ask({ ...asked, fleet }), schema);
+    if (!reply.ok) return tellRefusal(reply, terminal);
+    const report = (await complete?.(reply.report)) ?? reply.report;
+    tellAnswer(report, terminal, (shown) => linesOf(shown, terminal, flagsOf(fleet, options)));
+    return exitOf(report.verdict);
+  } finally {
+    backend.close();
+  }
+};

@@ -1,0 +1,182 @@
+/**
+ * An alarm wakes the loop and has no other effect: a fresh observation decides what is done, as in any minute. It does not replace
+ * an invocation that already watches, so a repeated or forged alarm can at most make the loop look.
+ */
+import type { Reading } from '../../core/model/observed/fallible.ts';
+import { activeGroupState, type State } from '../../core/model/state.ts';
+import { StateUnreadable, StoreUnavailable } from '../errors.ts';
+import { loadRow, type Watchable } from '../evaluate-once.ts';
+import { isLive } from '../lease.ts';
+import { type Watched, watch } from '../loop.ts';
+import type { Clock } from '../ports.ts';
+import { readWakeUp, type Signs, type WakeUp } from './payloads.ts';
+
+interface Alarmable extends Watchable {
+  /** Auto Scaling group. */
+  readonly group: string;
+  readonly standby: { readonly group: string } | null;
+}
+
+interface WakeContext {
+  readonly fleets: readonly Alarmable[];
+  readonly clock: Clock;
+  /** Where this function runs. Alarms of other accounts and regions are refused. */
+  readonly account: string;
+  readonly region: string;
+  /** The first part of all names in this deployment. */
+  readonly prefix: string;
+  /** Unique for each invocation. */
+  readonly id: string;
+  /** When to stop watching although no successor came. */
+  readonly untilMs: number;
+  /** Called as soon as it is decided, because watching takes minutes. */
+  readonly tell: (sentence: string) => void;
+}
+
+interface Woken {
+  readonly answer: 'refused' | 'ignored' | 'woken';
+  /** Why, and for which fleets. For people. */
+  readonly sentence: string;
+  /** By fleet: how the watch ended, or why there was none. */
+  readonly fleets: Readonly<Record<string, Watched | string>>;
+}
+
+/** An alarm is sent once, on its transition. After two minutes the scheduled invocations have looked twice. */
+const STALE_MS = 120_000;
+
+/** Never rejects because of an alarm's content: an alarm that is not for us is logged. An error would only make Lambda retry. */
+export const wake = async (event: unknown, context: WakeContext): Promise<Woken> => {
+  const end = (answer: Woken['answer'], sentence: string): Woken => {
+    context.tell(`${answer}: ${sentence}`);
+    return { answer, sentence, fleets: {} };
+  };
+  const read = readWakeUp(event);
+  if (!read.ok) return end('refused', `the event is ${read.error}`);
+  const { what } = read.value;
+  const foreign = refusalForOrigin(read.value, context);
+  if (foreign !== null) return end('refused', `${what} ${foreign}`);
+  const quiet = read.value.quiet ?? refusalForAge(read.value, context.clock.nowMs());
+  if (quiet !== null) return end('ignored', `${what}: ${quiet}`);
+  const found = await fleetsOf(read.value, context);
+  if ('unknown' in found) return end('refused', `${what}: ${found.unknown}`);
+  const names = found.fleets.map(({ name }) => name).join(' and ');
+  context.tell(`woken: ${what} is about ${names}`);
+  const ends = await Promise.all(
+    found.fleets.map(async (fleet) => [fleet.name, await watchUnlessWatched(fleet, context)]),
+  );
+  return {
+    answer: 'woken',
+    sentence: `${what} is about ${names}`,
+    fleets: Object.fromEntries(ends),
+  };
+};
+
+const refusalForOrigin = (
+  { accounts, regions }: WakeUp,
+  { account, region }: WakeContext,
+): string | null => {
+  if (accounts.some((each) => each !== account)) return 'comes from another account';
+  return regions.some((each) => each !== region) ? 'comes from another region' : null;
+};
+
+const refusalForAge = ({ atMs }: WakeUp, nowMs: number): string | null => {
+  const ageMs = nowMs - atMs;
+  if (ageMs > STALE_MS) return `it is ${Math.round(ageMs / 1_000)} s old, and looking has gone on`;
+  return ageMs < -STALE_MS ? 'its time is in the future: is a clock wrong?' : null;
+};
+
+type Found = { readonly fleets: readonly Alarmable[] } | { readonly unknown: string };
+
+const fleetsOf = async ({ signs }: WakeUp, context: WakeContext): Promise<Found> => {
+  const named = fleetsNamed(signs, context.fleets, context.prefix);
+  const others = context.fleets.filter((fleet) => !named.includes(fleet));
+  // An alarm that names a fleet must not depend on the rows of the others.
+  const asked = named.length > 0 ? { ...signs, groups: [] } : signs;
+  const knowing = await fleetsThatKnow(asked, others);
+  if (!knowing.ok)
+    return { unknown: `it cannot be told which fleet it is about: ${knowing.error}` };
+  const fleets = [...named, ...knowing.value];
+  if (fleets.length > 0) return { fleets };
+  const known = context.fleets.map(({ name }) => name).join(', ');
+  return {
+    unknown: `it names no fleet of this deployment (${known}): give its metric the dimension Fleet or AutoScalingGroupName, or name it ${context.prefix}-FLEET-...`,
+  };
+};
+
+/** Asks the state rows, which is cheap: an account may send notices of hundreds of other instances. */
+const fleetsThatKnow = async (
+  { instanceIds, groups }: Signs,
+  fleets: readonly Alarmable[],
+): Promise<Reading<readonly Alarmable[]>> => {
+  if (instanceIds.length === 0 && groups.length === 0) return { ok: true, value: [] };
+  const knows = (state: State): boolean =>
+    instanceIds.some((id) => activeGroupState(state).nodes[id] !== undefined) ||
+    groups.some((group) => group === state.following?.group);
+  try {
+    const rows = await Promise.all(
+      fleets.map(async (fleet) => ({ fleet, row: await loadRow(fleet) })),
+    );
+    const knowing = rows.filter(({ row: { state } }) => state !== null && knows(state));
+    return { ok: true, value: knowing.map(({ fleet }) => fleet) };
+  } catch (error) {
+    return { ok: false, error: storeError(error) };
+  }
+};
+
+const watchUnlessWatched = async (
+  fleet: Alarmable,
+  { id, untilMs, clock }: WakeContext,
+): Promise<Watched | string> => {
+  try {
+    const { lease } = await loadRow(fleet);
+    if (isLive(lease, clock.nowMs())) return `already watching: ${lease.holder}`;
+  } catch (error) {
+    // Without the store nothing could be done either (I6), and a watching invocation might be replaced.
+    return `not begun: ${storeError(error)}`;
+  }
+  const { deps, policy, name } = fleet;
+  return await watch(deps, { fleet: name, policy, id, untilMs });
+};
+
+/** @throws every error that does not come from the store */
+const storeError = (error: unknown): string => {
+  if (error instanceof StoreUnavailable || error instanceof StateUnreadable) return error.message;
+  throw error;
+};
+
+/**
+ * Which fleets an alarm is about. Each of these names a fleet, and an alarm may name several:
+ * - a metric's dimension `Fleet`;
+ * - a metric's dimension `AutoScalingGroupName` that is a fleet's group or its standby;
+ * - an instance that the fleet knows, or the group that it follows (asked of the state rows, by trigger.ts);
+ * - the alarm's own name, or that of a composite alarm's child: `quorate-STAGE-FLEET`, or that and `-ANYTHING`.
+ */
+
+/** @param prefix what the deployment's names begin with, for example `quorate-prod` */
+const fleetsNamed = (
+  { fleets, groups, alarms }: Signs,
+  known: readonly Alarmable[],
+  prefix: string,
+): readonly Alarmable[] => {
+  const byAlarm = alarms.map((alarm) => fleetOfAlarm(alarm, known, prefix));
+  return known.filter(
+    ({ name, group, standby }) =>
+      fleets.includes(name) ||
+      groups.includes(group) ||
+      (standby !== null && groups.includes(standby.group)) ||
+      byAlarm.includes(name),
+  );
+};
+
+/** The longest name that fits: `quorate-prod-api-1-silent` is about `api-1` if there is one, else about `api`. */
+const fleetOfAlarm = (
+  alarm: string,
+  known: readonly Alarmable[],
+  prefix: string,
+): string | null => {
+  const [longest] = known
+    .map(({ name }) => name)
+    .filter((name) => `${alarm}-`.startsWith(`${prefix}-${name}-`))
+    .sort((a, b) => b.length - a.length);
+  return longest ?? null;
+};

@@ -1,0 +1,17 @@
+/** The list of operator commands as the stores keep it: bounded, oldest first, with each id at most once. */
+import type { OperatorCommand } from '../core/model/observed/commands.ts';
+
+/** A command is dropped after this long. The decision about it is kept in the state. */
+const RETENTION_MS = 3_600_000;
+const RETAINED_MAX = 20;
+
+/** @returns the list with the command added, or `null` if its id is already in the list. */
+export const withOrder = (
+  orders: readonly OperatorCommand[],
+  order: OperatorCommand,
+): readonly OperatorCommand[] | null =>
+  orders.some(({ id }) => id === order.id)
+    ? null
+    : [...orders.filter(({ atMs }) => order.atMs - atMs < RETENTION_MS), order].slice(
+        -RETAINED_MAX,
+      );

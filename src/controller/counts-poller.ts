@@ -1,0 +1,43 @@
+/** Reads the load balancer's counts once in each minute of the clock, in the background. */
+import { MINUTE_MS } from '../core/alerting/balancer-counts.ts';
+import type { Observation } from '../core/model/observation.ts';
+import type { State } from '../core/model/state.ts';
+import type { Deps } from './ports.ts';
+
+/** Three calls in a row, each of which may be retried. */
+const DEADLINE_MS = 10_000;
+/** The only tick of an invocation waits this long for the answer, because no later tick could collect it. */
+const SINGLE_TICK_WAIT_MS = 1_000;
+
+export class CountsPoller {
+  #askedAtMs = 0;
+  #answer: NonNullable<Observation['counts']> | null = null;
+  readonly #isSingleTick: boolean;
+
+  constructor(isSingleTick: boolean) {
+    this.#isSingleTick = isSingleTick;
+  }
+
+  /** The time of the last read is in the state, because every read is billed and invocations overlap. */
+  async ask({ clock, balancerMetrics }: Deps, state: State): Promise<void> {
+    const { active, following, summary } = state;
+    if (balancerMetrics === undefined) return;
+    const nowMs = clock.nowMs();
+    const lastMs = Math.max(this.#askedAtMs, summary?.countsRead?.atMs ?? 0);
+    if (Math.floor(nowMs / MINUTE_MS) <= Math.floor(lastMs / MINUTE_MS)) return;
+    this.#askedAtMs = nowMs;
+    const ended = new AbortController();
+    void balancerMetrics
+      .read(active, AbortSignal.timeout(DEADLINE_MS), following?.group)
+      .then((answer) => (this.#answer = answer))
+      .finally(() => ended.abort());
+    if (this.#isSingleTick) await clock.sleep(SINGLE_TICK_WAIT_MS, ended.signal);
+  }
+
+  /** Returns each answer once. */
+  take({ balancerMetrics }: Deps): Pick<Observation, 'counts'> {
+    const counts = this.#answer;
+    this.#answer = null;
+    return balancerMetrics === undefined ? {} : { counts };
+  }
+}

@@ -1,0 +1,151 @@
+/** The loop's inventory reads and probe rounds, and the inventories that it caches between ticks. */
+
+import type { RequiredFailoverReads } from '../core/diagnosis/extra-probes.ts';
+import { metricsTurnOf } from '../core/diagnosis/forecast/metrics-schedule.ts';
+import { knownOf } from '../core/diagnosis/process.ts';
+import { type Followed, hasTrafficLeft } from '../core/group-by-tag.ts';
+import type { Observation } from '../core/model/observation.ts';
+import type { OperatorCommand } from '../core/model/observed/commands.ts';
+import type { Reading } from '../core/model/observed/fallible.ts';
+import type { Address, GroupColor, InstanceId, Target } from '../core/model/observed/identity.ts';
+import type { Inventory } from '../core/model/observed/inventory.ts';
+import type { ExtraProbes, Round } from '../core/model/observed/probes.ts';
+import type { GroupState } from '../core/model/stored/group.ts';
+import type { Policy } from '../core/policy.ts';
+import { judgedRound } from '../prober/evaluate/results.ts';
+import type { CountsPoller } from './counts-poller.ts';
+import type { Deps } from './ports.ts';
+
+export interface ObserveContext {
+  readonly fleet: string;
+  readonly policy: Policy;
+  readonly deps: Deps;
+  readonly dueAtMs: number;
+  readonly pause: Observation['pause'];
+  readonly orders: readonly OperatorCommand[];
+  readonly cache: InventoryCache;
+  /** The rechecks that have ended since the last committed tick. Absent: none. */
+  readonly rechecks?: readonly Round[];
+  /** Absent: the load balancer's counts are not read. */
+  readonly counts?: CountsPoller;
+  /** What to read for a failover. Absent: what the state requires. */
+  readonly needs?: RequiredFailoverReads;
+  /** A single look for an operator, which reads every member's metrics whether or not they are due. */
+  readonly isSingleLook?: boolean;
+}
+
+const INVENTORY_DEADLINE_MS = 5_000;
+/** A prober responds after one probe deadline. The prober adapters have their own margins; this one is the last resort. */
+const PROBE_MARGIN_MS = 4_000;
+
+interface ProbeOptions {
+  readonly probeDeadlineMs: number;
+  readonly questions: ExtraProbes;
+  /** What is already known about the members of the probed group. */
+  readonly before: Pick<GroupState, 'nodes' | 'lastTickMs'>;
+}
+
+interface WantedGroup {
+  readonly side: GroupColor;
+  readonly nodes: GroupState['nodes'];
+  readonly followed?: Followed | undefined;
+}
+
+/** Caches the last inventory of each group between ticks. */
+export class InventoryCache {
+  readonly #inventories = new Map<GroupColor, Reading<Inventory>>();
+  /** The groups that have not been read since the last action. */
+  readonly #changed = new Set<GroupColor>();
+  /** When the last round of each group began. `lastTickMs` is its end, which may lie in the next interval of the metrics schedule. */
+  readonly #lookedAtMs = new Map<GroupColor, number>();
+
+  async inventory(
+    { deps }: ObserveContext,
+    { side, nodes, followed }: WantedGroup,
+    maxAgeMs: number,
+  ): Promise<Reading<Inventory>> {
+    const known = this.#inventories.get(side);
+    const nowMs = deps.clock.nowMs();
+    const isFresh =
+      known?.ok === true &&
+      nowMs - known.value.readAtMs < maxAgeMs &&
+      known.value.balancerAddresses !== null &&
+      known.value.following?.group === followed?.group &&
+      !(followed?.mayLeave === true && hasTrafficLeft(known));
+    if (isFresh && !this.#changed.has(side)) return known;
+    this.#changed.delete(side);
+    const read = await deps.inventory.read(
+      side,
+      AbortSignal.timeout(INVENTORY_DEADLINE_MS),
+      Object.keys(nodes),
+      followed,
+    );
+    this.#inventories.set(side, read);
+    return read;
+  }
+
+  /** Invalidates the cache after an action, because an older reading does not show the action's result. */
+  acted(): void {
+    this.#changed.add('blue').add('green');
+  }
+
+  /** The last reading, however old. */
+  known(side: GroupColor): Reading<Inventory> {
+    return this.#inventories.get(side) ?? { ok: false, error: 'it was not read yet' };
+  }
+
+  /** The load balancer's addresses, which only the group that it routes to reports. `null`: currently unknown. */
+  balancerAddresses(): readonly Address[] | null {
+    const told = [...this.#inventories.values()].map((one) =>
+      one.ok ? one.value.balancerAddresses : null,
+    );
+    const known = told.flatMap((addresses) => addresses ?? []);
+    return known.length === 0 && told.includes(null) ? null : [...new Set(known)];
+  }
+
+  async look(
+    { fleet, deps, isSingleLook = false }: ObserveContext,
+    side: GroupColor,
+    nodes: readonly Target[],
+    { before, ...asked }: ProbeOptions,
+  ): Promise<readonly Round[]> {
+    // A prober that reaches no member uses these addresses to test its own connectivity.
+    const balancerAddresses = this.balancerAddresses() ?? [];
+    const nowMs = deps.clock.nowMs();
+    const known = knownOf(before, nowMs);
+    const request = { fleet, side, nodes, balancerAddresses, ...asked };
+    const lastLookMs = this.#lookedAtMs.get(side) ?? before.lastTickMs;
+    if (!asked.questions.isLast) this.#lookedAtMs.set(side, nowMs);
+    const readerOf = (id: InstanceId): number | null => {
+      const member = before.nodes[id];
+      if (member === undefined || asked.questions.isLast) return null;
+      const turn = metricsTurnOf(member, lastLookMs, nowMs);
+      return turn === null ? null : turn % deps.observers.length;
+    };
+    const knownFor = (prober: number): typeof known =>
+      Object.fromEntries(
+        Object.entries(known).map(([id, history]) => [
+          id,
+          isSingleLook || readerOf(id) === prober ? history : { ...history, skipsMetrics: true },
+        ]),
+      );
+    const signal = AbortSignal.timeout(asked.probeDeadlineMs + PROBE_MARGIN_MS);
+    return await Promise.all(
+      deps.observers.map(async (observer, index) =>
+        judgedRound(await observer.look({ ...request, known: knownFor(index) }, signal), known),
+      ),
+    );
+  }
+}
+
+/**
+ * The members to probe. While the inventory cannot be read, the known members are still probed, so that no evidence is
+ * lost. No action is taken in that time.
+ */
+export const targetsOf = (
+  inventory: Reading<Inventory>,
+  { nodes }: Pick<GroupState, 'nodes'>,
+): readonly Target[] =>
+  inventory.ok
+    ? inventory.value.instances.map(({ instanceId, address }) => ({ instanceId, address }))
+    : Object.entries(nodes).map(([instanceId, { address }]) => ({ instanceId, address }));

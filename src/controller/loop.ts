@@ -1,0 +1,190 @@
+/**
+ * The control loop: it runs ticks until a newer invocation takes over or the time is up.
+ *
+ * The scheduler is only precise to a minute, so each invocation watches for up to two and hands over to the next. The
+ * new invocation registers as successor and waits until the lease is free. The holder sees the registration at its next
+ * tick, releases the lease and returns. If it has rechecks running, it starts no more and keeps ticking until their
+ * answers are stored. The lease of a crashed invocation expires. At most one invocation acts,
+ * because every write is conditional on the row's version.
+ */
+
+import { INITIAL_STATE } from '../core/model/state.ts';
+import type { Policy } from '../core/policy.ts';
+import { CountsPoller } from './counts-poller.ts';
+import { StateUnreadable, StoreUnavailable } from './errors.ts';
+import { InventoryCache } from './inventory-cache.ts';
+import { isLive } from './lease.ts';
+import { createMemoryTrendStore } from './memory-trends.ts';
+import type { Deps, Report, Row } from './ports.ts';
+import { Rechecks } from './rechecks.ts';
+import { type LeasedRow, tick, tickWithoutStore } from './tick.ts';
+
+export interface WatchOptions {
+  readonly fleet: string;
+  readonly policy: Policy;
+  /** Unique for each invocation. */
+  readonly id: string;
+  /** When to stop if no successor has registered. */
+  readonly untilMs: number;
+  /** Ends the loop after the current tick. */
+  readonly signal?: AbortSignal;
+}
+
+export interface Watched {
+  readonly ticks: number;
+  readonly ended: 'superseded' | 'time' | 'aborted';
+}
+
+/** How often a successor checks whether the lease is free. */
+const LEASE_POLL_MS = 250;
+const STORE_DEADLINE_MS = 2_000;
+const REPORT_DEADLINE_MS = 2_000;
+/** With a tick interval of at least this, each invocation runs one tick and returns. */
+const SINGLE_TICK_INTERVAL_MS = 60_000;
+
+export const watch = async (deps: Deps, options: WatchOptions): Promise<Watched> => {
+  try {
+    return await runTicks(deps, options);
+  } finally {
+    await deps.recorder?.finish();
+  }
+};
+
+const runTicks = async (deps: Deps, options: WatchOptions): Promise<Watched> => {
+  const { clock } = deps;
+  const rechecks = new Rechecks();
+  const isSingleTick = options.policy.tickEveryMs >= SINGLE_TICK_INTERVAL_MS;
+  const readers = { cache: new InventoryCache(), counts: new CountsPoller(isSingleTick) };
+  const filling = createMemoryTrendStore(deps.store, options.fleet);
+  let held: LeasedRow | null = null;
+  // The state of the last tick, used for reporting while the store is unavailable.
+  let known = INITIAL_STATE;
+  let dueAtMs = clock.nowMs();
+  let ticks = 0;
+  let registered = false;
+  const isOver = (): boolean =>
+    options.signal?.aborted === true || clock.nowMs() >= options.untilMs;
+  while (!isOver()) {
+    const context = { ...options, ...readers, deps, dueAtMs };
+    let isOvertaken = false;
+    try {
+      registered ||= await register(deps, options);
+      if (!registered) return { ticks, ended: 'superseded' };
+      const row = await deps.store.load(options.fleet, AbortSignal.timeout(STORE_DEADLINE_MS));
+      const hasSuccessor = row.watcher !== null && row.watcher.id !== options.id;
+      if (hasSuccessor && !(rechecks.isPending && row.lease?.holder === options.id)) {
+        await releaseLease(deps, options, row, held);
+        return { ticks, ended: 'superseded' };
+      }
+      if (isLeasedByOther(row, options.id, clock.nowMs())) {
+        await clock.sleep(LEASE_POLL_MS, options.signal);
+        dueAtMs = clock.nowMs();
+        continue;
+      }
+      const { pause, orders } = row;
+      const taken = leasedRowFrom(row, held, options.id);
+      const state = taken.state === row.state ? await filling.recall(row.state) : taken.state;
+      // No later tick of this invocation could collect the answers.
+      const isAwaited = isSingleTick && !rechecks.isPending;
+      const waitedMs = isAwaited ? await timed(clock, () => rechecks.ask(context, state)) : 0;
+      const now = { pause, orders, rechecks: rechecks.answered, dueAtMs: dueAtMs + waitedMs };
+      const ticked = await tick({ ...context, ...now }, { ...taken, state });
+      held = ticked.held;
+      isOvertaken = held === null;
+      known = held?.state ?? known;
+      if (!isOvertaken) rechecks.markCommitted(now.rechecks);
+      if (!isSingleTick && !hasSuccessor) void rechecks.ask(context, known);
+      [dueAtMs] = await Promise.all([sendReport(deps, ticked.report), filling.note(known)]);
+    } catch (error) {
+      held = null;
+      if (!(error instanceof StoreUnavailable || error instanceof StateUnreadable)) throw error;
+      const blank = { ...context, pause: null, orders: [] };
+      const told = await tickWithoutStore(blank, known, error.message);
+      known = told.state;
+      dueAtMs = await sendReport(deps, told.report);
+    }
+    ticks += 1;
+    if (isSingleTick) {
+      if (!isOvertaken) break;
+      // A pause or a command changed the row first. Without another tick, this minute's probes and messages would be lost.
+      dueAtMs = clock.nowMs() + LEASE_POLL_MS;
+    }
+    await clock.sleep(
+      Math.max(0, Math.min(dueAtMs, options.untilMs) - clock.nowMs()),
+      options.signal,
+    );
+  }
+  await releaseOnExit(deps, options, held);
+  return { ticks, ended: options.signal?.aborted === true ? 'aborted' : 'time' };
+};
+
+/** @returns how long the work took, in ms */
+const timed = async (clock: Deps['clock'], work: () => Promise<void>): Promise<number> => {
+  const begunMs = clock.nowMs();
+  await work();
+  return clock.nowMs() - begunMs;
+};
+
+const register = async ({ store, clock }: Deps, { fleet, id }: WatchOptions): Promise<boolean> =>
+  await store.register(
+    fleet,
+    { id, sinceMs: clock.nowMs() },
+    AbortSignal.timeout(STORE_DEADLINE_MS),
+  );
+
+const isLeasedByOther = ({ lease }: Row, id: string, nowMs: number): boolean =>
+  isLive(lease, nowMs) && lease.holder !== id;
+
+/**
+ * Chooses the state for the next tick. The in-memory state, which includes ticks that were not saved, is valid while
+ * the lease is ours, because then no other invocation has written a state. A pause or a successor's registration does
+ * not invalidate it.
+ */
+const leasedRowFrom = (row: Row, held: LeasedRow | null, id: string): LeasedRow => {
+  const isOurs = row.lease?.holder === id;
+  return {
+    version: row.version,
+    state: held !== null && isOurs ? held.state : (row.state ?? INITIAL_STATE),
+    lease: { holder: id, untilMs: isOurs ? row.lease.untilMs : 0 },
+    savedAtMs: held !== null && held.version === row.version ? held.savedAtMs : 0,
+  };
+};
+
+/**
+ * Sends the report. After a slow action or report the next tick is due at once and does not count as late: lateness
+ * means that the loop did not get to run.
+ * @returns when the next tick is due
+ */
+const sendReport = async ({ reporter, clock }: Deps, report: Report): Promise<number> => {
+  await reporter.report(report, AbortSignal.timeout(REPORT_DEADLINE_MS));
+  return Math.max(report.plan.nextCheckAtMs, clock.nowMs());
+};
+
+const releaseLease = async (
+  { store }: Deps,
+  { fleet, id }: WatchOptions,
+  row: Row,
+  held: LeasedRow | null,
+): Promise<void> => {
+  if (row.lease?.holder !== id || row.state === null) return;
+  // A conflict means that another invocation already has the lease.
+  await store.save(
+    fleet,
+    { expectedVersion: row.version, state: held?.state ?? row.state, lease: null },
+    AbortSignal.timeout(STORE_DEADLINE_MS),
+  );
+};
+
+/** Releases the lease on exit if the store is available. Otherwise the lease expires. */
+const releaseOnExit = async (
+  deps: Deps,
+  options: WatchOptions,
+  held: LeasedRow | null,
+): Promise<void> => {
+  try {
+    const row = await deps.store.load(options.fleet, AbortSignal.timeout(STORE_DEADLINE_MS));
+    await releaseLease(deps, options, row, held);
+  } catch (error) {
+    if (!(error instanceof StoreUnavailable || error instanceof StateUnreadable)) throw error;
+  }
+};

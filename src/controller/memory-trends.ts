@@ -1,0 +1,122 @@
+/**
+ * Keeps members' memory trends from one invocation to the next, in a note outside the row. Without the note a forecast
+ * takes a few minutes longer and nothing else is lost, so an unavailable store is not an error here.
+ */
+import * as v from 'valibot';
+import { MEMORY_POOLS, MIN_MEMORY_GROWTH } from '../core/diagnosis/forecast/memory.ts';
+import { InstanceId } from '../core/model/observed/identity.ts';
+import type { State } from '../core/model/state.ts';
+import type { DataOf } from '../core/model/stored/fields.ts';
+import { type GroupState, type MemberState, MemoryTrend } from '../core/model/stored/group.ts';
+import { parseJson } from '../text/parse-json.ts';
+import { StoreUnavailable } from './errors.ts';
+import type { StateStore } from './ports.ts';
+
+const DEADLINE_MS = 500;
+
+/** The trends by instance id. `sinceMs` identifies the process that a trend belongs to. */
+const Note = v.record(InstanceId, v.looseObject({ sinceMs: v.number(), filling: MemoryTrend }));
+type Note = DataOf<typeof Note>;
+
+/** Every change of these fields is saved: they decide when a host is queried again, and whether its next answer counts. */
+const ALWAYS_SAVED_FIELDS = ['isFree', 'askedAtS', 'collections', 'collectedAtS'] as const;
+
+export interface MemoryTrendStore {
+  /** @returns the state with the saved trends of the processes that are still running */
+  recall(state: State): Promise<State>;
+  /** Called after every tick. Writes only after a significant change, which most ticks do not have. */
+  note(state: State): Promise<void>;
+}
+
+export const createMemoryTrendStore = ({ notes }: StateStore, fleet: string): MemoryTrendStore => {
+  let noted: Note = {};
+  return {
+    recall: async (state) => {
+      noted = (await readNote(notes, fleet)) ?? {};
+      return withNote(state, noted);
+    },
+    note: async (state) => {
+      const now = noteOf(state);
+      const needsSaving = Object.entries(now).some(([id, { sinceMs, filling }]) => {
+        const before = noted[id];
+        return (
+          before?.sinceMs !== sinceMs ||
+          ALWAYS_SAVED_FIELDS.some((fact) => before.filling[fact] !== filling[fact]) ||
+          hasSignificantSample(before.filling, filling)
+        );
+      });
+      if (!needsSaving) return;
+      noted = now;
+      const text = JSON.stringify(now);
+      await tryStore(async (signal) => await notes?.write(fleet, 'memory', text, signal));
+    },
+  };
+};
+
+/** Adds the saved trends for display. `null`: the note cannot be read, which is not the same as having no trends. */
+export const withMemoryTrends = async (
+  { notes }: Pick<StateStore, 'notes'>,
+  fleet: string,
+  state: State,
+): Promise<State | null> => {
+  const note = await readNote(notes, fleet);
+  return note === null ? null : withNote(state, note);
+};
+
+const readNote = async (notes: StateStore['notes'], fleet: string): Promise<Note | null> =>
+  await tryStore(async (signal) => {
+    const note = v.safeParse(Note, parseJson((await notes?.read(fleet, 'memory', signal)) ?? ''));
+    return note.success ? note.output : {};
+  });
+
+const noteOf = ({ sides }: State): Note =>
+  Object.fromEntries(
+    [sides.blue, sides.green]
+      .flatMap(({ nodes }) => Object.entries(nodes))
+      .flatMap(([id, { filling, uuidSinceMs: sinceMs }]) =>
+        filling === undefined ? [] : [[id, { sinceMs, filling }] as const],
+      ),
+  );
+
+const withNote = (state: State, note: Note): State => {
+  const known = (id: InstanceId, node: MemberState): MemberState => {
+    const noted = note[id];
+    return noted?.sinceMs === node.uuidSinceMs ? { ...node, filling: noted.filling } : node;
+  };
+  const filled = (side: GroupState): GroupState => {
+    const nodes = Object.entries(side.nodes).map(([id, node]) => [id, known(id, node)] as const);
+    return { ...side, nodes: Object.fromEntries(nodes) };
+  };
+  const { blue, green } = state.sides;
+  return { ...state, sides: { blue: filled(blue), green: filled(green) } };
+};
+
+const tryStore = async <T>(work: (signal: AbortSignal) => Promise<T>): Promise<T | null> => {
+  try {
+    return await work(AbortSignal.timeout(DEADLINE_MS));
+  } catch (error) {
+    if (error instanceof StoreUnavailable) return null;
+    throw error;
+  }
+};
+
+/**
+ * Whether the latest sample is worth saving: it differs significantly from the saved one, or is much newer.
+ * @param before the saved trend of the same process
+ */
+const hasSignificantSample = (before: MemoryTrend, now: MemoryTrend): boolean =>
+  (['classesMeteredAtS', 'heapMeteredAtS'] as const).some(
+    (field) => (now[field] ?? 0) - (before[field] ?? 0) >= STEADY_SAVE_INTERVAL_S,
+  ) ||
+  MEMORY_POOLS.some((pool) => {
+    const [[last], [next]] = [before[pool] ?? [], now[pool] ?? []];
+    return (
+      next !== undefined &&
+      (last === undefined ||
+        Math.abs(next.full - last.full) >= MIN_MEMORY_GROWTH ||
+        next.atS - last.atS >= STEADY_SAVE_INTERVAL_S)
+    );
+  });
+
+/** The interval between saved samples while a member's memory use is steady. */
+const STEADY_SAVE_INTERVAL_S = 600;

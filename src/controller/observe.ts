@@ -1,0 +1,197 @@
+/**
+ * All reads of one tick. Every read has a deadline, and a failure is returned as data: a failed probe round, an
+ * inventory error, an unknown command status.
+ */
+
+import { impactOf } from '../core/alerting/impact.ts';
+import {
+  failoverReadsFor,
+  openCommands,
+  questionsFor,
+  type RequiredFailoverReads,
+} from '../core/diagnosis/extra-probes.ts';
+import { followedIn, withFollowedGroup } from '../core/group-by-tag.ts';
+import type { FailoverObservation, Observation } from '../core/model/observation.ts';
+import type { CommandResult } from '../core/model/observed/commands.ts';
+import type { Preview } from '../core/model/observed/failover.ts';
+import type { Reading } from '../core/model/observed/fallible.ts';
+import { type GroupColor, oppositeGroup } from '../core/model/observed/identity.ts';
+import { INVENTORY_MAX_AGE_MS, type Inventory } from '../core/model/observed/inventory.ts';
+import type { Round } from '../core/model/observed/probes.ts';
+import { activeGroupState, type State } from '../core/model/state.ts';
+import type { FailoverPhase } from '../core/model/stored/failover.ts';
+import { GONE_AFTER_MS, type GroupState } from '../core/model/stored/group.ts';
+import { operationsOf } from '../core/operations.ts';
+import { type ObserveContext, targetsOf } from './inventory-cache.ts';
+import type { MoveReader } from './ports.ts';
+
+/** While a member is suspect or an operation is in progress, AWS's data serves as evidence and must be fresh. */
+const INVENTORY_SUSPECT_AGE_MS = 3_000;
+/** While a failover waits only for the new group's targets to become healthy. */
+const INVENTORY_VERIFY_AGE_MS = 1_000;
+const COMMAND_DEADLINE_MS = 1_000;
+/** Pending SSM command results are read again within the tick if they are at least this old. */
+const COMMAND_AGE_MS = 250;
+/** The snapshot report is a single row, and changes only every few minutes. */
+const VAULT_DEADLINE_MS = 1_000;
+
+export const observe = async (context: ObserveContext, stored: State): Promise<Observation> => {
+  const { deps, dueAtMs, pause, orders, cache, policy } = context;
+  const needs = context.needs ?? failoverReadsFor(stored, orders);
+  const reader = needs.move ? deps.move : null;
+  const maxAgeMs = needsFreshInventory(stored) ? INVENTORY_SUSPECT_AGE_MS : INVENTORY_MAX_AGE_MS;
+  const isVerifying = stored.failover !== null && VERIFYING.includes(stored.failover.phase);
+  const otherMaxAgeMs = isVerifying ? INVENTORY_VERIFY_AGE_MS : maxAgeMs;
+  const followed = followedIn(stored);
+  const seen = (side: GroupColor) => ({ side, nodes: stored.sides[side].nodes, followed });
+  const begunAtMs = deps.clock.nowMs();
+  const [inventory, other] = await Promise.all([
+    cache.inventory(context, seen(stored.active), maxAgeMs),
+    reader === null
+      ? null
+      : cache.inventory(context, seen(oppositeGroup(stored.active)), otherMaxAgeMs),
+    context.counts?.ask(deps, stored),
+  ]);
+  const state = withFollowedGroup(stored, inventory);
+  const startedAtMs = deps.clock.nowMs();
+  const questions = questionsFor(activeGroupState(state), inventory, startedAtMs);
+  const { probeDeadlineMs } = policy;
+  const [rounds, told, move, vault] = await Promise.all([
+    cache.look(context, state.active, targetsOf(inventory, activeGroupState(state)), {
+      probeDeadlineMs,
+      questions,
+      before: activeGroupState(state),
+    }),
+    readCommands(context, state),
+    reader === null || other === null
+      ? null
+      : readForFailover(context, state, { reader, needs, inventory: other, startedAtMs }),
+    policy.vault === null || deps.move === null
+      ? null
+      : deps.move.vault(AbortSignal.timeout(VAULT_DEADLINE_MS)),
+  ]);
+  // A host may have answered while the probe round waited for an unresponsive member.
+  const isOld = deps.clock.nowMs() - startedAtMs >= COMMAND_AGE_MS;
+  const isAwaited = isOld && told.some(({ status }) => status === 'pending');
+  const commands = isAwaited ? await readCommands(context, state) : told;
+  return {
+    // A slow inventory read does not count as lateness: the probes run after it, so their results are still fresh.
+    dueAtMs: dueAtMs + startedAtMs - begunAtMs,
+    startedAtMs,
+    nowMs: deps.clock.nowMs(),
+    inventory,
+    rounds,
+    rechecks: context.rechecks ?? [],
+    commands,
+    pause,
+    orders,
+    move,
+    vault,
+    ...context.counts?.take(deps),
+  };
+};
+
+const VERIFYING: readonly FailoverPhase[] = ['verify', 'switch'];
+
+const needsFreshInventory = (state: State): boolean =>
+  // The host decides on a witnessed kill, so nothing that AWS reports can change it.
+  operationsOf(state).some(({ kind }) => kind !== 'witnessedKill') ||
+  state.aside.some(({ isEarly }) => isEarly) ||
+  activeGroupState(state).loss !== null ||
+  hasSuspectMember(activeGroupState(state)) ||
+  // A page must not be based on a single reading of the target health.
+  activeGroupState(state).lastTickMs < (impactOf(state.summary, 'unrouted')?.notifyAtMs ?? 0);
+
+const hasSuspectMember = ({ nodes, lastTickMs }: GroupState): boolean =>
+  Object.values(nodes).some(
+    ({ failingSinceMs, missingSinceMs, strayingSinceMs, condition }) =>
+      failingSinceMs !== null ||
+      strayingSinceMs !== null ||
+      condition === 'Ghost' ||
+      // An instance that stays missing for longer was detached.
+      (missingSinceMs !== null && lastTickMs - missingSinceMs < 2 * GONE_AFTER_MS),
+  );
+
+const readCommands = async (
+  { deps }: ObserveContext,
+  state: State,
+): Promise<readonly CommandResult[]> => {
+  const open = openCommands(state);
+  if (open.length === 0) return [];
+  const signal = AbortSignal.timeout(COMMAND_DEADLINE_MS);
+  const results = open.map(async (asked) => await deps.actuator.commandResults(asked, signal));
+  return (await Promise.all(results)).flat();
+};
+
+/**
+ * The rest of this file covers the reads for a failover: the other group's members, the routing, and the session
+ * replication report. None of them is read while the fleet is healthy.
+ */
+
+/** The same deadline as for the inventory. */
+const ROUTING_DEADLINE_MS = 5_000;
+/** The session replication report is a single row. */
+const COURIER_DEADLINE_MS = 2_000;
+/** Added to the request's deadline. The prober adapter's own margin is shorter. */
+const PREVIEW_MARGIN_MS = 4_000;
+
+interface FailoverReads {
+  readonly reader: MoveReader;
+  readonly needs: RequiredFailoverReads;
+  /** The other group's inventory, as read in this tick. */
+  readonly inventory: Reading<Inventory>;
+  readonly startedAtMs: number;
+}
+
+const readForFailover = async (
+  context: ObserveContext,
+  state: State,
+  { reader, needs, inventory, startedAtMs }: FailoverReads,
+): Promise<FailoverObservation> => {
+  const [rounds, routing, courier, previews] = await Promise.all([
+    probeOtherGroup(context, state, inventory, startedAtMs),
+    reader.routing(AbortSignal.timeout(ROUTING_DEADLINE_MS)),
+    reader.courier(AbortSignal.timeout(COURIER_DEADLINE_MS)),
+    needs.preview ? callPreview(context) : [],
+  ]);
+  return { other: { inventory, rounds }, routing, previews, courier };
+};
+
+/** Probes the other group's members in the same way as the active group's. */
+const probeOtherGroup = async (
+  { cache, policy, ...context }: ObserveContext,
+  state: State,
+  inventory: Reading<Inventory>,
+  startedAtMs: number,
+): Promise<readonly Round[]> => {
+  const side = oppositeGroup(state.active);
+  const there = state.sides[side];
+  const targets = targetsOf(inventory, there);
+  // A round without members would only repeat the probers' self-test.
+  if (targets.length === 0) return [];
+  const questions = questionsFor(there, inventory, startedAtMs);
+  return await cache.look({ ...context, cache, policy }, side, targets, {
+    probeDeadlineMs: policy.probeDeadlineMs,
+    questions,
+    before: there,
+  });
+};
+
+const callPreview = async ({
+  fleet,
+  deps,
+  cache,
+  policy,
+}: ObserveContext): Promise<readonly Preview[]> => {
+  const deadlineMs = policy.probeDeadlineMs;
+  const balancerAddresses = cache.balancerAddresses();
+  if (balancerAddresses === null) {
+    const detail = "the load balancer's addresses are not known this time";
+    return deps.observers.map(({ name }) => ({ observer: name, answer: 'silent', detail }));
+  }
+  const request = { fleet, balancerAddresses, deadlineMs };
+  const signal = AbortSignal.timeout(deadlineMs + PREVIEW_MARGIN_MS);
+  return await Promise.all(
+    deps.observers.map(async (observer) => await observer.preview(request, signal)),
+  );
+};

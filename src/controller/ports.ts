@@ -1,0 +1,340 @@
+/** The interfaces between a tick and the outside. They are minimal, so that real and simulated adapters behave alike. */
+
+import type { Message } from '../core/alerting/message.ts';
+import type { Followed } from '../core/group-by-tag.ts';
+import type { Act, Change, HostQuery, Outcome, Performed, Plan } from '../core/model/actions.ts';
+import type { ClusterDiagnosis, Diagnosis } from '../core/model/diagnosis.ts';
+import type { Observation } from '../core/model/observation.ts';
+import type { CommandResult, OperatorCommand, Pause } from '../core/model/observed/commands.ts';
+import type {
+  Preview,
+  ReplicationReport,
+  Routing,
+  SnapshotReport,
+} from '../core/model/observed/failover.ts';
+import type { Reading } from '../core/model/observed/fallible.ts';
+import type { Address, GroupColor, InstanceId, Target } from '../core/model/observed/identity.ts';
+import type { Inventory } from '../core/model/observed/inventory.ts';
+import type { ExtraProbes, MemberProbeHistory, Round } from '../core/model/observed/probes.ts';
+import type { ReplicationCheck } from '../core/model/replication-check.ts';
+import type { State } from '../core/model/state.ts';
+import type { Eviction } from '../core/model/stored/eviction.ts';
+import type { Failover, SnapshotState } from '../core/model/stored/failover.ts';
+import type { BalancerCounts, Incident, Summary } from '../core/model/stored/history.ts';
+import type { Restart } from '../core/model/stored/restart.ts';
+import type { Policy } from '../core/policy.ts';
+import type { SightedRound } from '../prober/evaluate/responses.ts';
+
+export interface Clock {
+  nowMs(): number;
+  /** Resolves after `ms`, or at once when `signal` aborts. Never rejects. */
+  sleep(ms: number, signal?: AbortSignal): Promise<void>;
+}
+
+export interface InventoryReader {
+  /**
+   * Never rejects: a failed or lost AWS call gives `{ ok: false }`.
+   *
+   * @param known instances that were seen before. EC2 is asked about any that the group no longer lists.
+   * @param followed for a fleet that selects its group by tag. Absent: the group that receives traffic is read.
+   */
+  read(
+    side: GroupColor,
+    signal: AbortSignal,
+    known?: readonly InstanceId[],
+    followed?: Followed,
+  ): Promise<Reading<Inventory>>;
+}
+
+/** What a failover reads besides the two groups. `null` in `Deps`: the fleet has no routing to change. */
+export interface MoveReader {
+  /** Where the load balancer routes traffic. Never rejects. */
+  routing(signal: AbortSignal): Promise<Reading<Routing>>;
+  /** The status row of session replication. Never rejects. */
+  courier(signal: AbortSignal): Promise<Reading<ReplicationReport | null>>;
+  /** The latest report on session snapshots. Never rejects. */
+  vault(signal: AbortSignal): Promise<Reading<SnapshotReport | null>>;
+}
+
+/** The load balancer's own metrics. */
+export interface BalancerMetrics {
+  /**
+   * The group's counts in the latest complete minutes, oldest first. A minute without data is left out. Never rejects.
+   * `followed` names the group of a fleet that selects it by tag.
+   */
+  read(
+    side: GroupColor,
+    signal: AbortSignal,
+    followed?: string,
+  ): Promise<Reading<readonly BalancerCounts[]>>;
+}
+
+/** Runs the read-only check of session replication against these members. Never rejects; an error means "not checked". */
+export type ReplicationChecker = (
+  side: GroupColor,
+  members: readonly Target[],
+) => Promise<Reading<ReplicationCheck>>;
+
+export interface LookRequest {
+  readonly fleet: string;
+  /** The group that the members belong to. Each group has its own cluster name. */
+  readonly side: GroupColor;
+  readonly nodes: readonly Target[];
+  /** The load balancer's addresses, which the prober uses for its self-test. */
+  readonly balancerAddresses: readonly Address[];
+  /** Deadline of each probe, in ms. */
+  readonly probeDeadlineMs: number;
+  readonly questions: ExtraProbes;
+  /** What is already known about the members, which a prober needs to evaluate its own round. */
+  readonly known?: Readonly<Record<InstanceId, MemberProbeHistory>>;
+}
+
+/** A prober in one zone. */
+export interface Observer {
+  readonly name: string;
+  /**
+   * Runs one probe round. Never rejects: a prober that does not respond gives a `failed` round. A prober that does not
+   * evaluate its round returns the raw responses.
+   */
+  look(request: LookRequest, signal: AbortSignal): Promise<Round | SightedRound>;
+  /**
+   * Sends one request through the load balancer, with the header that routes it to the group being verified. Never
+   * rejects.
+   */
+  preview(request: PreviewRequest, signal: AbortSignal): Promise<Preview>;
+}
+
+export interface PreviewRequest {
+  readonly fleet: string;
+  readonly balancerAddresses: readonly Address[];
+  readonly deadlineMs: number;
+}
+
+export interface Actuator {
+  /**
+   * Makes one attempt at an action, on the group and targets of `side` (the active group) unless the action names
+   * another. Never rejects: a rejected call is `failed`, and a lost response is `unknown`. `signal` aborts before the
+   * lease expires. `followed` names the group of a fleet that selects it by tag.
+   */
+  perform(act: Act, side: GroupColor, signal: AbortSignal, followed?: string): Promise<Performed>;
+  /**
+   * Sends a host query (the action `ask`, which `perform` never gets). The host's answer is the result of the SSM
+   * command. Absent: hosts cannot be queried.
+   */
+  ask?(question: HostQuery, side: GroupColor, signal: AbortSignal): Promise<Performed>;
+  /** The result of an SSM command on each of its hosts. Never rejects. */
+  commandResults(command: AskedHosts, signal: AbortSignal): Promise<readonly CommandResult[]>;
+}
+
+/** Writes actions as shell commands, for an operator to run. It changes nothing itself. */
+export interface CliWriter {
+  /** Commands that end a script after `untilMs`, or in another account. */
+  checks(untilMs: number): readonly string[];
+  /** Takes the arguments of `Actuator.perform`. Never rejects; an error says why the action is left out. */
+  commandsOf(
+    act: Act,
+    side: GroupColor,
+    signal: AbortSignal,
+    followed?: string,
+  ): Promise<Reading<readonly string[]>>;
+}
+
+/** An SSM command and the hosts that it was sent to. */
+export interface AskedHosts {
+  readonly commandId: string;
+  readonly instanceIds: readonly InstanceId[];
+}
+
+/** Held by the one invocation that may act. `untilMs` is on the holder's clock; readers add a margin (lease.ts). */
+export interface Lease {
+  readonly holder: string;
+  readonly untilMs: number;
+}
+
+/** The newest invocation that has registered to watch. The current lease holder hands over to it. */
+export interface Watcher {
+  readonly id: string;
+  readonly sinceMs: number;
+}
+
+/** One fleet's row. Every write increments `version`, so a pause invalidates a plan that was made before it. */
+export interface Row {
+  readonly version: number;
+  readonly state: State | null;
+  readonly lease: Lease | null;
+  readonly watcher: Watcher | null;
+  readonly pause: Pause | null;
+  /** Operator commands, oldest first. */
+  readonly orders: readonly OperatorCommand[];
+}
+
+/** The incident history. It is stored separately, because the row keeps nothing about past incidents. */
+export interface History {
+  /** Writes an incident, and is called again to update it. @throws StoreUnavailable */
+  note(fleet: string, incident: Incident, signal?: AbortSignal): Promise<void>;
+  /** The incidents that began between the two times, oldest first. @throws StoreUnavailable */
+  recall(
+    fleet: string,
+    fromMs: number,
+    toMs: number,
+    signal?: AbortSignal,
+  ): Promise<readonly Incident[]>;
+}
+
+/** Data that is safe to lose. It is kept outside the row, which is written every 5 s and billed by size. */
+export interface Notes {
+  /** `null`: no note exists. @throws StoreUnavailable */
+  read(fleet: string, topic: Topic, signal?: AbortSignal): Promise<string | null>;
+  /** Replaces the previous note. @throws StoreUnavailable */
+  write(fleet: string, topic: Topic, text: string, signal?: AbortSignal): Promise<void>;
+}
+/**
+ * `memory`: members' memory trends (controller/memory-trends.ts). `audit`: the findings already notified (audit/daily.ts).
+ * `doctor`: the last result (doctor/record.ts).
+ */
+export type Topic = 'memory' | 'audit' | 'doctor';
+
+export interface StateStore {
+  /** Absent: the store keeps no notes. */
+  readonly history?: History;
+  /** Absent: the store keeps no notes. */
+  readonly notes?: Notes;
+  /**
+   * The row, strongly consistent; `version` 0 when there is none yet.
+   * @throws StoreUnavailable when it cannot be read, StateUnreadable when it is corrupt or from a newer schema.
+   */
+  load(fleet: string, signal?: AbortSignal): Promise<Row>;
+  /**
+   * Writes the state and the lease if the row still has `expectedVersion`.
+   * @returns the new version, or `conflict` if another invocation or an operator wrote meanwhile.
+   * @throws StoreUnavailable when the outcome is not known.
+   */
+  save(
+    fleet: string,
+    write: StateWrite,
+    signal?: AbortSignal,
+  ): Promise<{ version: number } | 'conflict'>;
+  /** Registers `watcher` as successor unless a newer one is registered. @returns whether it is now the newest. */
+  register(fleet: string, watcher: Watcher, signal?: AbortSignal): Promise<boolean>;
+  /**
+   * Sets or clears the pause. With `expectedVersion` the write is conditional, so that no pause overwrites another.
+   * @returns `conflict` if the row has another version; nothing was written.
+   * @throws StoreUnavailable
+   */
+  setPause(
+    fleet: string,
+    pause: Pause | null,
+    signal?: AbortSignal,
+    expectedVersion?: number,
+  ): Promise<'conflict' | undefined>;
+  /** Adds an operator command. A duplicate id changes nothing. @throws StoreUnavailable */
+  addOrder(fleet: string, order: OperatorCommand, signal?: AbortSignal): Promise<void>;
+}
+
+export interface StateWrite {
+  readonly expectedVersion: number;
+  readonly state: State;
+  /** `null` releases the lease. */
+  readonly lease: Lease | null;
+}
+
+/** The result of one tick, for logs, events and notifications. */
+export interface Report {
+  readonly fleet: string;
+  readonly atMs: number;
+  readonly tookMs: number;
+  readonly mode: 'shadow' | 'act';
+  readonly cluster: ClusterDiagnosis;
+  readonly seats: number;
+  readonly nodes: readonly Diagnosis[];
+  readonly changes: readonly Change[];
+  /** The members on which application requests fail. This shows the effect of a fault, not its source. */
+  readonly symptoms: readonly InstanceId[];
+  /** The fields named `...Before` hold the value before this tick; their counterparts hold the value after it. */
+  readonly inFlightBefore: Eviction | null;
+  readonly inFlight: Eviction | null;
+  readonly finishingBefore: readonly Eviction[];
+  readonly finishing: readonly Eviction[];
+  /** The restarts in progress, and those of the last hour. Absent: none. */
+  readonly restarts?: readonly Restart[];
+  readonly failoverBefore: Failover | null;
+  readonly failover: Failover | null;
+  /** The session replication report in this tick. `null`: it was not read, or there is none. */
+  readonly carried: ReplicationReport | null;
+  readonly vault: SnapshotState | null;
+  readonly plan: Plan;
+  /** The blocks of the previous tick, even if another invocation ran it. Absent: no previous tick is known. */
+  readonly heldBefore?: Summary['holds'];
+  readonly outcome: Outcome | null;
+  /** The incident that is open, or that ended in this tick. */
+  readonly incident?: Incident;
+  /** A one-sentence summary of the tick. */
+  readonly sentence: string;
+  /** Since when requests have been failing with no member identified as the cause. Absent: that is not the case. */
+  readonly usersFail?: { readonly sinceMs: number; readonly isNew: boolean };
+  /** The group's desired capacity is 0, so there is no cluster to evaluate. */
+  readonly isScaledToZero?: true;
+  /** The notification to send now, if any. */
+  readonly message?: Message;
+}
+
+export interface Reporter {
+  /** Sends events, metrics and log lines. Never rejects and never changes a decision. */
+  report(report: Report, signal: AbortSignal): Promise<void>;
+  /**
+   * Sends a test notification through the same channel as all others. Absent: this reporter sends no notifications.
+   * @param by who requested the test
+   * @throws QuorateError when the notification was not accepted
+   */
+  notify?: (by: string) => Promise<void>;
+  /**
+   * Sends a notification that belongs to no incident. Absent: this reporter sends no notifications.
+   * @throws QuorateError when the notification was not accepted
+   */
+  advise?: (advice: Advice) => Promise<void>;
+}
+
+export interface Advice {
+  /** One short line in ASCII. */
+  readonly subject: string;
+  readonly lines: readonly string[];
+  /** The `quorate` command that shows the details. */
+  readonly command: string;
+}
+
+/** The input and the result of one tick. */
+export interface TickRecord {
+  readonly policy: Policy;
+  /** The state that `step` was given. */
+  readonly before: State;
+  readonly observation: Observation;
+  /** What `step` returned. The report's plan differs from it while the store is unavailable. */
+  readonly stepped: { readonly state: State; readonly plan: Plan };
+  readonly report: Report;
+}
+
+/** The flight recorder. Neither method throws, and no decision depends on it. */
+export interface Recorder {
+  /** Called after the tick's actions. Returns at once: storage is written in the background. */
+  record(tick: TickRecord): void;
+  /** Stores what is still buffered. Called after the lease is released, and ends within seconds. */
+  finish(): Promise<void>;
+}
+
+export interface Deps {
+  readonly clock: Clock;
+  readonly inventory: InventoryReader;
+  readonly move: MoveReader | null;
+  readonly observers: readonly Observer[];
+  readonly actuator: Actuator;
+  readonly store: StateStore;
+  readonly reporter: Reporter;
+  /** Absent: nothing is recorded. */
+  readonly recorder?: Recorder;
+  /** Absent: the fleet replicates no sessions. */
+  readonly checkReplication?: ReplicationChecker;
+  /** Absent: the fleet does not read them. */
+  readonly balancerMetrics?: BalancerMetrics;
+  /** Absent: `plan` prints no commands in shadow mode. */
+  readonly cli?: CliWriter;
+}

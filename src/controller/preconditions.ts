@@ -1,0 +1,258 @@
+/** Reads AWS again just before acting, and refuses the actions that the fresh data no longer supports. */
+
+import { followedIn, followingOf } from '../core/group-by-tag.ts';
+import {
+  type Act,
+  type GroupAction,
+  groupOfAction,
+  type HostQuery,
+  type MemberAction,
+  type Plan,
+  type SafetyBlock,
+} from '../core/model/actions.ts';
+import type { Routing } from '../core/model/observed/failover.ts';
+import type { Reading } from '../core/model/observed/fallible.ts';
+import { type GroupColor, oppositeGroup, type Target } from '../core/model/observed/identity.ts';
+import { type Inventory, withOwnStandby } from '../core/model/observed/inventory.ts';
+import { isDraining, isLeaving } from '../core/model/observed/lifecycle.ts';
+import { activeGroupState, type State } from '../core/model/state.ts';
+import { reassignedAddresses } from '../core/remediation/fence.ts';
+import { blocksKept } from '../core/safety/operator-intent.ts';
+import { ghostProblems, notOptedIn, ownershipProblems } from '../core/safety/ownership.ts';
+import type { ObserveContext } from './inventory-cache.ts';
+
+export type Refusal = Pick<SafetyBlock, 'rail' | 'reason'>;
+
+/** The fresh readings. Only what the actions depend on is read. */
+export interface FreshReadings {
+  readonly sides: Readonly<Record<GroupColor, Reading<Inventory>>>;
+  readonly routing: Reading<Routing>;
+}
+
+/** The same deadline as for the routing in observe.ts. */
+const ROUTING_DEADLINE_MS = 5_000;
+const UNREAD = { ok: false, error: 'it was not read again' } as const;
+
+/** Reads what the actions depend on, bypassing the cache. */
+export const readAgain = async (
+  context: ObserveContext,
+  state: State,
+  acts: readonly Act[],
+): Promise<FreshReadings> => {
+  const { active, sides } = state;
+  const known = followedIn(state);
+  const followed = known && { ...known, mayLeave: false };
+  const needed = new Set(
+    acts.flatMap((act) => ('target' in act ? [groupOfAction(act, active)] : sidesOf(act))),
+  );
+  const side = async (name: GroupColor): Promise<Reading<Inventory>> =>
+    needed.has(name)
+      ? await context.cache.inventory(
+          context,
+          { side: name, nodes: sides[name].nodes, followed },
+          0,
+        )
+      : UNREAD;
+  const { move } = context.deps;
+  const isSwitch = acts.some(({ kind }) => kind === 'switch');
+  const [blue, green, routing] = await Promise.all([
+    side('blue'),
+    side('green'),
+    isSwitch && move !== null ? move.routing(AbortSignal.timeout(ROUTING_DEADLINE_MS)) : UNREAD,
+  ]);
+  return { sides: { blue, green }, routing };
+};
+
+/** The first reason in the fresh readings against any of the actions, or `null` if there is none. */
+export const refusalFor = (
+  fresh: FreshReadings,
+  state: State,
+  { acts, lastLook: isFirst }: Extract<Plan, { kind: 'act' }>,
+): Refusal | null => {
+  const [no] = acts.flatMap(
+    (act) =>
+      ('target' in act
+        ? refusalForNode(fresh.sides[groupOfAction(act, state.active)], state, act, isFirst)
+        : refusalForSide(fresh, act)) ?? [],
+  );
+  return refusalForDeployment(fresh.sides[state.active], state) ?? no ?? null;
+};
+
+/** A deployment may have begun or ended since the tick read the inventory. The next tick then decides again. */
+const refusalForDeployment = (
+  inventory: Reading<Inventory>,
+  { following }: State,
+): Refusal | null => {
+  if (!inventory.ok) return null;
+  const now = followingOf(inventory.value);
+  return now?.group === following?.group && now?.doubt === following?.doubt
+    ? null
+    : { rail: 'I2', reason: 'a deployment has changed which group receives traffic' };
+};
+
+const refusalForNode = (
+  inventory: Reading<Inventory>,
+  state: State,
+  act: MemberAction | HostQuery,
+  isFirst: boolean,
+): Refusal | null => {
+  // Lifting a fence harms no member.
+  if (act.kind === 'lift') return null;
+  if (!inventory.ok) return { rail: 'I2', reason: inventory.error };
+  const known = withOwnStandby(inventory.value, state.retirement);
+  const refusal =
+    act.kind === 'fence'
+      ? refusalForFence(known, state, act)
+      : refusalForTarget(known, act.target, isFirst);
+  return (
+    refusal ?? (isDisruptive(act, state) ? refusalForProtected(inventory, [act.target]) : null)
+  );
+};
+
+const DISRUPTIVE_ACTIONS: readonly Act['kind'][] = [
+  'kill',
+  'stop',
+  'start',
+  'enterStandby',
+  'replace',
+  'terminate',
+];
+
+/**
+ * Whether the action disrupts a member. A fence that some host has applied does not count: it must be completed,
+ * because a partial fence is worse (docs/adr/0006).
+ */
+const isDisruptive = (act: MemberAction | HostQuery, { fences }: State): boolean =>
+  act.kind === 'fence'
+    ? fences.every(
+        ({ fence, hosts }) => fence !== act.fence || hosts.every(({ status }) => status !== 'done'),
+      )
+    : DISRUPTIVE_ACTIONS.includes(act.kind);
+
+/** An operator may have tagged the instance as protected a moment ago. */
+const refusalForProtected = (
+  inventory: Reading<Inventory>,
+  nodes: readonly Pick<Target, 'instanceId'>[],
+): Refusal | null =>
+  nodes.flatMap(({ instanceId }) => blocksKept(inventory, instanceId)).at(0) ?? null;
+
+/** Actions that restore a setting, or end something that Quorate started. They harm no member. */
+const RESTORING_ACTIONS: readonly Act['kind'][] = [
+  'markHealthy',
+  'unsuspend',
+  'endPreview',
+  'endCarry',
+];
+
+/**
+ * These actions run even if others in the same plan are refused: a group that cannot be read must not keep the other
+ * group's Auto Scaling processes suspended.
+ */
+export const isRestoringAction = ({ kind }: Act): boolean => RESTORING_ACTIONS.includes(kind);
+
+/** The groups that an action affects; none for an action that only restores. */
+const sidesOf = (act: GroupAction): readonly GroupColor[] => {
+  if (isRestoringAction(act)) return [];
+  // Session replication reads from the members of one group and writes to the members of the other.
+  return act.kind === 'carry' ? [act.side, oppositeGroup(act.side)] : [act.side];
+};
+
+const refusalForSide = ({ sides, routing }: FreshReadings, act: GroupAction): Refusal | null => {
+  const problems = sidesOf(act).flatMap((side) => refusalForGroup(side, sides[side]) ?? []);
+  const [problem] = [
+    ...problems,
+    ...(act.kind === 'switch' ? routingRefusals(routing) : []),
+    ...nodesOf(act).flatMap(([side, node]) => refusalForMember(sides[side], node) ?? []),
+    ...sidesOf(act).flatMap(
+      (side) => refusalForProtected(sides[side], terminatedBy(act, sides[side])) ?? [],
+    ),
+  ];
+  return problem ?? null;
+};
+
+/** The instances that an action terminates. */
+const terminatedBy = (
+  act: GroupAction,
+  inventory: Reading<Inventory>,
+): readonly Pick<Target, 'instanceId'>[] => {
+  if (act.kind === 'dismiss') return [act.node];
+  const isEmptied = act.kind === 'scale' && act.desired === 0 && inventory.ok;
+  return isEmptied ? inventory.value.instances : [];
+};
+
+/** The members that an action names, each with the group that it must be in. */
+const nodesOf = (act: GroupAction): readonly (readonly [GroupColor, Target])[] => {
+  if (act.kind === 'dismiss') return [[act.side, act.node]];
+  if (act.kind === 'restore') return act.to.map((node) => [act.side, node] as const);
+  if (act.kind === 'keep') return act.nodes.map((node) => [act.side, node] as const);
+  if (act.kind !== 'carry') return [];
+  const { side, from, to } = act;
+  return [
+    ...from.map((node) => [oppositeGroup(side), node] as const),
+    ...to.map((node) => [side, node] as const),
+  ];
+};
+
+const refusalForMember = (inventory: Reading<Inventory>, node: Target): Refusal | null =>
+  inventory.ok ? refusalForTarget(inventory.value, node, false) : null;
+
+const refusalForGroup = (side: GroupColor, inventory: Reading<Inventory>): Refusal | null => {
+  if (!inventory.ok) return { rail: 'I2', reason: `the ${side} group: ${inventory.error}` };
+  if (inventory.value.groupTagged) return null;
+  const [reason = 'the group is not tagged'] = notOptedIn(inventory.value);
+  return { rail: 'I11', reason: `the ${side} group: ${reason}` };
+};
+
+/**
+ * Traffic must go to one of the two groups, or Quorate's own switch must be in progress. Otherwise somebody else is
+ * changing the routing.
+ */
+const routingRefusals = (routing: Reading<Routing>): readonly Refusal[] => {
+  if (!routing.ok) return [{ rail: 'I2', reason: `the routing: ${routing.error}` }];
+  return routing.value.side === null && routing.value.isHalf !== true
+    ? [{ rail: 'I5', reason: 'the routing of the load balancer was changed from outside' }]
+    : [];
+};
+
+const refusalForTarget = (
+  inventory: Inventory,
+  { instanceId, address }: Target,
+  isFirst: boolean,
+): Refusal | null => {
+  const [problem] = ownershipProblems(inventory, instanceId);
+  const instance = inventory.instances.find((each) => each.instanceId === instanceId);
+  if (problem !== undefined || instance === undefined) return problem ?? null;
+  // A draining instance may still be evicted, because its member still stalls the others.
+  if (isFirst && isLeaving(instance) && !isDraining(instance))
+    return { rail: 'I2', reason: 'it is leaving the group' };
+  // EC2 releases the address when it terminates an instance. From then on only the instance id is compared.
+  return instance.address === '' || instance.address === address
+    ? null
+    : { rail: 'I12', reason: 'its address is no longer the one that was judged' };
+};
+
+/** The hosts of a fence must belong to the fleet. Its victim may already have left the group. */
+const refusalForFence = (
+  inventory: Inventory,
+  state: State,
+  {
+    target: { instanceId, address },
+    otherAddresses,
+    hosts,
+  }: Extract<MemberAction, { kind: 'fence' }>,
+): Refusal | null => {
+  const victim = {
+    instanceId,
+    address,
+    tagged: activeGroupState(state).nodes[instanceId]?.tagged === true,
+  };
+  const [problem] = [
+    ...hosts.flatMap((host) => ownershipProblems(inventory, host)),
+    ...ghostProblems(inventory, victim),
+    ...reassignedAddresses(instanceId, otherAddresses, inventory.instances).map((each) => ({
+      rail: 'I12' as const,
+      reason: `its address ${each} has been given to another instance`,
+    })),
+  ];
+  return problem ?? null;
+};

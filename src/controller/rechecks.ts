@@ -1,0 +1,60 @@
+/** Asks silent members again with a long deadline (core/diagnosis/late-responses.ts). No tick waits for the answers; a later one collects them. */
+import { RECHECK_DEADLINE_MS, RECHECK_EVERY_MS } from '../core/diagnosis/late-responses.ts';
+import { GroupColor } from '../core/model/observed/identity.ts';
+import type { Round } from '../core/model/observed/probes.ts';
+import type { State } from '../core/model/state.ts';
+import type { ObserveContext } from './inventory-cache.ts';
+
+type Context = Omit<ObserveContext, 'pause' | 'orders'>;
+
+/** As in the final check, a canary read is sent even while an earlier one is open: only a read shows an `OutOfMemoryError`. */
+const QUESTIONS = { turn: 0, confirm: {}, isLast: true, crossings: [], safety: false };
+
+export class Rechecks {
+  #answered: readonly Round[] = [];
+  #askedAtMs = -Infinity;
+  #turn = 0;
+  #open = 0;
+
+  /** Whether a recheck is running, or has answers that no tick has committed. Both would be lost if the invocation ended. */
+  get isPending(): boolean {
+    return this.#open > 0 || this.#answered.length > 0;
+  }
+
+  /** The rounds that have ended, and that no tick has committed. */
+  get answered(): readonly Round[] {
+    return this.#answered;
+  }
+
+  /** Asks the members that are due, through the probers in turn. Resolves when the answers are there, and never rejects. */
+  async ask(context: Context, { rechecksDue = [], sides }: State): Promise<void> {
+    const { deps, cache } = context;
+    const nowMs = deps.clock.nowMs();
+    if (rechecksDue.length === 0 || nowMs - this.#askedAtMs < RECHECK_EVERY_MS) return;
+    this.#askedAtMs = nowMs;
+    this.#turn += 1;
+    // A fleet that ticks rarely starts each tick with a new instance of this class, so its first turn asks every prober.
+    const observers = deps.observers.filter(
+      (_, at) => this.#turn === 1 || at === this.#turn % deps.observers.length,
+    );
+    const through = { ...context, deps: { ...deps, observers }, pause: null, orders: [] };
+    const looks = GroupColor.options.map(async (side) => {
+      const before = sides[side];
+      const nodes = Object.entries(before.nodes)
+        .filter(([instanceId]) => rechecksDue.includes(instanceId))
+        .map(([instanceId, { address }]) => ({ instanceId, address }));
+      if (nodes.length === 0) return;
+      const asked = { probeDeadlineMs: RECHECK_DEADLINE_MS, questions: QUESTIONS, before };
+      const rounds = await cache.look(through, side, nodes, asked);
+      this.#answered = [...this.#answered, ...rounds];
+    });
+    this.#open += 1;
+    await Promise.all(looks);
+    this.#open -= 1;
+  }
+
+  /** Forgets the rounds that a tick has committed. After a write conflict they stay, and the next tick gets them again. */
+  markCommitted(rounds: readonly Round[]): void {
+    this.#answered = this.#answered.filter((round) => !rounds.includes(round));
+  }
+}

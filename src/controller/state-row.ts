@@ -1,0 +1,244 @@
+/**
+ * Reads a stored row. It may be years old, written by a newer version, or edited by hand, so every part of it is checked.
+ */
+
+import * as v from 'valibot';
+import { asInFlight, evictionsFrom, finishingOf, inFlightOf } from '../core/model/evictions.ts';
+import { OperatorCommand, Pause } from '../core/model/observed/commands.ts';
+import { oppositeGroup } from '../core/model/observed/identity.ts';
+import { type State, StoredFleetState } from '../core/model/state.ts';
+import { Eviction } from '../core/model/stored/eviction.ts';
+import { Failover, toForwardPhase } from '../core/model/stored/failover.ts';
+import type { DataOf } from '../core/model/stored/fields.ts';
+import { EMPTY_GROUP_STATE, GroupState } from '../core/model/stored/group.ts';
+import { printable } from '../text/printable.ts';
+import { StateUnreadable } from './errors.ts';
+import type { Row } from './ports.ts';
+
+const Columns = v.object({
+  version: v.pipe(v.number(), v.integer(), v.minValue(1)),
+  state: v.nullable(v.string()),
+  leaseHolder: v.nullable(v.string()),
+  leaseUntilMs: v.nullable(v.number()),
+  watcherId: v.nullable(v.string()),
+  watcherSinceMs: v.nullable(v.number()),
+  pause: v.nullable(v.string()),
+  orders: v.nullable(v.string()),
+});
+
+/** One fleet's row as both stores keep it: state, pause and orders are JSON. */
+export type RowColumns = v.InferOutput<typeof Columns>;
+
+/**
+ * Schema 1, flat: the side that carries the traffic lies beside what is of the fleet, the other one in `failover.side`. The list of
+ * evictions is stored as `inFlight` and `finishing`. Fields that this version does not know are kept and ignored (additions are additive).
+ */
+const [Forward, Undoing] = Failover.options;
+const side = v.nullable(GroupState);
+const Stored = v.looseObject({
+  schema: v.literal(1),
+  ...GroupState.entries,
+  ...StoredFleetState.entries,
+  inFlight: v.nullable(Eviction),
+  finishing: v.optional(v.array(Eviction), []),
+  failover: v.optional(
+    v.nullable(
+      v.variant('phase', [
+        v.looseObject({ ...Forward.entries, side }),
+        v.looseObject({ ...Undoing.entries, side }),
+      ]),
+    ),
+    null,
+  ),
+});
+type Stored = DataOf<typeof Stored>;
+
+export const EMPTY_ROW: Row = {
+  version: 0,
+  state: null,
+  lease: null,
+  watcher: null,
+  pause: null,
+  orders: [],
+};
+
+/** @throws StateUnreadable when anything in it is not what this version writes. */
+export const rowOf = (fleet: string, columns: Record<keyof RowColumns, unknown>): Row => {
+  const parsed = v.safeParse(Columns, columns);
+  if (!parsed.success) throw unreadable(fleet, 'row', parsed.issues);
+  const { version, state, pause, orders, ...names } = parsed.output;
+  return {
+    version,
+    state: state === null ? null : stateOf(fleet, state),
+    lease:
+      names.leaseHolder === null || names.leaseUntilMs === null
+        ? null
+        : { holder: names.leaseHolder, untilMs: names.leaseUntilMs },
+    watcher:
+      names.watcherId === null || names.watcherSinceMs === null
+        ? null
+        : { id: names.watcherId, sinceMs: names.watcherSinceMs },
+    pause: pause === null ? null : pauseOf(fleet, pause),
+    orders: orders === null ? [] : ordersOf(fleet, orders),
+  };
+};
+
+const stateOf = (fleet: string, text: string): State => {
+  const value = jsonOf(fleet, 'state', text);
+  const { schema } = v.parse(
+    v.fallback(v.looseObject({ schema: v.number() }), { schema: 1 }),
+    value,
+  );
+  if (schema > 1) {
+    throw new StateUnreadable(
+      `the state of fleet "${fleet}" has schema ${schema} and this version knows 1: deploy the newer version again; nothing was touched`,
+    );
+  }
+  const parsed = v.safeParse(Stored, value);
+  if (!parsed.success) throw unreadable(fleet, 'state', parsed.issues);
+  return unflattened(parsed.output);
+};
+
+/** Other versions read it, older ones too: fields and words are only ever added. */
+const flattened = ({ active, sides, failover, evictions, ...ofFleet }: State): Stored => {
+  const other = sides[oppositeGroup(active)];
+  const stored = failover && {
+    ...inAnyPhase(failover),
+    ...failover,
+    side: other.lastTickMs === 0 ? null : other,
+  };
+  const inFlight = inFlightOf({ evictions }) ?? standInOf(ofFleet);
+  // The field tells which are finishing, because an earlier version moves a record between the two.
+  const finishing = finishingOf({ evictions }).map(asInFlight);
+  return { ...sides[active], ...ofFleet, inFlight, finishing, schema: 1, active, failover: stored };
+};
+
+/** What earlier versions look for in every phase, and not only in an undoing. */
+const inAnyPhase = ({ phase }: Failover) => ({
+  undoneFor: null,
+  abortedFor: null,
+  isSwitchAsked: phase === 'switch',
+});
+
+const failoverOf = (stored: NonNullable<Stored['failover']>): Failover => {
+  const { side: _, ...failover } = stored;
+  return failover.phase === 'undo' ? failover : toForwardPhase(failover, failover.phase);
+};
+
+/** What this version does not know stays beside what is of the fleet, and is written back. */
+const unflattened = ({ active, failover: stored, ...row }: Stored): State => {
+  const { schema: _, inFlight, finishing, ...flat } = row;
+  const { lastTickMs, nodes, seats, core, cluster, clusterSinceMs, ...rest } = flat;
+  const { resync, loss, lostMs, cuts, symptomsSinceMs, muteSinceMs, boots, ...others } = rest;
+  const { usersFail, backups, ...ofFleet } = others;
+  const here = { lastTickMs, nodes, seats, core, cluster, clusterSinceMs };
+  const more = { resync, loss, lostMs, cuts, symptomsSinceMs, muteSinceMs, boots };
+  const there = stored?.side ?? EMPTY_GROUP_STATE;
+  const own = {
+    ...here,
+    ...more,
+    ...(usersFail !== undefined && { usersFail }),
+    ...(backups && { backups }),
+  };
+  return {
+    ...ofFleet,
+    evictions: evictionsFrom({
+      inFlight: isStandIn(inFlight, row.aside) ? null : inFlight,
+      finishing,
+    }),
+    active,
+    sides: active === 'blue' ? { blue: own, green: there } : { blue: there, green: own },
+    failover: stored === null ? null : failoverOf(stored),
+  };
+};
+
+/**
+ * Earlier versions know no members that are only set aside, and would leave them out of the load balancer for ever. To them the first one
+ * is an eviction that was begun and never confirmed: they put its victim back when it works, and one is all that they know.
+ */
+const standInOf = ({ aside: [first], fence }: Pick<State, 'aside' | 'fence'>): Eviction | null => {
+  if (first === undefined) return null;
+  const { instanceId, address, failingSinceMs, askedAtMs } = first;
+  const rung = { startedAtMs: askedAtMs, deadlineMs: askedAtMs, detail: '', commandId: null };
+  return {
+    fence,
+    instanceId,
+    address,
+    condition: 'Dead',
+    failingSinceMs,
+    startedAtMs: askedAtMs,
+    confirmedAtMs: null,
+    evictedAtMs: null,
+    begunBy: 'tolerance',
+    orderId: null,
+    rungs: [{ ...rung, rung: 'deregister', outcome: 'done' }],
+  };
+};
+
+const isStandIn = (inFlight: Eviction | null, aside: State['aside']): boolean =>
+  inFlight?.confirmedAtMs === null &&
+  inFlight.rungs.length > 0 &&
+  inFlight.rungs.every(({ rung }) => rung === 'deregister') &&
+  aside.some(({ instanceId }) => instanceId === inFlight.instanceId);
+
+/**
+ * DynamoDB takes 400 KB an item, and people and AWS write into the state: reasons, refusals, tags, names. No sentence of ours is
+ * near this. What an older version left is cut as well, so that its row can be saved again.
+ */
+const TEXT_MAX = 2_000;
+
+/** As both stores write it. */
+export const textOfState = (state: State): string =>
+  JSON.stringify(flattened(state), (name, value: unknown) =>
+    typeof value === 'string' ? bounded(value, TEXT_MAX) : name === BESIDE ? undefined : value,
+  );
+
+/** Kept beside the row (controller/memory-trends.ts). */
+const BESIDE = 'filling';
+
+const bounded = (text: string, lengthMax: number): string =>
+  text.length <= lengthMax ? text : printable(text, lengthMax);
+
+/** Twice what a request may have (api/text-fields.ts), where a character may take two places. An older version let everything in. */
+const asWritten = <T extends Pick<Pause, 'by' | 'reason'>>(written: T): T => ({
+  ...written,
+  by: bounded(written.by, 200),
+  reason: bounded(written.reason, 400),
+});
+
+const pauseOf = (fleet: string, text: string): Pause => {
+  const parsed = v.safeParse(Pause, jsonOf(fleet, 'pause', text));
+  if (!parsed.success) throw unreadable(fleet, 'pause', parsed.issues);
+  const { others, ...first } = parsed.output;
+  return { ...asWritten(first), ...(others && { others: others.map(asWritten) }) };
+};
+
+const ordersOf = (fleet: string, text: string): readonly OperatorCommand[] => {
+  const parsed = v.safeParse(v.array(OperatorCommand), jsonOf(fleet, 'list of orders', text));
+  if (!parsed.success) throw unreadable(fleet, 'list of orders', parsed.issues);
+  return parsed.output.map(asWritten);
+};
+
+const jsonOf = (fleet: string, what: string, text: string): unknown => {
+  try {
+    return JSON.parse(text);
+  } catch (cause) {
+    throw new StateUnreadable(
+      `the ${what} of fleet "${fleet}" is not JSON: restore the row from a backup; nothing was touched`,
+      { cause },
+    );
+  }
+};
+
+const unreadable = (
+  fleet: string,
+  what: string,
+  issues: readonly v.BaseIssue<unknown>[],
+): StateUnreadable => {
+  const [first] = issues;
+  const where =
+    first === undefined ? '' : ` at ${v.getDotPath(first) ?? 'its root'}: ${first.message}`;
+  return new StateUnreadable(
+    `the ${what} of fleet "${fleet}" cannot be understood${where}; restore the row from a backup; nothing was touched`,
+  );
+};

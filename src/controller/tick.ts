@@ -1,0 +1,406 @@
+/**
+ * One tick: observe -> diagnose -> guard -> plan -> commit -> act -> report. The decision is pure (core/step.ts); this
+ * file is the only place where side effects are sequenced.
+ *
+ * No action runs unless it was committed first (I6). Just before it runs, the lease and the ownership are checked
+ * again, and for a new eviction the victim is probed once more.
+ */
+
+import { isDeepStrictEqual } from 'node:util';
+import { isScaledToZero } from '../core/alerting/impact.ts';
+import type { Message } from '../core/alerting/message.ts';
+import { tellPeople } from '../core/alerting/notifications.ts';
+import { finalCheckQuestions } from '../core/diagnosis/extra-probes.ts';
+import { finalCheckVerdict } from '../core/diagnosis/final-check.ts';
+import { requestsFailingSince } from '../core/diagnosis/request-failures.ts';
+import {
+  type Act,
+  type ActionOutcome,
+  blocksOf,
+  type HostQuery,
+  type Outcome,
+  type Performed,
+  type Plan,
+  type SafetyBlock,
+} from '../core/model/actions.ts';
+import { finishingOf, inFlightOf } from '../core/model/evictions.ts';
+import type { Observation } from '../core/model/observation.ts';
+import type { InstanceId, Target } from '../core/model/observed/identity.ts';
+import { activeGroupState, type State } from '../core/model/state.ts';
+import type { Policy } from '../core/policy.ts';
+import { settle } from '../core/record-outcome.ts';
+import { withQueryCommandIds } from '../core/remediation/host-queries.ts';
+import { withAttempts } from '../core/safety/back-off.ts';
+import { type StepResult, step } from '../core/step.ts';
+import { describeTick } from '../text/tick.ts';
+import type { CountsPoller } from './counts-poller.ts';
+import { StoreUnavailable } from './errors.ts';
+import type { InventoryCache } from './inventory-cache.ts';
+import { observe } from './observe.ts';
+import type { Actuator, Deps, Lease, Report } from './ports.ts';
+import { isRestoringAction, type Refusal, readAgain, refusalFor } from './preconditions.ts';
+import { withReachedPort } from './reached-port.ts';
+
+/** What the loop keeps between ticks: the row's version and lease as last read or written, and the current state. */
+export interface LeasedRow {
+  readonly version: number;
+  readonly state: State;
+  readonly lease: Lease;
+  /** When this invocation last wrote the row. */
+  readonly savedAtMs: number;
+}
+
+export interface TickContext {
+  readonly fleet: string;
+  readonly policy: Policy;
+  readonly deps: Deps;
+  readonly cache: InventoryCache;
+  readonly rechecks?: Observation['rounds'];
+  readonly counts?: CountsPoller;
+  /** When this tick was scheduled to begin. */
+  readonly dueAtMs: number;
+  readonly pause: Observation['pause'];
+  readonly orders: Observation['orders'];
+}
+
+export interface TickResult {
+  /** `null` after a write conflict: the row must be loaded again. */
+  readonly held: LeasedRow | null;
+  readonly report: Report;
+}
+
+/** The duration of a lease. A holder that crashed is replaced after this. */
+export const LEASE_MS = 12_000;
+/** The lease is renewed at least this often. */
+const RENEW_MS = 5_000;
+/** A call must finish this long before the lease expires. */
+const LEASE_MARGIN_MS = 1_000;
+/** The deadline of one store call. A row is a few KB and takes 5-10 ms. Without a response the loop takes no action. */
+const STORE_DEADLINE_MS = 2_000;
+/** The deadline of one mutating call. AWS responds in well under a second; a lost response is recorded as `unknown`. */
+const ACT_DEADLINE_MS = 3_000;
+/** Short, because the next tick waits for this call. */
+const HOST_QUERY_DEADLINE_MS = 1_000;
+
+export const tick = async (context: TickContext, held: LeasedRow): Promise<TickResult> => {
+  const { deps, policy } = context;
+  const observation = await observe(context, held.state);
+  const stepped = step(policy, held.state, observation);
+  const { plan } = stepped;
+  const telling = { policy, stepped, observation };
+  // The notification about an action is decided after the action has run. Every notification is stored before it is
+  // sent, so a tick whose write fails sends none.
+  const next =
+    plan.kind === 'act'
+      ? { state: stepped.state, message: null }
+      : tellPeople(telling, stepped.state);
+  const committed = await commit(context, held, { plan, state: next.state });
+  const report = (outcome: Outcome | null, state: State, message: Message | null): Report => {
+    const ending = { outcome, before: held.state, message };
+    const result = reportOf(context, observation, { ...stepped, state }, ending);
+    deps.recorder?.record({ policy, before: held.state, observation, stepped, report: result });
+    return result;
+  };
+  if (committed === null) {
+    return {
+      held: null,
+      report: report(prevented('lease', 'another tick wrote first', true), held.state, null),
+    };
+  }
+  const asking = queryHosts(context, committed, stepped.questions);
+  if (plan.kind !== 'act') {
+    const state = withQueryCommandIds(committed.state, await asking);
+    return { held: { ...committed, state }, report: report(null, state, next.message) };
+  }
+  const inFlight = inFlightOf(committed.state);
+  const isNew = held.state.evictions.every(({ fence }) => fence !== inFlight?.fence);
+  const outcome = await act(context, isNew, committed, plan);
+  const state = withQueryCommandIds(committed.state, await asking);
+  const settled = settle(policy, state, outcome, deps.clock.nowMs());
+  const told = tellPeople(telling, withAttempts(settled, plan, outcome, observation.nowMs));
+  const saved = await saveOutcome(context, committed, told.state);
+  return { held: saved, report: report(outcome, told.state, saved === null ? null : told.message) };
+};
+
+/**
+ * Runs a tick while nothing can be committed: it observes and reports, but takes no action (I6).
+ * @returns the report, and the state with what was observed but without what was only planned
+ */
+export const tickWithoutStore = async (
+  context: TickContext,
+  before: State,
+  reason: string,
+): Promise<{ readonly report: Report; readonly state: State }> => {
+  const observation = await observe(context, before);
+  const stepped = step(context.policy, before, observation);
+  const hold: SafetyBlock = { rail: 'I6', instanceId: null, reason, untilMs: null };
+  const holds = [...blocksOf(stepped.plan), hold];
+  const { nextCheckAtMs } = stepped.plan;
+  const state = stepped.learnt;
+  const plan: Plan = { kind: 'hold', holds, nextCheckAtMs };
+  const ending = { outcome: null, before, message: null };
+  const report = reportOf(context, observation, { ...stepped, state, plan }, ending);
+  context.deps.recorder?.record({ policy: context.policy, before, observation, stepped, report });
+  return { report, state };
+};
+
+/** Saves the state before an action, after a change, and to renew the lease. Otherwise the state stays in memory. */
+const commit = async (
+  context: TickContext,
+  held: LeasedRow,
+  { state, plan }: Pick<StepResult, 'state' | 'plan'>,
+): Promise<LeasedRow | null> => {
+  const nowMs = context.deps.clock.nowMs();
+  const due = nowMs - held.savedAtMs >= RENEW_MS;
+  if (plan.kind !== 'act' && !due && !needsSaving(held.state, state)) return { ...held, state };
+  return await save(context, held, state);
+};
+
+/** Whether anything changed other than the volatile fields. */
+const needsSaving = (before: State, after: State): boolean =>
+  !isDeepStrictEqual(withoutVolatileFields(before), withoutVolatileFields(after));
+
+/**
+ * Blanks the fields that do not justify a write: the time of the last tick, the heartbeat of session replication, and
+ * data that is only reported. After a crash they may be as old as the last lease renewal. Memory trends are not stored
+ * in the row.
+ */
+const withoutVolatileFields = ({ sides, failover, incident, ...state }: State): object => {
+  const courier = failover?.courier;
+  return {
+    ...state,
+    summary: null,
+    incident: incident && { ...incident, feltMs: 0 },
+    sides: [sides.blue, sides.green].map((side) => ({
+      ...side,
+      lastTickMs: 0,
+      nodes: Object.entries(side.nodes).map(([id, node]) => [id, { ...node, filling: null }]),
+    })),
+    failover: courier ? { ...failover, courier: { ...courier, beat: 0, heardAtMs: 0 } } : failover,
+  };
+};
+
+const save = async (
+  { fleet, deps }: TickContext,
+  held: LeasedRow,
+  state: State,
+): Promise<LeasedRow | null> => {
+  const nowMs = deps.clock.nowMs();
+  const lease = { holder: held.lease.holder, untilMs: nowMs + LEASE_MS };
+  const write = { expectedVersion: held.version, state, lease };
+  const saved = await deps.store.save(fleet, write, AbortSignal.timeout(STORE_DEADLINE_MS));
+  return saved === 'conflict' ? null : { version: saved.version, state, lease, savedAtMs: nowMs };
+};
+
+/**
+ * Saves the outcome even if a pause or a successor's registration changed the row meanwhile. While the lease is ours,
+ * no other invocation has decided anything, so our state is still current. If the store fails, the outcome stays in
+ * memory and the next commit writes it.
+ */
+const saveOutcome = async (
+  context: TickContext,
+  held: LeasedRow,
+  state: State,
+): Promise<LeasedRow | null> => {
+  try {
+    const saved = await save(context, held, state);
+    if (saved !== null) return saved;
+    const row = await context.deps.store.load(
+      context.fleet,
+      AbortSignal.timeout(STORE_DEADLINE_MS),
+    );
+    if (row.lease?.holder !== held.lease.holder) return null;
+    return await save(context, { ...held, version: row.version }, state);
+  } catch (error) {
+    if (!(error instanceof StoreUnavailable)) throw error;
+    return { ...held, state, savedAtMs: 0 };
+  }
+};
+
+const prevented = (
+  rail: Extract<Outcome, { kind: 'prevented' }>['rail'],
+  reason: string,
+  untouched: boolean,
+): Outcome => ({ kind: 'prevented', rail, reason, untouched });
+
+const act = async (
+  context: TickContext,
+  untouched: boolean,
+  { lease, state }: LeasedRow,
+  plan: Extract<Plan, { kind: 'act' }>,
+): Promise<Outcome> => {
+  const [first] = plan.acts;
+  if (first === undefined) return { kind: 'acted', confirmed: false, outcomes: [] };
+  const [fresh, look] = await Promise.all([
+    readAgain(context, state, plan.acts),
+    plan.lastLook && 'target' in first ? runFinalCheck(context, state, first.target) : 'fails',
+  ]);
+  if (look === 'works') {
+    return { kind: 'stoodDown', reason: 'the final check found it healthy', untouched };
+  }
+  const refusal = look === 'unclear' ? UNCLEAR : refusalFor(fresh, state, plan);
+  if (refusal !== null && !plan.acts.some(isRestoringAction)) {
+    return prevented(refusal.rail, refusal.reason, untouched);
+  }
+  if (leaseRemainingMs(context, lease) <= 0) {
+    return prevented('lease', 'the lease was about to end', untouched);
+  }
+  const outcomes = await perform(context, lease, state, { acts: plan.acts, refusal });
+  context.cache.acted();
+  return { kind: 'acted', confirmed: plan.lastLook, outcomes };
+};
+
+/**
+ * Sends the host queries. They run concurrently with the actions, because a slow query must not delay an action.
+ * @returns the SSM command id for each instance
+ */
+const queryHosts = async (
+  { deps: { actuator } }: TickContext,
+  { state }: LeasedRow,
+  questions: readonly HostQuery[],
+): Promise<Readonly<Record<InstanceId, string | null>>> => {
+  const asked = questions.map(async (question) => {
+    const signal = AbortSignal.timeout(HOST_QUERY_DEADLINE_MS);
+    const performed = await actuator.ask?.(withReachedPort(question, state), state.active, signal);
+    return [question.target.instanceId, performed?.commandId ?? null] as const;
+  });
+  return Object.fromEntries(await Promise.all(asked));
+};
+
+const UNCLEAR = { rail: 'I2', reason: 'the final check was inconclusive' } as const;
+
+const leaseRemainingMs = ({ deps }: TickContext, { untilMs }: Lease): number =>
+  untilMs - LEASE_MARGIN_MS - deps.clock.nowMs();
+
+const runFinalCheck = async (
+  context: TickContext,
+  state: State,
+  target: Target,
+): Promise<ReturnType<typeof finalCheckVerdict>> => {
+  const { cache, policy, deps } = context;
+  const victim = { ...target, condition: inFlightOf(state)?.condition ?? ('Unknown' as const) };
+  const questions = finalCheckQuestions(
+    activeGroupState(state),
+    cache.known(state.active),
+    target,
+    deps.clock.nowMs(),
+  );
+  const probeDeadlineMs = policy.lastLookDeadlineMs;
+  const asked = { probeDeadlineMs, questions, before: activeGroupState(state) };
+  const rounds = await cache.look(context, state.active, [target], asked);
+  return finalCheckVerdict(activeGroupState(state), victim, rounds);
+};
+
+/** The actions to perform, and the refusal from the fresh AWS readings, if any. */
+interface CheckedActions {
+  readonly acts: readonly Act[];
+  readonly refusal: Refusal | null;
+}
+
+/** Performs the actions in order. Each gets one attempt, which ends before the lease does. */
+const perform = async (
+  context: TickContext,
+  lease: Lease,
+  state: State,
+  { acts, refusal }: CheckedActions,
+): Promise<readonly ActionOutcome[]> => {
+  const { actuator, clock } = context.deps;
+  const outcomes: ActionOutcome[] = [];
+  for (const each of acts) {
+    const ms = Math.min(leaseRemainingMs(context, lease), ACT_DEADLINE_MS);
+    const late = ms > 0 ? null : 'the lease was about to end';
+    const why =
+      refusal === null || isRestoringAction(each) ? late : `${refusal.rail}: ${refusal.reason}`;
+    const performed =
+      why === null
+        ? await performOne(actuator, withReachedPort(each, state), state, AbortSignal.timeout(ms))
+        : deferredOutcome(each, clock.nowMs(), why);
+    const fence = 'fence' in each ? each.fence : null;
+    const instanceId = 'target' in each ? each.target.instanceId : null;
+    const hosts = 'hosts' in each ? each.hosts : [];
+    const group = each.kind === 'suspend' && { side: each.side };
+    outcomes.push({ ...performed, instanceId, fence, hosts, ...group });
+  }
+  return outcomes;
+};
+
+const performOne = async (
+  actuator: Actuator,
+  each: Act,
+  { active: side, following }: State,
+  signal: AbortSignal,
+): Promise<Performed> => {
+  if (each.kind !== 'ask') return await actuator.perform(each, side, signal, following?.group);
+  const asked = await actuator.ask?.(each, side, signal);
+  return asked ?? { ...deferredOutcome(each, 0, 'hosts cannot be asked'), outcome: 'skipped' };
+};
+
+const deferredOutcome = ({ kind }: Act, nowMs: number, detail: string): Performed => ({
+  kind,
+  startedAtMs: nowMs,
+  finishedAtMs: nowMs,
+  outcome: 'deferred',
+  detail,
+  commandId: null,
+});
+
+interface TickEnding {
+  readonly outcome: Outcome | null;
+  readonly before: State;
+  readonly message: Message | null;
+}
+
+const reportOf = (
+  { fleet, policy, deps }: TickContext,
+  observation: Observation,
+  { state, nodes, cluster, changes, symptoms, plan }: StepResult,
+  { outcome, before, message }: TickEnding,
+): Report => {
+  const nowMs = deps.clock.nowMs();
+  const courier = observation.move?.courier;
+  const carried = courier?.ok === true ? courier.value : null;
+  const usersFailMs = requestsFailingSince(activeGroupState(state));
+  return {
+    fleet,
+    atMs: observation.nowMs,
+    tookMs: nowMs - observation.startedAtMs,
+    mode: policy.mode,
+    cluster,
+    seats: activeGroupState(state).seats.length,
+    nodes,
+    changes,
+    symptoms,
+    inFlightBefore: inFlightOf(before),
+    inFlight: inFlightOf(state),
+    finishingBefore: finishingOf(before),
+    finishing: finishingOf(state),
+    ...(state.restarts && { restarts: state.restarts }),
+    failoverBefore: before.failover,
+    failover: state.failover,
+    carried,
+    vault: policy.vault === null ? null : state.vault,
+    ...(state.incident && { incident: state.incident }),
+    plan,
+    ...(before.summary && { heldBefore: before.summary.holds }),
+    outcome,
+    sentence: describeTick({
+      nowMs: observation.nowMs,
+      inventory: observation.inventory,
+      cluster,
+      nodes,
+      symptoms,
+      state,
+      carried,
+      plan,
+      outcome,
+    }),
+    ...(usersFailMs !== null && {
+      usersFail: {
+        sinceMs: usersFailMs,
+        isNew: requestsFailingSince(activeGroupState(before)) === null,
+      },
+    }),
+    ...(isScaledToZero(observation) && { isScaledToZero: true }),
+    ...(message !== null && { message }),
+  };
+};

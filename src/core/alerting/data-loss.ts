@@ -1,0 +1,212 @@
+/**
+ * Estimates the loss of sessions. Quorate never reads them, so the estimate follows the membership: sessions were probably lost when
+ * more members than there are backups have gone since backups were last in sync. After a traffic switch it rests on the report of
+ * session replication.
+ */
+
+import { ASSUMED_BACKUPS, backupsOf } from '../diagnosis/backups.ts';
+import { findingsOf } from '../diagnosis/round.ts';
+import { doubtAboutCopy } from '../failover/copy-problems.ts';
+import { isRestoring, reportOf } from '../failover/sessions.ts';
+import type { Situation } from '../model/actions.ts';
+import { clusterHasQuorum } from '../model/diagnosis.ts';
+import { instanceIn } from '../model/observation.ts';
+import { isSame } from '../model/observed/identity.ts';
+import { activeGroupState, evictionsOf, hostOf, type State } from '../model/state.ts';
+import type { Failover } from '../model/stored/failover.ts';
+import type { GroupState } from '../model/stored/group.ts';
+import type { DataLoss, Holder, Summary } from '../model/stored/history.ts';
+import { unservedIn } from './failing-share.ts';
+import { isScaledToZero } from './impact.ts';
+
+export type Estimate = Omit<DataLoss, 'atMs'>;
+
+interface Tick extends Situation {
+  readonly before: State;
+}
+
+export interface DataAccount {
+  readonly summary: Pick<Summary, 'holders' | 'isOutOfSync'>;
+  readonly holders: readonly Holder[];
+  /** A loss that became known in this tick. */
+  readonly loss: Estimate | null;
+  /** Members have left, and nothing shows that their data had a copy. */
+  readonly isUnchecked: boolean;
+}
+
+/** Bounds the size of the row. Larger clusters get no estimate. */
+const HOLDERS_MAX = 16;
+/** Members that leave within a calm tick of each other cannot have waited for new backups. */
+const TOGETHER_MS = 3_000;
+/** A member that was silent for this long before it left did not stop gracefully. */
+const SILENT_MS = 5_000;
+
+export const dataAccountOf = (tick: Tick): DataAccount => {
+  const { before, state, cluster, observation } = tick;
+  const side = activeGroupState(state);
+  const fresh = { summary: {}, holders: holdersOf(side), isUnchecked: false };
+  if (state.active !== before.active)
+    return { ...fresh, loss: lossBySwitch(tick, before.failover) };
+  if (isScaledToZero(observation)) return { ...fresh, loss: null };
+  const known = before.summary?.holders ?? holdersOf(activeGroupState(before));
+  const present = known.filter(({ goneAtMs }) => goneAtMs === undefined).length;
+  const earlier = lossAmong(known);
+  const holders = withJoiners(
+    known.map((each) => withDeparture(tick, each, present)),
+    fresh.holders,
+  );
+  const gone = holders.filter(({ goneAtMs }) => goneAtMs !== undefined);
+  const estimate = lossAmong(holders);
+  const isNew = estimate !== null && estimate.detail !== earlier?.detail;
+  const isGoneForGood = gone.length === holders.length;
+  const isSettled = clusterHasQuorum(cluster) && (gone.length === 0 || isInSync(tick, gone));
+  const isOutOfSync = saysOutOfSync(tick) ?? before.summary?.isOutOfSync === true;
+  return {
+    summary: isSettled || isGoneForGood ? {} : { holders, ...(isOutOfSync && { isOutOfSync }) },
+    holders,
+    loss: ownerlessData(tick) ?? (isNew ? estimate : null),
+    isUnchecked:
+      holders.length === 0 ||
+      gone.length >
+        (backupsOf(activeGroupState(before)).members.length > 0 ? ASSUMED_BACKUPS : 0) ||
+      (!clusterHasQuorum(cluster) && holders.some(({ uuid }) => uuid === '')),
+  };
+};
+
+/** The processes that the cluster lists. */
+const holdersOf = ({ nodes, core }: GroupState): readonly Holder[] => {
+  const holders = Object.entries(nodes)
+    .filter(([id, { listedSinceMs }]) => listedSinceMs !== null || core.includes(id))
+    .map(([instanceId, { uuid }]) => ({ instanceId, uuid }));
+  return holders.length > HOLDERS_MAX ? [] : holders;
+};
+
+/** A new process holds data only in a cluster with an earlier holder. */
+const withJoiners = (known: readonly Holder[], listed: readonly Holder[]): readonly Holder[] => {
+  const present = known.filter(({ goneAtMs }) => goneAtMs === undefined);
+  const isKnown = (each: Holder): boolean =>
+    present.some(isSame(each)) || known.some((it) => isSame(each)(it) && it.uuid === each.uuid);
+  const joiners = listed.filter((each) => !isKnown(each));
+  const isSameCluster = listed.some((each) => present.some(isSame(each)));
+  return isSameCluster ? [...known, ...joiners].slice(-2 * HOLDERS_MAX) : known;
+};
+
+/** A member is gone when its process has ended, or when a cluster with quorum has dropped it. */
+const withDeparture = (tick: Tick, holder: Holder, of: number): Holder => {
+  const { state, before, cluster, observation } = tick;
+  const { nowMs } = observation;
+  const { instanceId, uuid, goneAtMs } = holder;
+  const hasFailed = hostOf(state, instanceId)?.report?.service === 'failed';
+  if (goneAtMs !== undefined) return hasFailed ? { ...holder, isAbrupt: true } : holder;
+  const [was, node] = [before, state].map((each) => activeGroupState(each).nodes[instanceId]);
+  const hasQuorum = clusterHasQuorum(cluster);
+  const hasEnded =
+    node === undefined ||
+    node.refusedAtMs !== was?.refusedAtMs ||
+    instanceIn(observation, instanceId)?.ec2State === 'terminated';
+  // A merge gives a running process a new uuid too, and keeps its data.
+  const isNewProcess = uuid !== '' && ![uuid, ''].includes(node?.uuid ?? '');
+  const wasApart = was?.strayingSinceMs != null || activeGroupState(before).cluster === 'Split';
+  if (!hasEnded && !(isNewProcess && !wasApart) && !(hasQuorum && node.listedSinceMs === null))
+    return { ...holder, uuid: node.uuid || uuid };
+  const isAbrupt =
+    hasFailed ||
+    before.summary?.isOutOfSync === true ||
+    evictionsOf(before).some(isSame(holder)) ||
+    (!hasQuorum && !hasEnded) ||
+    Object.values(was?.streaks ?? {}).some(
+      ({ sinceMs, faultSinceMs }) => (faultSinceMs ?? nowMs) - sinceMs >= SILENT_MS,
+    );
+  const isUnseen =
+    nowMs - activeGroupState(before).lastTickMs > UNWATCHED_MS &&
+    !isAbrupt &&
+    (node?.failingSinceMs ?? null) === null;
+  // Backups are not made again while a member fails, nor are they while the members say so.
+  const riskSinceMs = before.summary?.isOutOfSync === true ? 0 : (was?.failingSinceMs ?? nowMs);
+  return {
+    ...holder,
+    goneAtMs: nowMs,
+    riskSinceMs,
+    of,
+    ...(isAbrupt && { isAbrupt }),
+    ...(isUnseen && { isUnseen }),
+  };
+};
+
+/** What the members answered about their backups in this tick; `null`: nothing. */
+const saysOutOfSync = ({ cluster, observation }: Tick): boolean | null => {
+  const answers = cluster.core
+    .flatMap((id) => findingsOf(id, observation.rounds))
+    .flatMap(({ copies }) => (copies === undefined || copies.isUntold === true ? [] : [copies]));
+  return answers.length === 0 ? null : answers.some(({ areMade }) => !areMade);
+};
+
+/** The members are asked about their backups only once they no longer list a process that has ended. */
+const isInSync = ({ state }: Tick, gone: readonly Holder[]): boolean => {
+  const side = activeGroupState(state);
+  const isStillListed = ({ instanceId }: Holder): boolean => {
+    const { listedSinceMs = null, failingSinceMs = null } = side.nodes[instanceId] ?? {};
+    return listedSinceMs !== null && failingSinceMs !== null;
+  };
+  return (
+    side.resync === null && backupsOf(side).askingSinceMs === null && !gone.some(isStillListed)
+  );
+};
+
+/** The chance that a partition's owner and its backup are both among the members that are gone. */
+export const lostPercent = (gone: number, all: number): number =>
+  Math.round((100 * gone * (gone - 1)) / (all * (all - 1)));
+
+const lossAmong = (holders: readonly Holder[]): Estimate | null => {
+  const gone = holders
+    .filter((each) => each.goneAtMs !== undefined)
+    .toSorted((a, b) => (a.goneAtMs ?? 0) - (b.goneAtMs ?? 0));
+  const seen = gone.filter(({ isUnseen }) => isUnseen !== true);
+  if (gone.length > 0 && gone.length === holders.length) {
+    return seen.length === gone.length
+      ? { extent: 'all', detail: 'no member that held them survived' }
+      : {
+          extent: 'unknown',
+          detail: 'every member was replaced or restarted between two checks',
+          isUnseen: true,
+        };
+  }
+  const isApart = ({ riskSinceMs = 0 }: Holder, at: number): boolean =>
+    riskSinceMs - (seen[at - 1]?.goneAtMs ?? 0) > NEW_BACKUPS_MS;
+  const last = seen.slice(Math.max(0, seen.findLastIndex(isApart)));
+  const wereTogether = last.some(
+    ({ goneAtMs = 0 }, at) => goneAtMs - (last[at - ASSUMED_BACKUPS]?.goneAtMs ?? 0) <= TOGETHER_MS,
+  );
+  if (last.length <= ASSUMED_BACKUPS || !(wereTogether || last.some(({ isAbrupt }) => isAbrupt)))
+    return null;
+  const all = Math.max(last.length + 1, ...last.map(({ of = 0 }) => of));
+  const detail = `about ${lostPercent(last.length, all)} % with one backup, because ${last.length} of ${all} members left before backups were in sync again`;
+  return { extent: 'some', detail };
+};
+
+/** A member restarts and gets its backups within this time at best. */
+const UNWATCHED_MS = 15_000;
+/** Where nothing says otherwise, members that leave this far apart are not taken for one loss: re-replication takes 7 to 20 s a GB. */
+const NEW_BACKUPS_MS = 60_000;
+
+const ownerlessData = (tick: Tick): Estimate | null =>
+  unservedIn(tick)?.cause === 'noOwner' &&
+  tick.before.summary?.unserved?.cause === 'noOwner' &&
+  tick.before.incident?.loss?.extent !== 'all'
+    ? { extent: 'all', detail: 'the cluster has no member left that stores data' }
+    : null;
+
+const lossBySwitch = ({ observation }: Tick, failover: Failover | null): Estimate | null => {
+  if (failover === null) return null;
+  const report = reportOf(observation, failover);
+  const doubt = doubtAboutCopy(failover, report);
+  if (doubt !== null) return { extent: 'unknown', detail: doubt };
+  const { moved = 0, unreachable = 0, passes = 0 } = report ?? {};
+  const isComplete = passes > 0 && unreachable === 0 && !isRestoring(failover);
+  if (isComplete && failover.begunBy === 'order') return null;
+  if (moved === 0) return { extent: 'all', detail: 'none was copied to the new group' };
+  const detail = isRestoring(failover)
+    ? `${moved} were restored from a snapshot, without the changes made since`
+    : `${moved} were copied to the new group, but not those that only failed members held`;
+  return { extent: 'some', detail };
+};

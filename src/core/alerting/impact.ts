@@ -1,0 +1,442 @@
+/**
+ * Impact: what hurts users or endangers their data right now. Alerts, incidents and `status` rest on this list. The
+ * list does not depend on the mode, on the plan or on whether a culprit was found, so an outage that Quorate cannot
+ * explain or remediate is still reported. No action depends on it.
+ */
+
+import { graceOf } from '../diagnosis/grace.ts';
+import { majorityPartitionOf } from '../diagnosis/membership.ts';
+import { peerVerdict } from '../diagnosis/peers.ts';
+import { findingsOf } from '../diagnosis/round.ts';
+import { hasTrafficLeft } from '../group-by-tag.ts';
+import type { Situation } from '../model/actions.ts';
+import { type Diagnosis, isSlotFilledFrom, quorumOf } from '../model/diagnosis.ts';
+import { instanceIn, type Observation } from '../model/observation.ts';
+import { type Address, type InstanceId, oppositeGroup } from '../model/observed/identity.ts';
+import type { Instance, Inventory } from '../model/observed/inventory.ts';
+import { isDraining, isLeaving } from '../model/observed/lifecycle.ts';
+import { failingApplications } from '../model/observed/probes.ts';
+import { unfinishedRestarts } from '../model/restarts.ts';
+import { activeGroupState, type State } from '../model/state.ts';
+import { type GroupState, hasRecentFailures, type MemberState } from '../model/stored/group.ts';
+import type { Impact, Outage, Summary } from '../model/stored/history.ts';
+import { suspensionsOf } from '../remediation/reversible/suspension-records.ts';
+import { hasManyErrors } from './balancer-counts.ts';
+import { failingShareOf, unservedIn } from './failing-share.ts';
+import { dueTimesOf, isOngoing, outageAfter } from './outage.ts';
+
+/** The time in ms from the first observation of an impact until its notification and its page; `null`: no page. */
+interface Delays {
+  readonly notifyMs: number;
+  readonly pageMs: number | null;
+}
+
+const pageAfter = (ms: number): Delays => ({ notifyMs: ms, pageMs: ms });
+
+/** Every impact that a prober sees is reported within 30 s, which leaves 10 s for the ticks before and after this delay. */
+const CONFIRM_MS = 20_000;
+
+/** The kinds that are no outage, and have delays of their own. */
+const DELAYS = {
+  /** The inventory cannot be read, or no prober sees the cluster. The alarm `blind` pages after two minutes. */
+  blind: { notifyMs: CONFIRM_MS, pageMs: null },
+  /**
+   * A cluster that had quorum lacks it. By default Quorate has decided on a failover after 20 s, and the page reports
+   * that decision.
+   */
+  quorum: pageAfter(CONFIRM_MS + 2_000),
+  /** No listener forwards to the active group. The inventory that shows this may be 15 s old already. */
+  unrouted: pageAfter(8_000),
+  /** The application fails on several members, and the load balancer routes around them. Otherwise it is an outage. */
+  requests: { notifyMs: CONFIRM_MS, pageMs: null },
+  /** The load balancer counts errors that the probers do not see. The counts are minutes old already. */
+  errors: { notifyMs: 0, pageMs: null },
+  /** Members report that backups are not in sync. Re-replication normally takes seconds. */
+  backups: pageAfter(270_000),
+  /** New instances did not join within their startup grace. */
+  launch: { notifyMs: 0, pageMs: null },
+  /** Members answer late. The diagnosis has waited 30 s already. */
+  slow: { notifyMs: 0, pageMs: null },
+} as const satisfies Record<string, Delays>;
+
+/** The forms of an outage, which the outage clock times: an unhealthy member, a cut network, or neither. */
+const OUTAGE_FORMS = ['member', 'network', 'requests'] as const;
+
+export type ImpactKind = keyof typeof DELAYS | (typeof OUTAGE_FORMS)[number];
+
+export const isOutage = ({ kind, pageAtMs }: Impact): boolean =>
+  pageAtMs !== null && OUTAGE_FORMS.some((form) => form === kind);
+
+interface Found extends Partial<Delays>, Pick<Impact, 'routedTo'> {
+  readonly kind: keyof typeof DELAYS;
+  readonly instanceIds: readonly InstanceId[];
+}
+
+/** Bounds the size of the row. */
+const MEMBERS_MAX = 8;
+/** A loss of quorum that has lasted this long is no single missed probe, and names the outage that pages. */
+const QUORUM_DOUBT_MS = 5_000;
+
+/** The part of a tick's summary that alerts and `status` read. */
+export const impactSummaryOf = (situation: Situation, before: State): Partial<Summary> => {
+  const { observation, cluster } = situation;
+  const { inventory, nowMs } = observation;
+  const { impacts: known = [], routingDueAtMs: due } = before.summary ?? {};
+  const isSeen = inventory.ok && !isBlind(situation, inventory.value);
+  const { outage, forms } = isSeen
+    ? outageOf(situation, before, inventory.value)
+    : { outage: before.summary?.outage, forms: [] };
+  const found: readonly Found[] = isSeen
+    ? otherImpacts(situation, before, inventory.value, forms)
+    : [{ kind: 'blind', instanceIds: [] }];
+  // An impact that cannot be seen has not ended.
+  const unseen = isSeen ? [] : known.filter(({ kind }) => kind !== 'blind');
+  const impacts = [...found.map(datedBy(known, outage, nowMs)), ...forms, ...unseen];
+  const isNewlyUnrouted = impacts.some(
+    ({ kind, sinceMs }) => kind === 'unrouted' && sinceMs === nowMs,
+  );
+  const dueAtMs = routingDueAtMs(situation, due, isNewlyUnrouted);
+  const draining = [...new Set(idsOf([...situation.nodes, ...situation.state.evictions]))].filter(
+    (id) => {
+      const instance = instanceIn(observation, id);
+      return (
+        (instance !== undefined && isDraining(instance)) ||
+        before.summary?.draining?.includes(id) === true
+      );
+    },
+  );
+  const unserved = unservedIn(situation);
+  return {
+    ...(impacts.length > 0 && { impacts }),
+    ...(outage && { outage }),
+    ...(unserved && { unserved: { cause: unserved.cause, names: unserved.names.slice(0, 3) } }),
+    ...(draining.length > 0 && { draining }),
+    ...(cluster.isStalled === true && { isStalled: true }),
+    ...(isScaledToZero(observation) && { isScaledToZero: true }),
+    ...(dueAtMs !== undefined && { routingDueAtMs: dueAtMs }),
+    ...(hasElbHealthChecks(situation) && { hasElbHealthChecks: true }),
+  };
+};
+
+/** A suspension of Quorate's own does not count, because it ends by itself during a pause. */
+const hasElbHealthChecks = ({ state, observation: { inventory } }: Situation): boolean =>
+  inventory.ok &&
+  inventory.value.isCheckedByBalancer === true &&
+  (!inventory.value.suspended.includes('ReplaceUnhealthy') ||
+    suspensionsOf(state).some(
+      ({ side, processes }) => side === state.active && processes.includes('ReplaceUnhealthy'),
+    ));
+
+/** @param known the impacts of the previous tick, which date the ones that continue */
+const datedBy =
+  (known: readonly Impact[], outage: Outage | undefined, nowMs: number) =>
+  ({ kind, ...rest }: Found): Impact => {
+    const { notifyMs, pageMs, instanceIds, ...details } = { ...DELAYS[kind], ...rest };
+    const sinceMs = known.find((each) => each.kind === kind && !isOutage(each))?.sinceMs ?? nowMs;
+    const latestMs =
+      kind === 'quorum' && outage !== undefined && isOngoing(outage, nowMs)
+        ? Math.max(outage.pageAtMs ?? Infinity, sinceMs + QUORUM_DOUBT_MS)
+        : Infinity;
+    return {
+      ...details,
+      kind,
+      instanceIds: instanceIds.slice(0, MEMBERS_MAX),
+      sinceMs,
+      seenAtMs: nowMs,
+      notifyAtMs: Math.min(sinceMs + notifyMs, latestMs),
+      pageAtMs: pageMs === null ? null : Math.min(sinceMs + pageMs, latestMs),
+    };
+  };
+
+/** Advances the outage clock, and names the forms that the outage has in this tick. */
+const outageOf = (
+  situation: Situation,
+  before: State,
+  inventory: Inventory,
+): { readonly outage: Outage | undefined; readonly forms: readonly Impact[] } => {
+  const { policy, nodes, observation } = situation;
+  const { nowMs, rounds } = observation;
+  const members = idsOf(nodes.filter((node) => hurtsCluster(situation, node)));
+  const known = before.summary?.impacts ?? [];
+  const cut = networkCut(situation, known);
+  const { lastTickMs } = activeGroupState(before);
+  const suspicions = nodes.flatMap(({ suspicion }) => suspicion ?? []);
+  // Data that stays unserved counts as a confirmed cause, even if every member of the group is healthy.
+  const isUnserved =
+    unservedIn(situation) !== undefined &&
+    before.summary?.unserved !== undefined &&
+    nowMs - (before.summary.outage?.sinceMs ?? nowMs) >= policy.silenceToleranceMs;
+  const outage = outageAfter(policy, before.summary?.outage, {
+    nowMs,
+    sinceLastTickMs: nowMs - lastTickMs,
+    isNewFault: suspicions.length > 0 && suspicions.every(({ sinceMs }) => sinceMs > lastTickMs),
+    share: failingShareOf(situation, inventory),
+    isConfirmed: isUnserved || members.length + cut.length > 0,
+    wasConfirmed: isUnserved || known.some(({ kind }) => kind === 'member' || kind === 'network'),
+  });
+  if (outage === undefined || !isOngoing(outage, nowMs)) return { outage, forms: [] };
+  const { sinceMs, seenAtMs } = outage;
+  const form = (kind: ImpactKind, ids: readonly InstanceId[]): Impact => {
+    const instanceIds = ids.slice(0, MEMBERS_MAX);
+    return { kind, instanceIds, sinceMs, seenAtMs, ...dueTimesOf(outage, nowMs) };
+  };
+  const causes = [
+    ...members.slice(0, MEMBERS_MAX).map((id) => form('member', [id])),
+    ...(cut.length > 0 ? [form('network', cut)] : []),
+  ];
+  const forms = causes.length > 0 ? causes : [form('requests', failingApplications(rounds))];
+  return { outage, forms };
+};
+
+/** While Quorate is blind, the other impacts are only remembered. */
+const visibleAmong = (impacts: readonly Impact[]): readonly Impact[] => {
+  const blind = impacts.filter(({ kind }) => kind === 'blind');
+  return blind.length > 0 ? blind : impacts;
+};
+
+const otherImpacts = (
+  situation: Situation,
+  before: State,
+  inventory: Inventory,
+  outageForms: readonly Impact[],
+): readonly Found[] => {
+  const known = before.summary?.impacts ?? [];
+  const slow = idsOf(situation.nodes.filter((node) => node.slow !== undefined));
+  return [
+    ...lostQuorum(situation),
+    ...unrouted(situation, inventory, known),
+    ...(outageForms.length > 0 ? [] : [...routedAround(situation), ...countedErrors(before)]),
+    ...missingBackups(situation, known),
+    ...failedLaunches(situation, inventory),
+    ...(slow.length > 0 ? [{ kind: 'slow', instanceIds: slow } as const] : []),
+  ];
+};
+
+export const impactOf = (summary: Summary | undefined, kind: ImpactKind): Impact | undefined =>
+  summary?.impacts?.find((each) => each.kind === kind);
+
+/** The impacts that have lasted long enough to be reported. While Quorate is blind, only `blind` is reported. */
+export const confirmedImpacts = (impacts: readonly Impact[], nowMs: number): readonly Impact[] =>
+  visibleAmong(impacts).filter(({ notifyAtMs }) => nowMs >= notifyAtMs);
+
+export const isScaledToZero = ({ inventory }: Pick<Observation, 'inventory'>): boolean =>
+  inventory.ok && inventory.value.desired === 0;
+
+/**
+ * Addresses that healthy members list and that belong to no instance of the group. Quorate neither probes nor evicts
+ * them.
+ */
+export const outsidersOf = ({ nodes, core }: GroupState): readonly Address[] => {
+  const own = new Set(Object.values(nodes).map(({ address }) => address));
+  const listed = new Set(core.flatMap((id) => nodes[id]?.view ?? []));
+  return [...listed].filter((address) => !own.has(address));
+};
+
+const idsOf = (nodes: readonly { readonly instanceId: InstanceId }[]): readonly InstanceId[] =>
+  nodes.map(({ instanceId }) => instanceId);
+
+const inService = ({ instances }: Inventory): readonly Instance[] =>
+  instances.filter((each) => each.ec2State === 'running' && !isLeaving(each));
+
+/** Probers that reach nothing are not blind when there is no cluster to reach. */
+const isBlind = ({ cluster, state }: Situation, inventory: Inventory): boolean =>
+  cluster.condition === 'Blind' &&
+  activeGroupState(state).seats.length > 0 &&
+  inService(inventory).length > 0;
+
+/**
+ * A fleet of two serves with one member, as during each eviction and each rolling deploy. It has lost quorum if the
+ * other member is still running apart from it, because that is a split-brain.
+ */
+const lostQuorum = (situation: Situation): readonly Found[] => {
+  const { cluster, state, nodes } = situation;
+  const expected = activeGroupState(state).seats.length;
+  const isRunningApart =
+    cluster.condition === 'QuorumLost' &&
+    nodes.some(({ isResponsive, suspicion }) => isResponsive === true && suspicion !== null);
+  const required = expected < 3 && !isRunningApart ? Math.min(expected, 1) : quorumOf(expected);
+  // A new member alone does not stand in for expected members that have all failed.
+  const isOnlyNew =
+    cluster.condition === 'QuorumLost' &&
+    expected > 0 &&
+    !activeGroupState(state).seats.some(isSlotFilledFrom(cluster.core)) &&
+    nodes.some(({ condition }) => condition === 'Dead');
+  const isLost =
+    cluster.core.length < required ||
+    cluster.condition === 'Split' ||
+    isOnlyNew ||
+    listsAreSplit(situation);
+  return isLost ? [{ kind: 'quorum', instanceIds: [] }] : [];
+};
+
+/**
+ * Enough members for a quorum have reported their lists in this tick, and no quorum of them lists each other. The
+ * diagnosis believes a list only at its second reading, which in low-cost mode would delay the page by a minute. A
+ * restarted process that lists only itself does not count, because it may not have joined yet.
+ */
+const listsAreSplit = ({ state, nodes }: Situation): boolean => {
+  const { seats, nodes: memory } = activeGroupState(state);
+  const listings = nodes.flatMap(({ instanceId, address }) => {
+    const member = memory[instanceId];
+    if (member?.lastView == null) return [];
+    const { lastView: lists, uuid } = member;
+    const hasJoined = isFormerMember(member) || (seats.length > 0 && lists.length > 1);
+    return [{ address, lists, uuid, hasJoined }];
+  });
+  const required = quorumOf(seats.length);
+  return (
+    listings.filter(({ hasJoined }) => hasJoined).length >= required &&
+    majorityPartitionOf(listings, null).length < required
+  );
+};
+
+/** The process that runs now has been in the majority partition. */
+const isFormerMember = ({ uuid, coreUuid }: MemberState): boolean =>
+  uuid !== '' && uuid === coreUuid;
+
+/** A member that its peers have dropped, such as one that restarts, delays no request. */
+const hurtsCluster = (situation: Situation, node: Diagnosis): boolean => {
+  const { policy, observation, state, cluster } = situation;
+  const { instanceId, condition, suspicion } = node;
+  const { rounds, nowMs } = observation;
+  if (suspicion === null || condition === 'Starting') return false;
+  // A tolerance starts again when the kind of failure changes. That delays an eviction, but must not delay an alert.
+  const longestMs = Math.max(policy.silenceToleranceMs, policy.partialStallToleranceMs);
+  if (nowMs < Math.min(suspicion.ripeAtMs, suspicion.sinceMs + longestMs)) return false;
+  if (condition === 'Island' || condition === 'Ghost' || node.isLeftToPeople === true) return true;
+  if (activeGroupState(state).nodes[instanceId]?.listedSinceMs == null) return false;
+  // A broken path does not look like a stall.
+  if (condition === 'Unreachable' && suspicion.evidence !== 'stuck') {
+    // When a prober or a peer gets answers, only the path from the other prober is broken.
+    const answers = findingsOf(instanceId, rounds).some((each) => each.judgement.says === 'works');
+    return !answers && peerVerdict(instanceId, rounds, cluster.core) !== 'reached';
+  }
+  // A member that shuts down gracefully fails its health check while it hands over its partitions.
+  const instance = instanceIn(observation, instanceId);
+  const isStopping =
+    (instance !== undefined && isLeaving(instance)) ||
+    [state.retirement, state.handover?.turn, ...unfinishedRestarts(state)].some(
+      (each) => each?.instanceId === instanceId,
+    );
+  return !(isStopping && suspicion.evidence === 'fault');
+};
+
+/**
+ * In an availability zone that is cut off, members still answer the prober of that zone, and their peers list them
+ * until the heartbeat timeout. Peer checks tell this from a fault of one prober. They rotate and pause during a stall,
+ * so the impact lasts for as long as members answer only one prober.
+ */
+const networkCut = (
+  { nodes, state }: Situation,
+  known: readonly Impact[],
+): readonly InstanceId[] => {
+  const { cuts, nodes: memory } = activeGroupState(state);
+  const apart = idsOf(nodes).filter(
+    (id) => Object.values(memory[id]?.streaks ?? {}).filter(({ reached }) => !reached).length === 1,
+  );
+  const isCut = nodes.some(
+    ({ instanceId, condition }) =>
+      condition === 'Unreachable' &&
+      apart.includes(instanceId) &&
+      cuts.some(({ to }) => to === instanceId),
+  );
+  // A member that fails on and off misses peer checks too.
+  const isFlapping = Object.values(memory).some(
+    (node) => node.listedSinceMs !== null && hasRecentFailures(node),
+  );
+  if (isFlapping) return [];
+  const severed = idsOf(nodes.filter(({ condition }) => condition === 'Severed'));
+  return [...(isCut || known.some(({ kind }) => kind === 'network') ? apart : []), ...severed];
+};
+
+/** Counts only members that have served before: one that warms up, or a wrong path in the fleets file, is no failure. */
+const routedAround = ({ state, observation }: Situation): readonly Found[] => {
+  const { nodes } = activeGroupState(state);
+  const instanceIds = failingApplications(observation.rounds).filter(
+    (id) => nodes[id]?.unservedSinceMs !== undefined && nodes[id].listedSinceMs !== null,
+  );
+  return instanceIds.length > 1 ? [{ kind: 'requests', instanceIds }] : [];
+};
+
+/** The counts are minutes late, so they may describe an outage that the probers have seen. */
+const countedErrors = ({ summary, incident }: State): readonly Found[] =>
+  (incident?.feltMs ?? 0) === 0 && hasManyErrors(summary?.counts ?? [])
+    ? [{ kind: 'errors', instanceIds: [] }]
+    : [];
+
+const missingBackups = (
+  { cluster, state, observation }: Situation,
+  known: readonly Impact[],
+): readonly Found[] => {
+  const reports = cluster.core
+    .flatMap((id) => findingsOf(id, observation.rounds))
+    .flatMap(({ copies }) => (copies === undefined || copies.isUntold === true ? [] : [copies]));
+  const isMissing =
+    reports.length > 0
+      ? reports.some(({ areMade }) => !areMade)
+      : activeGroupState(state).resync !== null && known.some(({ kind }) => kind === 'backups');
+  return isMissing ? [{ kind: 'backups', instanceIds: [] }] : [];
+};
+
+/** An instance runs within a minute of its launch. */
+const LAUNCH_MS = 60_000;
+
+const failedLaunches = (
+  { policy, nodes, state, cluster }: Situation,
+  inventory: Inventory,
+): readonly Found[] => {
+  const side = activeGroupState(state);
+  const instanceIds = idsOf(
+    nodes.filter(
+      ({ instanceId, condition }) =>
+        condition === 'Dead' && side.nodes[instanceId]?.hasWorked === false,
+    ),
+  );
+  const isStartingFromZero =
+    side.seats.length === 0 && cluster.core.length === 0 && inventory.desired > 0;
+  if (!isStartingFromZero) return instanceIds.length > 0 ? [{ kind: 'launch', instanceIds }] : [];
+  // Auto Scaling may launch nothing, or replace each instance before its grace ends.
+  const delayMs = instanceIds.length > 0 ? 0 : graceOf(policy, side.boots) + LAUNCH_MS;
+  const isServing = inService(inventory).some(({ target }) => target === 'healthy');
+  return isServing ? [] : [{ kind: 'launch', instanceIds, ...pageAfter(delayMs) }];
+};
+
+/** ELB reports a target as `unused` when no listener forwards to its target group. */
+const areAllUnused = (inventory: Inventory): boolean => {
+  const targets = inService(inventory).filter(({ target }) => target !== 'unknown');
+  return targets.length > 0 && targets.every(({ target }) => target === 'unused');
+};
+
+const unrouted = (
+  { state, observation }: Situation,
+  inventory: Inventory,
+  known: readonly Impact[],
+): readonly Found[] => {
+  if (state.failover !== null || hasTrafficLeft(observation.inventory)) return [];
+  const routing = observation.move?.routing;
+  const routedTo =
+    routing?.ok === true
+      ? routing.value.side
+      : known.find(({ kind }) => kind === 'unrouted')?.routedTo;
+  const standby = oppositeGroup(state.active);
+  const isOnStandby = routedTo === standby;
+  // Targets behind a weight of 0 are still checked, and an empty group has none: then only the routing shows the outage.
+  return areAllUnused(inventory) || isOnStandby
+    ? [{ kind: 'unrouted', instanceIds: [], ...(isOnStandby && { routedTo: standby }) }]
+    : [];
+};
+
+/** The routing costs several calls to AWS. */
+const ROUTING_EVERY_MS = 60_000;
+
+/** When the routing is to be read next; `undefined`: the fleet has no standby, and so no permission to read it. */
+const routingDueAtMs = (
+  { policy, observation: { inventory, move, nowMs } }: Situation,
+  known: number | undefined,
+  isNewlyUnrouted: boolean,
+): number | undefined => {
+  if (!policy.standby || !inventory.ok) return undefined;
+  if (move !== null) return nowMs + ROUTING_EVERY_MS;
+  // Targets that have just become unused are a reason to look at once.
+  return isNewlyUnrouted ? nowMs : (known ?? nowMs);
+};

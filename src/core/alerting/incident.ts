@@ -1,0 +1,313 @@
+/** Updates the record of the current incident in each tick. The record is for reporting; no action depends on it. */
+
+import { requestsFailingSince } from '../diagnosis/request-failures.ts';
+import type { Diagnosed, Situation } from '../model/actions.ts';
+import {
+  type ClusterDiagnosis,
+  clusterHasQuorum,
+  isEvictable,
+  isSlotFilledFrom,
+} from '../model/diagnosis.ts';
+import { instanceIn } from '../model/observation.ts';
+import { type InstanceId, isSame } from '../model/observed/identity.ts';
+import { isLeaving } from '../model/observed/lifecycle.ts';
+import { isUnfinished, restartOf } from '../model/restarts.ts';
+import { activeGroupState, evictionsOf, type State } from '../model/state.ts';
+import { type Failover, reasonToUndo } from '../model/stored/failover.ts';
+import type { Affected, Incident, Summary } from '../model/stored/history.ts';
+import { awaitsTermination, remediationsOf } from '../operations.ts';
+import { planNext } from '../plan.ts';
+import type { DataAccount, Estimate } from './data-loss.ts';
+import { confirmedImpacts, isScaledToZero } from './impact.ts';
+
+/** One tick, with the previous state (`before`) and the state after diagnosis but before planning (`learnt`). */
+interface TickRecord extends Situation {
+  readonly before: State;
+  readonly learnt: State;
+}
+
+/** A failure within this time belongs to the same incident. This also limits incidents to 288 a day. */
+const QUIET_MS = 300_000;
+const MEMBERS_MAX = 8;
+const TEXT_MAX = 200;
+
+/** Returns `null` if nothing is wrong and the last incident ended in an earlier tick. */
+export const incidentAfter = (
+  tick: TickRecord,
+  { impacts = [], outage }: Summary,
+  data: DataAccount,
+): Incident | null => {
+  const { before, cluster, policy, observation } = tick;
+  const { nowMs } = observation;
+  const known = before.incident?.endedMs === null ? before.incident : null;
+  const confirmed = confirmedImpacts(impacts, nowMs);
+  const isJudged = cluster.condition !== 'Blind' && cluster.condition !== 'Unknown';
+  const affected = isJudged ? affectedIn(tick, known?.members ?? []) : (known?.members ?? []);
+  const isTrouble = confirmed.length > 0 || (isJudged && isTroubled(tick, affected));
+  if (known === null && !isTrouble && data.loss === null) return null;
+  const isFeltNow = outage?.seenAtMs === nowMs || confirmed.some(({ kind }) => kind === 'unrouted');
+  const sinceMs = known?.sinceMs ?? beginningOf(tick, [...affected, ...confirmed]);
+  // A new incident also counts the time within the tolerance, because requests were already affected then.
+  const tickMs = Math.min(nowMs - activeGroupState(before).lastTickMs, policy.blindGapMs);
+  const moreMs = known === null ? nowMs - sinceMs : tickMs;
+  // The outage may be over before the incident opens, as after a kill that the host decided on.
+  const earlierMs = Math.max(0, (outage?.seenAtMs ?? 0) - sinceMs);
+  // A draining instance keeps the cluster `Degraded` for minutes, and must not prolong the incident.
+  const isCalm =
+    cluster.condition === 'Quorate' ||
+    isFullyRecovered(tick, tick.state) ||
+    isScaledToZero(observation);
+  const isRecovered = !isTrouble && isCalm && !isFeltNow;
+  const quietSinceMs = isRecovered ? (known?.quietSinceMs ?? nowMs) : null;
+  const isOver = quietSinceMs !== null && nowMs - quietSinceMs >= QUIET_MS;
+  const isWorse = known === null || rankOf(cluster.condition) < rankOf(known.cluster);
+  const worst = isWorse
+    ? { cluster: cluster.condition, because: cluster.because.slice(0, TEXT_MAX) }
+    : { cluster: known.cluster, because: known.because };
+  const kinds = [...new Set([...(known?.impacts ?? []), ...confirmed.map(({ kind }) => kind)])];
+  const failure = failureOf(tick.state.failover);
+  const incident = {
+    ...known,
+    ...worst,
+    sinceMs,
+    endedMs: isOver ? quietSinceMs : null,
+    quietSinceMs,
+    mode: policy.mode,
+    feltMs: (known?.feltMs ?? (isFeltNow ? 0 : earlierMs)) + (isFeltNow ? moreMs : 0),
+    members: withShadowEvictionTimes(tick, affected).slice(0, MEMBERS_MAX),
+    ...failoverIn(tick, known),
+    ...(kinds.length > 0 && { impacts: kinds }),
+    ...(failure !== null && { failoverFailure: failure.slice(0, TEXT_MAX) }),
+  };
+  return withData(tick, incident, data);
+};
+
+const LEAST_FIRST: readonly string[] = ['unknown', 'some', 'all'];
+
+const withData = (
+  tick: TickRecord,
+  incident: Incident,
+  { holders, loss, isUnchecked }: DataAccount,
+): Incident => {
+  const { state, before, observation } = tick;
+  const rank = (each?: Estimate | null): number => LEAST_FIRST.indexOf(each?.extent ?? '');
+  const bySplit = lossBySplit(tick, incident);
+  const found = loss ?? (rank(bySplit) > rank(incident.loss) ? bySplit : null);
+  // Session replication knows better than the membership what the new group has.
+  const isNews =
+    found !== null && (state.active !== before.active || rank(found) >= rank(incident.loss));
+  return {
+    ...incident,
+    holders,
+    data: isUnchecked || incident.data === 'unchecked' ? 'unchecked' : 'kept',
+    ...(isNews && { loss: { ...found, isPending: true, atMs: observation.nowMs } }),
+  };
+};
+
+/**
+ * Each side of a split lacks the sessions of which it held no copy, and logs their users out. That is reported when the split ends, so that
+ * it does not take the place of the page that says how to end it.
+ */
+const lossBySplit = (tick: TickRecord, { cluster, members }: Incident): Estimate | null => {
+  const hasEnded =
+    (cluster === 'Split' && clusterHasQuorum(tick.cluster)) || evictsServingIsland(tick);
+  if (hasEnded)
+    return { extent: 'some', detail: 'members that were separated from each other served users' };
+  return cluster === 'Split' || members.some(({ condition }) => condition === 'Island')
+    ? { extent: 'unknown', detail: 'writes to a separated member may not have been merged' }
+    : null;
+};
+
+/** The eviction of an island is confirmed in this tick. One that was drained early woke up without users. */
+const evictsServingIsland = ({ state, before }: TickRecord): boolean =>
+  evictionsOf(state).some(
+    (each) =>
+      each.condition === 'Island' &&
+      each.confirmedAtMs !== null &&
+      (evictionsOf(before).find(isSame(each))?.confirmedAtMs ?? null) === null &&
+      !before.aside.some((aside) => isSame(each)(aside) && aside.isEarly === true && aside.isOut),
+  );
+
+/** Why a failover is being rolled back; `null` if it is not, an operator aborted it, or the cluster recovered first. */
+export const failureOf = (failover: Failover | null): string | null =>
+  failover?.phase === 'undo' && failover.isStandbyFit !== true ? failover.undoneFor : null;
+
+export const UNCERTAIN_CONDITIONS: readonly ClusterDiagnosis['condition'][] = [
+  'Blind',
+  'Unknown',
+  'Forming',
+];
+
+/** Every member slot is filled by a healthy cluster member, and no remediation is in progress. Draining is ignored. */
+export const isFullyRecovered = (
+  { cluster, nodes }: Pick<Diagnosed, 'cluster' | 'nodes'>,
+  state: State,
+): boolean => {
+  const { seats } = activeGroupState(state);
+  const isHealthy = (id: string | null): boolean =>
+    nodes.some(({ instanceId, suspicion }) => instanceId === id && suspicion === null);
+  return (
+    !UNCERTAIN_CONDITIONS.includes(cluster.condition) &&
+    seats.length > 0 &&
+    seats.every((seat) => isSlotFilledFrom(cluster.core)(seat) && isHealthy(seat.instanceId)) &&
+    !isActing(state)
+  );
+};
+
+/** A remediation is in progress. An evicted instance that is only draining does not count. */
+const isActing = (state: State): boolean => !remediationsOf(state).every(awaitsTermination);
+
+const WORST_FIRST: readonly string[] = ['Down', 'QuorumLost', 'Split', 'Degraded', 'Forming'];
+const rankOf = (condition: string): number =>
+  WORST_FIRST.includes(condition) ? WORST_FIRST.indexOf(condition) : WORST_FIRST.length;
+
+export const NO_QUORUM_CONDITIONS: readonly ClusterDiagnosis['condition'][] = [
+  'Down',
+  'QuorumLost',
+  'Split',
+];
+
+/** Without any member slot, no cluster has formed yet, so none can be lost. */
+const isLost = ({ cluster, state }: TickRecord): boolean =>
+  NO_QUORUM_CONDITIONS.includes(cluster.condition) && activeGroupState(state).seats.length > 0;
+
+const isTroubled = (tick: TickRecord, affected: readonly Affected[]): boolean => {
+  const { state } = tick;
+  return (
+    affected.some(({ fate }) => fate === 'sick') ||
+    isActing(state) ||
+    isLost(tick) ||
+    requestsFailingSince(activeGroupState(state)) !== null
+  );
+};
+
+const beginningOf = (
+  { state, observation: { nowMs } }: TickRecord,
+  signs: readonly { readonly sinceMs: number }[],
+): number => {
+  const { loss, usersFail, seats } = activeGroupState(state);
+  return Math.min(
+    nowMs,
+    usersFail?.sinceMs ?? nowMs,
+    // A group that was empty overnight has had no quorum since the evening.
+    seats.length > 0 ? (loss?.sinceMs ?? nowMs) : nowMs,
+    ...signs.map(({ sinceMs }) => sinceMs),
+  );
+};
+
+/** The members already in the incident and the newly affected ones, each with its current outcome (`fate`). */
+const affectedIn = (tick: TickRecord, known: readonly Affected[]): readonly Affected[] => {
+  const { nodes, state, observation } = tick;
+  const { nowMs } = observation;
+  const remediations = remediationsOf(state);
+  const added = nodes
+    .filter(
+      (node) =>
+        isEvictable(node, nowMs) ||
+        remediations.some(({ instanceId }) => instanceId === node.instanceId),
+    )
+    .filter((node) => !known.some(isSame(node)))
+    .map(({ instanceId, condition, because, suspicion }): Affected => {
+      const sinceMs = suspicion?.sinceMs ?? nowMs;
+      const killed = evictionsOf(state).find(isSame({ instanceId }));
+      const about =
+        killed?.because === undefined
+          ? { instanceId, condition, because: because.slice(0, TEXT_MAX) }
+          : { instanceId, condition: killed.condition, because: killed.because };
+      return { ...about, sinceMs, fate: 'sick', fateAtMs: sinceMs };
+    });
+  const marked = (member: Affected): Affected =>
+    instanceIn(observation, member.instanceId)?.isRehearsed === true
+      ? { ...member, isRehearsal: true }
+      : member;
+  return [...known, ...added].map((each) => withMemberOutcome(tick, marked(each)));
+};
+
+/** Nothing but a rehearsed member is affected. A real failure during a rehearsal must not be taken for part of it. */
+export const isRehearsal = ({ members, cluster, failover, loss }: Incident): boolean =>
+  members.length > 0 &&
+  members.every((member) => member.isRehearsal === true) &&
+  !NO_QUORUM_CONDITIONS.some((each) => each === cluster) &&
+  failover === undefined &&
+  loss === undefined;
+
+const withMemberOutcome = (tick: TickRecord, member: Affected): Affected => {
+  const { nodes, learnt, state, before, observation } = tick;
+  const { nowMs, inventory } = observation;
+  const restart = restartOf(state, member.instanceId);
+  if (restart !== undefined && restart.startedAtMs >= member.sinceMs) {
+    const askedBy = member.askedBy ?? requesterOf(tick, restart.orderId);
+    if (askedBy !== undefined && member.askedBy === undefined)
+      return withMemberOutcome(tick, { ...member, askedBy });
+    // A member that has rejoined and is evicted again in the same incident was not remediated by its restart.
+    const isUndone = member.restart === 'failed' || evictionsOf(state).some(isSame(member));
+    const end = isUndone ? 'failed' : restart.phase;
+    if (!isUnfinished(restart) && member.restart !== end)
+      return withMemberOutcome(tick, { ...member, restart: end });
+  }
+  if (member.fate === 'evicted' || member.fate === 'taken' || !inventory.ok) return member;
+  const turned = (fate: string): Affected =>
+    fate === member.fate ? member : { ...member, fate, fateAtMs: nowMs };
+  const eviction = evictionsOf(state).find(isSame(member));
+  if (eviction !== undefined && eviction.confirmedAtMs !== null) {
+    const askedBy = requesterOf(tick, eviction.orderId);
+    return askedBy === undefined ? turned('evicted') : { ...turned('evicted'), askedBy };
+  }
+  const instance = instanceIn(observation, member.instanceId);
+  const isGone =
+    instance === undefined
+      ? activeGroupState(learnt).nodes[member.instanceId] === undefined
+      : isLeaving(instance);
+  // During a failover, Quorate itself removes the unhealthy members and their group.
+  if (isGone) return turned((state.failover ?? before.failover) === null ? 'taken' : 'evicted');
+  const node = nodes.find(isSame(member));
+  const isRetiring = state.retirement?.instanceId === member.instanceId;
+  const isWorking = node !== undefined && node.suspicion === null && node.condition !== 'Starting';
+  return isWorking && !isRetiring ? turned('recovered') : turned('sick');
+};
+
+const requesterOf = (
+  { state, observation }: TickRecord,
+  orderId: string | null,
+): string | undefined => {
+  const by = state.orders.find(({ id }) => id === orderId)?.by;
+  const why = observation.orders.find(({ id }) => id === orderId)?.reason;
+  return by === undefined || why === undefined ? by : `${by}: ${why}`;
+};
+
+/** In shadow mode, records when each member would have been evicted. It runs the real planner, so the two agree. */
+const withShadowEvictionTimes = (
+  tick: TickRecord,
+  members: readonly Affected[],
+): readonly Affected[] => {
+  const { policy, learnt, observation } = tick;
+  const isNew = members.some(({ fate, dueAtMs }) => fate === 'sick' && dueAtMs === undefined);
+  if (policy.mode !== 'shadow' || !isNew) return members;
+  // The planner picks one victim at a time, so members that are already recorded are left out.
+  const isDue = (id: InstanceId): boolean =>
+    members.some(({ instanceId, dueAtMs }) => instanceId === id && dueAtMs !== undefined);
+  const nodes = tick.nodes.filter(({ instanceId }) => !isDue(instanceId));
+  const { plan } = planNext({ ...tick, state: learnt, nodes, policy: { ...policy, mode: 'act' } });
+  const victims = (plan.kind === 'act' ? plan.acts : []).flatMap((act) =>
+    act.kind === 'kill' || act.kind === 'fence' ? [act.target] : [],
+  );
+  return members.map((each) =>
+    each.dueAtMs === undefined && victims.some(isSame(each))
+      ? { ...each, dueAtMs: observation.nowMs }
+      : each,
+  );
+};
+
+const failoverIn = (
+  { state, before }: TickRecord,
+  known: Incident | null,
+): Pick<Incident, 'failover'> => {
+  const { failover } = state;
+  if (failover !== null) {
+    const { path, to, because } = failover;
+    const about = { path, to, because: because.slice(0, TEXT_MAX) };
+    return { failover: { ...about, end: reasonToUndo(failover) ?? 'under way' } };
+  }
+  if (known?.failover === undefined || before.failover === null) return {};
+  return { failover: { ...known.failover, end: reasonToUndo(before.failover) ?? 'done' } };
+};

@@ -1,0 +1,59 @@
+import type { SafetyBlock } from '../model/actions.ts';
+import type { Pause } from '../model/observed/commands.ts';
+import type { InstanceId } from '../model/observed/identity.ts';
+import type { State } from '../model/state.ts';
+
+/** A notification. views/message.ts produces its text. */
+export interface Message {
+  /**
+   * An incident has begun, needs an operator (`person`), still needs one (`reminder`), or is over. `advice` is a
+   * reminder that belongs to no incident.
+   */
+  readonly moment: 'begun' | 'person' | 'reminder' | 'over' | 'advice';
+  /**
+   * `lost`: quorum is lost; `held`: a safety rule blocks an action; `short`: a member is missing and no replacement
+   * arrives; `memory`: a member will run out of memory; `release`: most members will; `left`: requests fail, and
+   * remediation is left to Auto Scaling. The topics from `member` to `slow` are kinds of impact (core/alerting/impact.ts);
+   * `paused`, `retained` and `suspended` are reminders (reminders.ts).
+   */
+  readonly topic:
+    | 'lost'
+    | 'held'
+    | 'failover'
+    | 'eviction'
+    | 'restart'
+    | 'replacement'
+    | 'users'
+    | 'short'
+    | 'memory'
+    | 'release'
+    | 'left'
+    | 'member'
+    | 'errors'
+    | 'blind'
+    | 'unrouted'
+    | 'network'
+    | 'backups'
+    | 'launch'
+    | 'slow'
+    | 'departure'
+    | 'refresh'
+    | 'sessions'
+    | 'rollback'
+    | 'paused'
+    | 'retained'
+    | 'suspended'
+    | 'deployment'
+    | 'over';
+  /** When the incident began. This also identifies the incident. */
+  readonly sinceMs: number;
+  readonly victims: readonly InstanceId[];
+  /** The blocks that make an operator necessary. */
+  readonly holds: readonly SafetyBlock[];
+  readonly state: State;
+  /** The state including what `act` mode would have begun. In `act` mode it equals `state`. */
+  readonly planned: State;
+  readonly pause: Pause | null;
+  /** It needs an operator, but the outage has paged already. */
+  readonly isFollowUp?: true;
+}

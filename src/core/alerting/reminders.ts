@@ -1,0 +1,77 @@
+/** Reminders of states that are harmless for a while and easy to forget. They belong to no incident and page nobody. */
+
+import type { Pause } from '../model/observed/commands.ts';
+import type { State } from '../model/state.ts';
+import type { Policy } from '../policy.ts';
+import { impactOf } from './impact.ts';
+import type { Message } from './message.ts';
+
+interface Tick {
+  readonly policy: Pick<Policy, 'mode'>;
+  readonly observation: { readonly nowMs: number; readonly pause: Pause | null };
+}
+
+const MINUTE_MS = 60_000;
+const HOUR_MS = 60 * MINUTE_MS;
+
+interface Reminder {
+  readonly topic: Message['topic'];
+  readonly firstMs: number;
+  readonly everyMs: number;
+  readonly applies: (tick: Tick, state: State) => boolean;
+}
+
+const REMINDERS: readonly Reminder[] = [
+  {
+    // A pause with an end cannot be forgotten, and a pause in shadow mode prevents nothing.
+    topic: 'paused',
+    firstMs: 30 * MINUTE_MS,
+    everyMs: 4 * HOUR_MS,
+    applies: ({ policy, observation }) =>
+      policy.mode === 'act' && observation.pause?.untilMs === null,
+  },
+  {
+    topic: 'retained',
+    firstMs: 15 * MINUTE_MS,
+    everyMs: 4 * HOUR_MS,
+    // While the traffic does not reach the active group, the retained one may have it.
+    applies: (_, { retained, summary }) =>
+      retained !== undefined &&
+      retained.retiring === undefined &&
+      impactOf(summary, 'unrouted') === undefined,
+  },
+  {
+    // Each message of an incident mentions the suspension. This reminder covers a suspension that outlasts them.
+    topic: 'suspended',
+    firstMs: HOUR_MS,
+    everyMs: 4 * HOUR_MS,
+    applies: (_, { still }) => still !== null && still.processes.length > 0,
+  },
+  {
+    // Every blue/green deployment is ambiguous for some minutes, but one that is left half done leaves the fleet unprotected.
+    topic: 'deployment',
+    firstMs: 15 * MINUTE_MS,
+    everyMs: 4 * HOUR_MS,
+    applies: (_, { following }) => (following?.doubt ?? null) !== null,
+  },
+];
+
+/** @returns the state with the next due times, and at most one reminder to send now */
+export const remind = (
+  tick: Tick,
+  { reminders: known = {}, ...state }: State,
+): { readonly state: State; readonly message: Message | null } => {
+  const { nowMs, pause } = tick.observation;
+  const standing = REMINDERS.filter(({ applies }) => applies(tick, state));
+  if (standing.length === 0) return { state, message: null };
+  const dueAtMs = ({ topic, firstMs }: Reminder): number => known[topic] ?? nowMs + firstMs;
+  const due = standing.find((each) => nowMs >= dueAtMs(each));
+  const reminders = Object.fromEntries(
+    standing.map((each) => [each.topic, each === due ? nowMs + each.everyMs : dueAtMs(each)]),
+  );
+  const about = { sinceMs: nowMs, victims: [], holds: [], state, planned: state, pause };
+  return {
+    state: { ...state, reminders },
+    message: due === undefined ? null : { moment: 'advice', topic: due.topic, ...about },
+  };
+};

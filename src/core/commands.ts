@@ -1,0 +1,307 @@
+/**
+ * Decides operators' commands (`orders` in the row). Each request id is decided once, and its result is stored. A
+ * command passes the same safety rules as an automatic action, but skips the tolerance, the final check, the gate and
+ * the fleet's rate limit.
+ */
+
+import { begin, chooseRecoveryPath, type RecoveryPath } from './failover/begin.ts';
+import { beginRetiringGroup, blocksRetiringGroup } from './failover/retained.ts';
+import { abort } from './failover/transitions.ts';
+import { hasTrafficLeft } from './group-by-tag.ts';
+import {
+  blockedBy,
+  blockedUnlessEvicted,
+  idlePlan,
+  type Planned,
+  type SafetyBlock,
+  type Tick,
+} from './model/actions.ts';
+import type { Diagnosis } from './model/diagnosis.ts';
+import { inFlightOf } from './model/evictions.ts';
+import { instanceIn } from './model/observation.ts';
+import { type OperatorCommand, RESTART_MEMBER, RETAINED_GROUP } from './model/observed/commands.ts';
+import { type InstanceId, isSame } from './model/observed/identity.ts';
+import { isDetached } from './model/observed/inventory.ts';
+import { unfinishedRestarts, withRestart } from './model/restarts.ts';
+import {
+  activeGroupState,
+  evictionsOf,
+  type OperatorCommandRecord,
+  type State,
+} from './model/state.ts';
+import type { Eviction } from './model/stored/eviction.ts';
+import type { Summary } from './model/stored/history.ts';
+import { beginEviction } from './remediation/eviction.ts';
+import { beginGracefulReplacement, blocksGracefulReplacement } from './remediation/replacement.ts';
+import { isHostFit, newRestart } from './remediation/restart-begin.ts';
+import { blocksDestruction } from './safety/gate.ts';
+import { describeBlock, ruleName } from './safety/names.ts';
+import { refusalsOf } from './safety/permit.ts';
+
+/** How many results are kept to answer repeated requests. */
+const RESULTS_MAX = 20;
+/**
+ * Some blocks clear by themselves: probers may recover in the next tick, and after a gap members count as healthy again
+ * after one tolerance. Such a block refuses a command only once the command is this old. The caller waits for 25 s.
+ */
+const TRANSIENT_BLOCK_WAIT_MS = 20_000;
+
+/** An undecided command is refused at this age. Its caller timed out long ago, and may no longer want it. */
+const STALE_MS = 60_000;
+const STALE = `${ruleName('I2')}: the command is too old to run: try again with a new request id`;
+
+const REPLACED = `${ruleName('I1')}: another group receives the traffic, and an action in the previous one has not ended: try again when that is done`;
+
+/** Decides the oldest undecided command. Returns `null` if there is none, or if it waits for a block to clear. */
+export const decideOperatorCommand = (tick: Tick): Planned | null => {
+  const { state, nodes, observation } = tick;
+  const order = observation.orders.find(({ id }) => state.orders.every((each) => each.id !== id));
+  if (order === undefined) return null;
+  if (observation.nowMs - order.atMs > STALE_MS) return refused(tick, order, STALE);
+  if (order.kind !== 'abort' && hasTrafficLeft(observation.inventory))
+    return refused(tick, order, REPLACED);
+  if (order.instanceId === null) return decideFleetCommand(tick, order);
+  const isRestart = order.instanceId === RESTART_MEMBER;
+  const instanceId = isRestart ? (order.member ?? '') : order.instanceId;
+  const node = nodes.find(isSame({ instanceId }));
+  const holds = isRestart
+    ? blocksRestartCommand(tick, instanceId, node)
+    : blocksMemberCommand(tick, { ...order, instanceId }, node);
+  const lateAtMs = order.atMs + TRANSIENT_BLOCK_WAIT_MS;
+  const isTransient =
+    holds.some(({ rail }) => rail === 'I2') ||
+    holds.every(({ untilMs }) => untilMs !== null && untilMs < lateAtMs);
+  if (holds.length > 0 && isTransient && observation.nowMs < lateAtMs) return null;
+  if (order.instanceId === RETAINED_GROUP && holds.length === 0)
+    return beginRetiringGroup(accepted(tick, order, 'retire'), order.id);
+  if (node === undefined || holds.length > 0) return refused(tick, order, describeBlocks(holds));
+  const orderId = order.id;
+  if (isRestart) return beginRestart(accepted(tick, order, 'restart'), node, orderId);
+  const next = accepted(tick, order, order.kind);
+  if (evictionsOf(state).some(isSame(node)))
+    return idlePlan(next, asOrdered(next.state, node, orderId));
+  return order.kind === 'replace' && isServing(node)
+    ? beginGracefulReplacement(next, node, { because: reasonOf(order), orderId })
+    : beginEviction(next, node, { begunBy: 'order', orderId });
+};
+
+const blocksRestartCommand = (
+  tick: Tick,
+  instanceId: InstanceId,
+  node: Diagnosis | undefined,
+): readonly SafetyBlock[] => {
+  const { state } = tick;
+  const busy =
+    inFlightOf(state) ??
+    state.retirement ??
+    unfinishedRestarts(state)[0] ??
+    state.evictions.find(isSame({ instanceId }));
+  if (state.failover !== null) return [BUSY_FAILOVER];
+  if (busy !== undefined)
+    return [
+      blockedBy(
+        'I1',
+        `${busy.instanceId} is being removed or restarted: try again when that is done`,
+        instanceId,
+      ),
+    ];
+  if (node !== undefined && (node.condition === 'Island' || !isHostFit(tick, instanceId)))
+    return [
+      blockedUnlessEvicted(
+        'I5',
+        'an island, or an instance that is impaired or leaving, can only be replaced',
+        instanceId,
+      ),
+    ];
+  return node !== undefined && isServing(node)
+    ? refusalsOf(tick, { kind: 'stop', purpose: 'restart', instanceId })
+    : refusalsOf(tick, { kind: 'kill', purpose: 'eviction', instanceId, isCommanded: true });
+};
+
+/** A member that serves is drained and stopped gracefully. Any other one is killed. */
+const beginRestart = (tick: Tick, node: Diagnosis, orderId: string): Planned => {
+  if (!isServing(node))
+    return beginEviction(tick, node, { begunBy: 'order', orderId, isRestart: true });
+  const fence = tick.state.fence + 1;
+  const restart = newRestart(tick, node, { fence, cause: 'commanded', phase: 'drain', orderId });
+  return idlePlan(tick, withRestart({ ...tick.state, fence }, restart));
+};
+
+/** An eviction that the gate has blocked continues as the operator's, which overrides the gate. */
+const asOrdered = (state: State, node: Diagnosis, orderId: string): State => {
+  const ordered = (eviction: Eviction): Eviction =>
+    isSame(node)(eviction) ? { ...eviction, begunBy: 'order', orderId } : eviction;
+  return { ...state, evictions: state.evictions.map(ordered) };
+};
+
+/** The commands that would be accepted now, so that no page recommends one that would be refused. */
+export const acceptedCommands = (tick: Tick): NonNullable<Summary['accepted']> => {
+  const troubled = tick.nodes.filter(
+    ({ suspicion, condition, slow }) =>
+      suspicion !== null || condition !== 'Healthy' || slow !== undefined,
+  );
+  const acceptedFor = (kind: OperatorCommand['kind']): readonly InstanceId[] =>
+    troubled
+      .filter(
+        (node) =>
+          blocksMemberCommand(tick, { kind, instanceId: node.instanceId }, node).length === 0,
+      )
+      .map(({ instanceId }) => instanceId);
+  const failover =
+    blocksFleetCommand(tick, 'failover', chooseRecoveryPath(tick, 'order')).length === 0;
+  return { evict: acceptedFor('evict'), replace: acceptedFor('replace'), failover };
+};
+
+const blocksFleetCommand = (
+  tick: Tick,
+  kind: OperatorCommand['kind'],
+  way: RecoveryPath,
+): readonly SafetyBlock[] => [
+  ...tick.holds,
+  ...(tick.state.failover === null ? [] : [BUSY_FAILOVER]),
+  ...blocksSwitchCommand(tick, kind, way),
+];
+
+const BUSY_FAILOVER = blockedBy('I1', 'a failover is under way: try again when that is done');
+
+/** Decides `failover`, `move` and `abort`. */
+const decideFleetCommand = (tick: Tick, order: OperatorCommand): Planned | null => {
+  const { state, observation } = tick;
+  if (order.kind === 'abort') return decideAbort(tick, order);
+  const kind = activeGroupState(state).loss === null ? 'order' : 'loss';
+  const way = chooseRecoveryPath(tick, 'order');
+  const holds = blocksFleetCommand(tick, order.kind, way);
+  const isTransient = holds.some(({ rail }) => rail === 'I2');
+  // The standby and the routing are only observed from the next tick on.
+  if (isTransient && observation.nowMs < order.atMs + TRANSIENT_BLOCK_WAIT_MS) return null;
+  if (holds.length > 0) return refused(tick, order, describeBlocks(holds));
+  const isPlanned = order.kind === 'move';
+  const asked = { begunBy: kind, isPlanned, isForced: !isPlanned, orderId: order.id } as const;
+  const allowed = order.allowsEmptyMaps && { allowsEmptyMaps: order.allowsEmptyMaps };
+  return begin(
+    accepted(tick, order, way.path),
+    { ...way, because: reasonOf(order) },
+    { ...asked, ...allowed },
+  );
+};
+
+/** A planned switchover needs a healthy cluster. It never falls back to a rebuild, which would lose the data. */
+const blocksSwitchCommand = (
+  { policy, state, cluster }: Tick,
+  kind: OperatorCommand['kind'],
+  way: RecoveryPath,
+): readonly SafetyBlock[] => {
+  // Without quorum, a graceful replacement cannot finish, and must not stand in the way.
+  const retirement = activeGroupState(state).loss === null ? state.retirement : null;
+  const restart = unfinishedRestarts(state)[0] ?? null;
+  const busy = retirement ?? (kind === 'move' ? (inFlightOf(state) ?? restart) : null);
+  if (busy !== null) return [blockedBy('I1', `${busy.instanceId} is being removed`)];
+  if (kind !== 'move') return [];
+  const { condition } = cluster;
+  if (condition !== 'Quorate') {
+    return [
+      blockedBy('I3', `a planned switchover needs a Quorate cluster, this one is ${condition}`),
+    ];
+  }
+  if (!policy.sessions) return [blockedBy('I3', NO_SESSIONS)];
+  if (way.path === 'move') return [];
+  return way.against.length > 0 ? way.against : [blockedBy('I3', NO_STANDBY)];
+};
+
+const NO_SESSIONS =
+  'the fleets file names no session maps to replicate: all users would be logged out';
+const NO_STANDBY = 'the fleets file names no standby group';
+
+const decideAbort = (tick: Tick, order: OperatorCommand): Planned => {
+  const { failover } = tick.state;
+  if (failover === null) return refused(tick, order, `${ruleName('I1')}: no failover is under way`);
+  const state = withRecord(tick, order, { status: 'done', detail: 'it is being rolled back' });
+  const next = { ...tick, state };
+  const aborted = abort(next, failover, `${order.by}: ${order.reason}`);
+  return typeof aborted === 'string'
+    ? refused(tick, order, `${ruleName('I1')}: ${aborted}`)
+    : aborted;
+};
+
+/** `replace` is graceful for a member that serves requests. Any other member is evicted. */
+const isServing = ({ condition, suspicion }: Diagnosis): boolean =>
+  suspicion === null && ['Healthy', 'Impaired', 'Severed'].includes(condition);
+
+type MemberCommand = Pick<OperatorCommand, 'kind'> & { readonly instanceId: string };
+
+const blocksMemberCommand = (
+  tick: Tick,
+  order: MemberCommand,
+  node: Diagnosis | undefined,
+): readonly SafetyBlock[] => {
+  const { state } = tick;
+  const { instanceId } = order;
+  const kill = { kind: 'kill', instanceId, isCommanded: true } as const;
+  const leaving = state.evictions.find((each) => each.instanceId === instanceId);
+  const restart = order.kind === 'replace' ? unfinishedRestarts(state)[0] : undefined;
+  const busy = inFlightOf(state) ?? state.retirement ?? leaving ?? restart ?? null;
+  if (state.failover !== null) return [BUSY_FAILOVER];
+  if (instanceId === RETAINED_GROUP) return blocksRetiringGroup(tick);
+  if (order.kind === 'evict' && node !== undefined && awaitsOperator(tick, node)) {
+    const isBegun = evictionsOf(state).find(isSame(node))?.confirmedAtMs != null;
+    return refusalsOf(tick, { ...kill, purpose: isBegun ? 'nextStep' : 'eviction' });
+  }
+  if (busy !== null) {
+    const reason = `${busy.instanceId} is being removed: try again when that is done`;
+    return [blockedBy('I1', reason, instanceId)];
+  }
+  if (order.kind === 'replace' && node !== undefined && isServing(node)) {
+    return blocksGracefulReplacement(tick, instanceId, true);
+  }
+  return refusalsOf(tick, { ...kill, purpose: 'eviction' });
+};
+
+/** Only an operator can take this member's removal further. */
+const awaitsOperator = (tick: Tick, node: Diagnosis): boolean => {
+  const instance = instanceIn(tick.observation, node.instanceId);
+  const isDetachedVictim =
+    instance !== undefined && isDetached(instance) && evictionsOf(tick.state).some(isSame(node));
+  return isDetachedVictim || isStoppedAtGate(tick, node);
+};
+
+/**
+ * The gate blocks this member's removal, and no other eviction is in flight. A graceful replacement that waits for such
+ * a member does not block the command.
+ */
+const isStoppedAtGate = (tick: Tick, node: Diagnosis): boolean => {
+  const isDue = node.suspicion !== null || tick.state.retirement?.phase === 'stop';
+  return (
+    (evictionsOf(tick.state).some(isSame(node)) || (isDue && inFlightOf(tick.state) === null)) &&
+    blocksDestruction(tick, node.instanceId).length > 0
+  );
+};
+
+const describeBlocks = (holds: readonly SafetyBlock[]): string =>
+  holds.map(describeBlock).join('; ');
+
+const reasonOf = ({ by, reason }: OperatorCommand): string => `asked for by ${by}: ${reason}`;
+
+const accepted = (tick: Tick, order: OperatorCommand, what: string): Tick => ({
+  ...tick,
+  state: withRecord(tick, order, { status: 'accepted', detail: `${what} begun` }),
+});
+
+const refused = (tick: Tick, order: OperatorCommand, detail: string): Planned =>
+  idlePlan(tick, withRecord(tick, order, { status: 'refused', detail }));
+
+const withRecord = (
+  { state, observation }: Tick,
+  { id, kind, instanceId, member, by }: OperatorCommand,
+  decided: Pick<OperatorCommandRecord, 'status' | 'detail'>,
+): State => {
+  const record: OperatorCommandRecord = {
+    id,
+    kind,
+    instanceId,
+    ...(member !== undefined && { member }),
+    by,
+    ...decided,
+    atMs: observation.nowMs,
+  };
+  return { ...state, orders: [...state.orders, record].slice(-RESULTS_MAX) };
+};

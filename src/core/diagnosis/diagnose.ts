@@ -1,0 +1,452 @@
+/**
+ * Turns an observation into a condition for each member and for the cluster. Diagnosis never remediates: safety/
+ * decides whether any action is allowed.
+ */
+
+import type { Diagnosed } from '../model/actions.ts';
+import type { GroupDiagnosis } from '../model/diagnosis.ts';
+import type { Observation } from '../model/observation.ts';
+import {
+  type Address,
+  type InstanceId,
+  isSame,
+  oppositeGroup,
+} from '../model/observed/identity.ts';
+import { type Instance, type Inventory, isDetached } from '../model/observed/inventory.ts';
+import { isRestarting } from '../model/restarts.ts';
+import { activeGroupState, type State, withGroupState } from '../model/state.ts';
+import type { GroupState, MemberState, NodeCondition } from '../model/stored/group.ts';
+import type { Policy } from '../policy.ts';
+import { backupsAfter } from './backups.ts';
+import { clusterOf, memberSlotsAfter, quorumLossAfter, withOutsiders } from './cluster.ts';
+import {
+  answerOf,
+  areMostRunningOutOfMemory,
+  EMPTY_MEMORY_HISTORY,
+  memoryHistoryFrom,
+  memoryLevelsFromHost,
+  memoryLevelsFromMetrics,
+} from './forecast/memory.ts';
+import { diagnoseGhost, ghostsOf, missingNodes } from './gone.ts';
+import { bootsAfter, graceOf } from './grace.ts';
+import { rechecksAfter } from './late-responses.ts';
+import { isReplyDue, lateAfter } from './latency.ts';
+import {
+  type ClusterContext,
+  type Core,
+  diagnoseNode,
+  islandSince,
+  type ProbedNode,
+} from './member.ts';
+import {
+  findMajorityPartition,
+  isMemberListConfirmed,
+  listsAfter,
+  withEc2Addresses,
+} from './membership.ts';
+import { neighbourAfter } from './neighbour.ts';
+import { cutsAfter, withoutLinksOf } from './peers.ts';
+import { answeredAfter, judgementFor, NO_ANSWERS, type Process, processIn } from './process.ts';
+import {
+  applicationFailureAfter,
+  onlyMemberFailingRequests,
+  requestFailuresAfter,
+} from './request-failures.ts';
+import { canaryRejectedSince, findingsOf, unansweredIn, type Verdict, verdictOf } from './round.ts';
+import { runTimers, STOPPED_TIMERS, type Timers } from './timers.ts';
+
+/** Operations in progress, which explain some of what is observed. */
+type Operations = Pick<State, 'retirement' | 'evictions' | 'failover' | 'asked' | 'restarts'>;
+
+/** Diagnoses the active group. */
+export const diagnose = (policy: Policy, state: State, observation: Observation): Diagnosed => {
+  const { nodes, cluster, memory } = diagnoseGroup(
+    policy,
+    activeGroupState(state),
+    state,
+    observation,
+  );
+  return {
+    policy,
+    observation,
+    nodes,
+    cluster,
+    state: withGroupState(state, state.active, memory),
+  };
+};
+
+/** The same rules apply to the active and the standby group. */
+const diagnoseGroup = (
+  given: Policy,
+  state: GroupState,
+  operations: Operations,
+  observed: Observation,
+): GroupDiagnosis => {
+  // Each group learns its own grace period, because the groups may use different images and instance types.
+  const policy = { ...given, startupGraceMs: graceOf(given, state.boots) };
+  const rounds = withEc2Addresses(observed.rounds, memberIdentities(state, observed));
+  const observation = { ...observed, rounds };
+  if (!observation.inventory.ok) return withoutInventory(policy, state, observation);
+  const inventory = observation.inventory.value;
+  const { nowMs } = observation;
+  const seen = inventory.instances.map((instance) =>
+    judgeInstance(policy, state, observation, instance),
+  );
+  const members = findMajorityPartition(
+    withoutNewCluster(seen, operations),
+    state,
+    inventory,
+    rounds,
+  );
+  const { core, listed } = members;
+  const unserved = onlyMemberFailingRequests(core, rounds);
+  const judged = seen.map((each) => ({
+    ...each,
+    memory: {
+      ...withCore(policy, each, members, nowMs),
+      ...applicationFailureAfter(each, unserved, { rounds, nowMs }),
+      ...memoryUsageOf(state.nodes[each.instance.instanceId], each, operations, observation),
+    },
+  }));
+  // A peer check waits for partition threads, so it also fails on an intact link to a slow or stalled member.
+  const busy = judged.filter(isSlowOrStalled).map(({ instance }) => instance.instanceId);
+  // A member that has just joined again has new links.
+  const joined = Object.entries(state.nodes)
+    .filter(([, { address, listedSinceMs }]) => listedSinceMs === null && listed.has(address))
+    .map(([id]) => id);
+  const known = withoutLinksOf(joined, state.cuts, nowMs);
+  const cuts = withoutLinksOf(busy, cutsAfter(known, rounds, nowMs), nowMs);
+  const isEachFilling = areMostRunningOutOfMemory(judged, nowMs);
+  const context = { ...operations, ...members, policy, observation, cuts, isEachFilling };
+  const { nodes, memory } = diagnoseNodes(judged, context, state, inventory);
+  const seats = memberSlotsAfter(state.seats, inventory, memory, nowMs - policy.stableAfterMs);
+  const [loss, patienceMs] = [state.loss, policy.startupGraceMs];
+  const inside = nodes.filter(({ instanceId }) => !isHealthyAndDetached(judged, instanceId));
+  const found = clusterOf({
+    observation,
+    nodes: inside,
+    known: memory,
+    core,
+    seats,
+    loss,
+    patienceMs,
+  });
+  const cluster = withOutsiders(found, memory, inventory, listed);
+  return {
+    nodes,
+    cluster,
+    memory: {
+      lastTickMs: nowMs,
+      nodes: memory,
+      seats,
+      core: core.length > 0 ? core : state.core,
+      cuts,
+      ...backupsAfter(policy, state, { nodes: memory, core, listed }, observation),
+      ...requestFailuresAfter(state, observation, { nodes, cluster, listed }),
+      muteSinceMs: canaryRejectedSince(state.muteSinceMs, rounds, nowMs),
+      ...quorumLossAfter({ ...operations, ...state }, { cluster, seats, nodes: memory, nowMs }),
+      boots: bootsAfter(given, { ...operations, ...state }, memory, inventory.instances),
+      cluster: cluster.condition,
+      clusterSinceMs: cluster.condition === state.cluster ? state.clusterSinceMs : nowMs,
+    },
+  };
+};
+
+/** Restarted members that have not found a survivor are an empty cluster of their own, however many they are. Their lists do not count. */
+const withoutNewCluster = (
+  seen: readonly ProbedNode[],
+  operations: Operations,
+): readonly ProbedNode[] => {
+  const isNew = ({ instance }: ProbedNode): boolean =>
+    isRestarting(operations, instance.instanceId);
+  const survivors = seen.filter(
+    (each) =>
+      !isNew(each) &&
+      each.instance.ec2State === 'running' &&
+      each.memory.coreUuid === each.memory.uuid &&
+      !operations.evictions.some(isSame(each.instance)) &&
+      each.verdict.byObserver.some(
+        (it) => it.says === 'works' || (it.says === 'fails' && it.isRefused !== true),
+      ),
+  );
+  const isApart = (each: ProbedNode): boolean =>
+    isNew(each) &&
+    survivors.some(({ instance }) => each.memory.view?.includes(instance.address) === false);
+  return seen.map((each) =>
+    isApart(each) ? { ...each, memory: { ...each.memory, view: null, lastView: null } } : each,
+  );
+};
+
+const isSlowOrStalled = ({ memory, verdict }: ProbedNode): boolean =>
+  verdict.verdict === 'works'
+    ? memory.late !== undefined
+    : verdict.verdict === 'fails' && verdict.evidence === 'stuck';
+
+/** Returns the diagnosis of each member, and the state to store for it. */
+const diagnoseNodes = (
+  judged: readonly ProbedNode[],
+  context: Omit<ClusterContext, 'troubled'>,
+  state: GroupState,
+  inventory: Inventory,
+): Pick<GroupDiagnosis, 'nodes'> & { readonly memory: GroupState['nodes'] } => {
+  const { policy, observation, listed } = context;
+  const { nowMs } = observation;
+  const troubled = unhealthyInstances(judged);
+  const ghosts = ghostsOf(state, inventory, listed).map((ghost) => ({
+    node: diagnoseGhost(policy, ghost, nowMs),
+    known: ghost.memory,
+  }));
+  const present = judged
+    .filter(({ instance }) => !ghosts.some(({ node }) => isSame(instance)(node)))
+    .map((each) => {
+      const others = troubled.filter((id) => id !== each.instance.instanceId);
+      const node = diagnoseNode(each, { ...context, troubled: others });
+      return { node, known: nextNodeMemory(each, listed, nowMs) };
+    });
+  const memory = Object.fromEntries([
+    ...missingNodes(state, inventory, listed),
+    ...[...ghosts, ...present].map(
+      ({ node, known }) => [node.instanceId, withCondition(known, node.condition, nowMs)] as const,
+    ),
+  ]);
+  return { nodes: [...present, ...ghosts].map(({ node }) => node), memory };
+};
+
+/** The known members, with their current EC2 addresses and their last known UUIDs. */
+const memberIdentities = (
+  { nodes }: GroupState,
+  { inventory }: Observation,
+): Readonly<Record<InstanceId, Pick<MemberState, 'address' | 'uuid'>>> => {
+  const there = inventory.ok ? inventory.value.instances : [];
+  const present = there.map(({ instanceId, address }) => {
+    const before = nodes[instanceId];
+    return [instanceId, { address, uuid: before?.address === address ? before.uuid : '' }] as const;
+  });
+  return { ...nodes, ...Object.fromEntries(present) };
+};
+
+/** Without an inventory no member is diagnosed, but the timers and member lists of known members are still updated. */
+const withoutInventory = (
+  policy: Policy,
+  state: GroupState,
+  observation: Observation,
+): GroupDiagnosis => {
+  const { seats, loss } = state;
+  const patienceMs = policy.startupGraceMs;
+  const cluster = clusterOf({
+    observation,
+    nodes: [],
+    known: {},
+    core: [],
+    seats,
+    loss,
+    patienceMs,
+  });
+  const nodes = Object.entries(state.nodes).map(([instanceId, node]) => {
+    const seen = evaluateRound(policy, state, observation, { ...node, instanceId });
+    const lists = listsAfter({ ...node, instanceId }, seen.verdict, observation.rounds);
+    return [instanceId, { ...node, ...lists, ...seen.process, ...seen.timers }] as const;
+  });
+  return {
+    nodes: [],
+    cluster,
+    memory: {
+      ...state,
+      lastTickMs: observation.nowMs,
+      nodes: Object.fromEntries(nodes),
+      ...requestFailuresAfter(state, observation, { nodes: [], cluster, listed: new Set() }),
+      cluster: cluster.condition,
+      clusterSinceMs:
+        cluster.condition === state.cluster ? state.clusterSinceMs : observation.nowMs,
+    },
+  };
+};
+
+/** The result of one probe round for a member. It does not depend on the inventory. */
+interface RoundResult {
+  readonly verdict: Verdict;
+  readonly process: Process;
+  readonly timers: Timers;
+}
+
+const evaluateRound = (
+  policy: Policy,
+  { lastTickMs, nodes }: GroupState,
+  observation: Observation,
+  before: MemberState & Pick<Instance, 'instanceId'>,
+): RoundResult => {
+  const { rounds, startedAtMs } = observation;
+  const { instanceId } = before;
+  // A clock that was set back also counts as a gap, because timers cannot run from a time in the future.
+  const gapMs = Math.abs(startedAtMs - lastTickMs);
+  const isBlindGap = gapMs > policy.blindGapMs;
+  const process = processIn(before, observation, { gapMs, isBlindGap });
+  const as = judgementFor(nodes[instanceId], process.answered);
+  const verdict = verdictOf(
+    instanceId,
+    rounds,
+    as,
+    isReplyDue(policy, nodes[instanceId] ?? {}, observation.nowMs),
+  );
+  const { uuidSinceMs } = process;
+  const known = { ...before, ...(isBlindGap ? STOPPED_TIMERS : {}), uuidSinceMs };
+  return {
+    verdict,
+    process: { ...process, answered: answeredAfter(process, instanceId, rounds) },
+    timers: runTimers(policy, known, verdict, startedAtMs),
+  };
+};
+
+const judgeInstance = (
+  policy: Policy,
+  state: GroupState,
+  observation: Observation,
+  instance: Instance,
+): ProbedNode => {
+  const known = state.nodes[instance.instanceId];
+  const {
+    late: wasLate,
+    rechecks: asked,
+    ...before
+  } = known?.address === instance.address ? known : newNodeMemory(instance, observation);
+  const { instanceId, tagged } = instance;
+  const peers = Object.keys(state.nodes).filter((id) => id !== instanceId);
+  const late = lateAfter(
+    policy,
+    { instanceId, ...(wasLate && { late: wasLate }) },
+    peers,
+    observation,
+  );
+  const { verdict, process, timers } = evaluateRound(policy, state, observation, {
+    ...before,
+    instanceId,
+  });
+  // The late answers of a process that has ended say nothing about the one that is starting.
+  const ofProcess = process.uuidSinceMs === observation.nowMs ? undefined : asked;
+  const rechecks = rechecksAfter(policy, ofProcess, instanceId, observation);
+  const [listedAs] = findingsOf(instanceId, observation.rounds).flatMap(
+    (finding) => finding.listedAs ?? [],
+  );
+  return {
+    instance,
+    memory: {
+      ...before,
+      ...listsAfter({ ...before, instanceId }, verdict, observation.rounds),
+      hasWorked: before.hasWorked || verdict.verdict === 'works',
+      ...process,
+      ...(late && { late }),
+      ...(rechecks && { rechecks }),
+      ...(listedAs !== undefined && { listedAs }),
+      canaryPartition: unansweredIn(instanceId, observation.rounds),
+      tagged,
+      missingSinceMs: null,
+    },
+    verdict,
+    timers,
+  };
+};
+
+/** Updates the member's memory usage history from its metrics or its host. A new process starts a new history. */
+const memoryUsageOf = (
+  before: MemberState | undefined,
+  { instance: { instanceId }, memory, verdict }: ProbedNode,
+  operations: Operations,
+  { rounds, nowMs, commands }: Observation,
+): Pick<MemberState, 'filling'> => {
+  if (verdict.verdict !== 'works') return {};
+  const known = before?.uuidSinceMs === memory.uuidSinceMs ? before.filling : undefined;
+  const metrics = memoryLevelsFromMetrics(instanceId, rounds);
+  const host = memoryLevelsFromHost(answerOf(operations, commands, instanceId));
+  return metrics === null && host === null && memory.filling === undefined
+    ? {}
+    : { filling: memoryHistoryFrom(known ?? EMPTY_MEMORY_HISTORY, { metrics, host }, nowMs) };
+};
+
+/** Updates the fields that depend on the majority partition. */
+const withCore = (
+  policy: Policy,
+  { instance, memory, verdict }: ProbedNode,
+  members: Core,
+  nowMs: number,
+): MemberState => {
+  const { core } = members;
+  const isWorking = verdict.verdict === 'works';
+  // A process that has just restarted can still be in `core` because of its predecessor's member list.
+  const isMember = core.includes(instance.instanceId) && isMemberListConfirmed(memory);
+  return {
+    ...memory,
+    coreUuid: isMember ? memory.uuid : memory.coreUuid,
+    ...neighbourAfter(memory, instance, members, nowMs),
+    strayingSinceMs: islandSince(policy, { instance, memory, isWorking }, members, nowMs),
+  };
+};
+
+const newNodeMemory = (instance: Instance, observation: Observation): MemberState => ({
+  address: instance.address,
+  firstSeenMs: observation.nowMs,
+  hasWorked: false,
+  ...STOPPED_TIMERS,
+  listedSinceMs: null,
+  lastView: null,
+  view: null,
+  uuid: '',
+  uuidSinceMs: observation.nowMs,
+  answered: NO_ANSWERS,
+  coreUuid: null,
+  strayingSinceMs: null,
+  canaryPartition: null,
+  tagged: instance.tagged,
+  condition: 'Unknown',
+  conditionSinceMs: observation.nowMs,
+  missingSinceMs: null,
+});
+
+/** A healthy member that was detached from the group does not degrade the cluster. */
+const isHealthyAndDetached = (judged: readonly ProbedNode[], id: InstanceId): boolean =>
+  judged.some(
+    ({ instance, verdict }) =>
+      instance.instanceId === id && isDetached(instance) && verdict.verdict === 'works',
+  );
+
+/**
+ * Members that were healthy before and are not now, or that fail the load balancer's health check. Their failure may
+ * affect other members.
+ */
+const unhealthyInstances = (judged: readonly ProbedNode[]): readonly InstanceId[] =>
+  judged
+    .filter(({ memory, verdict }) => memory.hasWorked && verdict.verdict !== 'works')
+    .concat(judged.filter(({ instance }) => instance.target === 'unhealthy'))
+    .map(({ instance }) => instance.instanceId);
+
+const nextNodeMemory = (
+  { instance, memory, timers }: ProbedNode,
+  listed: ReadonlySet<Address>,
+  nowMs: number,
+): MemberState => ({
+  ...memory,
+  ...timers,
+  listedSinceMs: listed.has(instance.address) ? (memory.listedSinceMs ?? nowMs) : null,
+});
+
+const withCondition = (
+  memory: MemberState,
+  condition: NodeCondition,
+  nowMs: number,
+): MemberState => ({
+  ...memory,
+  condition,
+  conditionSinceMs: condition === memory.condition ? memory.conditionSinceMs : nowMs,
+});
+
+/** Diagnoses the standby group. @returns `null` while that group cannot be read */
+export const diagnoseOtherSide = (
+  policy: Policy,
+  state: State,
+  observation: Observation,
+): GroupDiagnosis | null => {
+  const other = observation.move?.other ?? null;
+  if (other === null || !other.inventory.ok) return null;
+  const memory = state.sides[oppositeGroup(state.active)];
+  const operations = { ...state, retirement: null };
+  return diagnoseGroup(policy, memory, operations, { ...observation, ...other });
+};

@@ -1,0 +1,94 @@
+/** Tracks members whose instance EC2 has terminated, or that are missing from the inventory. */
+
+import type { Diagnosis } from '../model/diagnosis.ts';
+import type { Address, InstanceId } from '../model/observed/identity.ts';
+import { type Inventory, isReused } from '../model/observed/inventory.ts';
+import { GONE_AFTER_MS, type GroupState, type MemberState } from '../model/stored/group.ts';
+import type { Policy } from '../policy.ts';
+import { STOPPED_TIMERS } from './timers.ts';
+
+/**
+ * A member whose instance is gone, but that the cluster still lists. No connection was closed (after a power loss, for
+ * example), so the cluster waits for the heartbeat timeout, and so does every request that needs the member's data.
+ *
+ * A ghost is never derived from a member list alone. It must be an instance that EC2 reported earlier, at the address
+ * that EC2 gave, and that address must not belong to another instance now (I12).
+ */
+interface Ghost {
+  readonly instanceId: InstanceId;
+  readonly memory: MemberState;
+}
+
+export const ghostsOf = (
+  { nodes }: GroupState,
+  inventory: Inventory,
+  listed: ReadonlySet<Address>,
+): readonly Ghost[] => {
+  const present = new Map(inventory.instances.map((each) => [each.instanceId, each]));
+  return Object.entries(nodes).flatMap(([instanceId, memory]) => {
+    const isListed = memory.hasWorked && listed.has(memory.address);
+    if (!isListed || isReused(inventory, { ...memory, instanceId })) return [];
+    const isTerminated =
+      present.get(instanceId)?.ec2State === 'terminated' || inventory.departed.includes(instanceId);
+    const isMissing =
+      !present.has(instanceId) &&
+      inventory.unread?.includes(instanceId) !== true &&
+      inventory.outside?.includes(instanceId) !== true &&
+      memory.missingSinceMs !== null &&
+      inventory.readAtMs - memory.missingSinceMs >= GONE_AFTER_MS;
+    return isTerminated || isMissing ? [{ instanceId, memory }] : [];
+  });
+};
+
+export const diagnoseGhost = (
+  policy: Policy,
+  { instanceId, memory }: Ghost,
+  nowMs: number,
+): Diagnosis => {
+  // The member has affected the cluster since it stopped answering, which is before EC2 reported it as gone.
+  const goneSinceMs = memory.condition === 'Ghost' ? memory.conditionSinceMs : nowMs;
+  const sinceMs = memory.failingSinceMs ?? goneSinceMs;
+  return {
+    instanceId,
+    address: memory.address,
+    condition: 'Ghost',
+    suspicion: {
+      evidence: 'fault',
+      sinceMs,
+      ripeAtMs: sinceMs + policy.faultToleranceMs,
+      cause: 'is gone',
+    },
+    because: 'has no instance any more, but is still a cluster member',
+    hostSilent: true,
+  };
+};
+
+/** Members whose instance EC2 runs, but that the group does not list. They are not probed, and may be healthy. */
+export const unprobedMembers = (
+  nodes: GroupState['nodes'],
+  { outside = [] }: Inventory,
+): readonly InstanceId[] => outside.filter((id) => nodes[id]?.hasWorked === true);
+
+/**
+ * The instances that are missing from the inventory but still remembered, with their member slots. A reading may be
+ * stale, so an instance is kept until readings `GONE_AFTER_MS` apart agree. An instance is also kept while the
+ * inventory reports it as unread, and while it runs outside the group, unless a healthy cluster no longer lists it.
+ */
+export const missingNodes = (
+  { nodes }: GroupState,
+  { instances, unread = [], outside = [], readAtMs }: Inventory,
+  listed: ReadonlySet<Address>,
+): readonly (readonly [InstanceId, MemberState])[] => {
+  const present = new Set(instances.map(({ instanceId }) => instanceId));
+  return Object.entries(nodes)
+    .filter(([id]) => !present.has(id))
+    .map(([id, node]) => {
+      const missingSinceMs = unread.includes(id) ? readAtMs : (node.missingSinceMs ?? readAtMs);
+      return [id, { ...node, ...STOPPED_TIMERS, missingSinceMs }] as const;
+    })
+    .filter(
+      ([id, { address, missingSinceMs, hasWorked }]) =>
+        readAtMs - missingSinceMs < GONE_AFTER_MS ||
+        (outside.includes(id) && (listed.has(address) || (hasWorked && listed.size === 0))),
+    );
+};

@@ -1,0 +1,86 @@
+/**
+ * The startup grace period, learned from the boot times of the same group. A grace period that is too short terminates
+ * instances that would have started, which is how Auto Scaling can fail to bring a cluster back. A grace period that is
+ * too long waits for dead instances.
+ */
+
+import type { InstanceId } from '../model/observed/identity.ts';
+import type { Instance } from '../model/observed/inventory.ts';
+import { isLeaving } from '../model/observed/lifecycle.ts';
+import { evictionsOf, type State } from '../model/state.ts';
+import type { GroupState, MemberState } from '../model/stored/group.ts';
+import type { Policy } from '../policy.ts';
+
+const BOOTS_KEPT = 20;
+/** With fewer recorded boots, the grace period from the fleets file applies. */
+const MIN_BOOTS = 5;
+/** The grace period is twice the 90th percentile of the boot times. */
+const SLOW_BOOT_QUANTILE = 0.9;
+const SLOW_BOOT_FACTOR = 2;
+/** An instance can take up to a minute just to start its operating system. Only the fleets file can set less. */
+const MIN_GRACE_MS = 60_000;
+/** The learned grace period is at most three times the configured one. */
+const MAX_GRACE_FACTOR = 3;
+
+const withBoot = (boots: readonly number[], bootMs: number): readonly number[] =>
+  [...boots, bootMs].slice(-BOOTS_KEPT);
+
+/** @returns the time in ms from launch until a member that was never healthy counts as failed */
+export const graceOf = ({ startupGraceMs }: Policy, boots: readonly number[]): number => {
+  if (boots.length < MIN_BOOTS) return startupGraceMs;
+  const sorted = [...boots].sort((a, b) => a - b);
+  const slow = sorted[Math.ceil(sorted.length * SLOW_BOOT_QUANTILE) - 1] ?? startupGraceMs;
+  const minMs = Math.min(MIN_GRACE_MS, startupGraceMs);
+  return Math.min(Math.max(slow * SLOW_BOOT_FACTOR, minMs), startupGraceMs * MAX_GRACE_FACTOR);
+};
+
+type Nodes = Readonly<Record<InstanceId, MemberState>>;
+
+/**
+ * Records the boot times of members that the cluster lists for the first time. An instance that was evicted while
+ * booting may only have been slow. If the learned grace period was shorter than the configured one, the recorded boots
+ * are then discarded.
+ */
+export const bootsAfter = (
+  policy: Policy,
+  state: Pick<GroupState, 'boots' | 'nodes'> & Pick<State, 'evictions'>,
+  nodes: Nodes,
+  instances: readonly Instance[],
+): readonly number[] => {
+  const { boots } = state;
+  const isCut = instances.some((each) => wasEvictedWhileBooting(each, state, nodes));
+  if (isCut && graceOf(policy, boots) < policy.startupGraceMs) return [];
+  return instances.reduce((known, { instanceId, launchedAtMs }) => {
+    const before = state.nodes[instanceId];
+    const node = nodes[instanceId];
+    const isNew = before?.listedSinceMs == null && before?.coreUuid == null;
+    if (node === undefined || node.listedSinceMs === null || !isNew) return known;
+    const isWitnessed = wasBootObserved(policy, node, launchedAtMs);
+    return isWitnessed ? withBoot(known, node.listedSinceMs - launchedAtMs) : known;
+  }, boots);
+};
+
+/**
+ * The instance was first seen soon after its launch, and before it was healthy. Otherwise the process was restarted, or
+ * the instance booted before Quorate observed it.
+ */
+const wasBootObserved = (
+  { startupGraceMs }: Policy,
+  { firstSeenMs, worksSinceMs }: MemberState,
+  launchedAtMs: number,
+): boolean =>
+  worksSinceMs !== null &&
+  firstSeenMs < worksSinceMs &&
+  firstSeenMs - launchedAtMs < startupGraceMs;
+
+/** The instance is being replaced because it did not become healthy in time. */
+const wasEvictedWhileBooting = (
+  instance: Instance,
+  state: Pick<State, 'evictions'>,
+  nodes: Nodes,
+): boolean =>
+  evictionsOf(state).some(
+    ({ instanceId, begunBy }) => instanceId === instance.instanceId && begunBy === 'tolerance',
+  ) &&
+  isLeaving(instance) &&
+  nodes[instance.instanceId]?.hasWorked === false;

@@ -1,0 +1,244 @@
+/**
+ * One dated record per host: what it last reported about the member's service, and what happened to the member since. A report that
+ * is older than the last start, reboot or pause says nothing about now. remediation/host-queries.ts asks; safety/restart-grace.ts decides by it.
+ */
+import type { Diagnosed } from '../model/actions.ts';
+import type { Diagnosis } from '../model/diagnosis.ts';
+import type { CommandResult } from '../model/observed/commands.ts';
+import { isSame, targetOf } from '../model/observed/identity.ts';
+import { activeGroupState, evictionsOf, hostOf } from '../model/state.ts';
+import { commandInFlight } from '../model/stored/eviction.ts';
+import type { HostRecord, HostReport, Outage } from '../model/stored/host-record.ts';
+import { isAwaitedByRefresh } from '../remediation/refresh-hold.ts';
+import { isPaused } from '../safety/operator-intent.ts';
+import { operatorClusterState } from './cluster.ts';
+import { graceOf } from './grace.ts';
+import { isRefusal } from './process.ts';
+import { findingsOf } from './round.ts';
+import { isOtherProcess } from './timers.ts';
+
+/** SSM dispatches and reports in 3 s; a busy host takes longer. */
+export const HOST_ANSWER_MS = 10_000;
+/** The exit code of a host that refuses a kill because the process is newer than the fault (infra/documents/kill-member.sh). */
+export const NEWER_PROCESS = 14;
+/** A failure is detected up to two probe rounds (at the normal interval) after it began. */
+const DETECTION_DELAY_MS = 5_000;
+
+/** Brings the records up to date, before anything is planned. */
+export const withHostReports = (situation: Diagnosed): Diagnosed => {
+  const { state, nodes, observation } = situation;
+  const { asked: known = [] } = state;
+  const added = nodes
+    .filter((node) => isInOutage(situation, node) && !known.some(isSame(node)))
+    .map((node) => newHostRecord(situation, node));
+  if (known.length + added.length === 0) return situation;
+  const asked = [...known, ...added].map((before) => {
+    const host = withAnswer(before, observation.commands, observation.nowMs);
+    const node = nodes.find(isSame(host));
+    return node === undefined
+      ? host
+      : withKillRefusal(situation, withOutageTracked(situation, host, node));
+  });
+  return { ...situation, state: { ...state, asked } };
+};
+
+/** A new instance that is still booting has no outage, unless an instance refresh waits for it. */
+const isInOutage = (
+  { state }: Diagnosed,
+  { instanceId, suspicion, condition }: Diagnosis,
+): boolean =>
+  suspicion !== null &&
+  (condition === 'Dead' ||
+    activeGroupState(state).nodes[instanceId]?.hasWorked === true ||
+    isAwaitedByRefresh(state, instanceId));
+
+/** An earlier Quorate version may have recorded in `aside` that an operator stopped the service. */
+const newHostRecord = ({ state }: Diagnosed, node: Diagnosis): HostRecord => ({
+  ...targetOf(node),
+  askedAtMs: 0,
+  commandId: null,
+  isExhausted: false,
+  ...(state.aside.find(isSame(node))?.service === 'inactive' && {
+    report: { askedAtMs: 0, service: 'inactive', startedAtMs: null },
+  }),
+});
+
+const SERVICE_STATES: readonly string[] = ['running', 'starting', 'failed', 'inactive'];
+
+const withAnswer = (
+  host: HostRecord,
+  results: readonly CommandResult[],
+  nowMs: number,
+): HostRecord => {
+  const result = results.find(({ commandId }) => commandId === host.commandId);
+  if (result === undefined || result.status === 'pending') return host;
+  const detail = result.status === 'succeeded' ? result.detail : '';
+  const answered = { ...host, commandId: null, isExhausted: detail === 'exhausted' };
+  const [service = '', ...more] = detail.split(' ');
+  // An inconclusive answer does not replace the previous report.
+  if (host.outage === undefined || !SERVICE_STATES.includes(service)) return answered;
+  const age = / age=(\d{1,9})\b/.exec(detail)?.[1];
+  const startedAtMs = age === undefined ? null : nowMs - 1_000 * Number(age);
+  const report = { askedAtMs: host.askedAtMs, service, startedAtMs };
+  return withReport(
+    answered,
+    more.includes('stopping') ? { ...report, isStopping: true } : report,
+    nowMs,
+  );
+};
+
+/**
+ * A service that was down and runs again gets its grace period from that start. A service in a crash loop gets it only
+ * once.
+ */
+const withReport = (host: HostRecord, report: HostReport, nowMs: number): HostRecord => {
+  const { outage } = host;
+  if (outage === undefined) return host;
+  const isStarted = isServiceDown(host.report) && !isServiceDown(report);
+  const graceFromMs = Math.max(outage.graceFromMs, isStarted ? (report.startedAtMs ?? nowMs) : 0);
+  const mayRestart = outage.mayRestart || isServiceDown(report) || isNewProcess(outage, report);
+  const wasKilled = outage.wasKilled && !isStarted;
+  return { ...host, report, outage: { ...outage, graceFromMs, mayRestart, wasKilled } };
+};
+
+const isServiceDown = (report: HostReport | undefined): boolean =>
+  report?.service === 'failed' || report?.service === 'inactive';
+
+/** The host reports a process that is starting, or that started after the failure. */
+export const isNewProcess = ({ sinceMs }: Outage, report: HostReport | undefined): boolean =>
+  report?.service === 'starting' || (report?.startedAtMs ?? 0) > sinceMs - DETECTION_DELAY_MS;
+
+/**
+ * A host's refusal to kill a newer process also counts as a report: a process is running. Its grace period starts now,
+ * unless the host had already reported the new process.
+ */
+const withKillRefusal = ({ state, observation }: Diagnosed, known: HostRecord): HostRecord => {
+  const { commands, nowMs } = observation;
+  const eviction = evictionsOf(state).find(isSame(known));
+  const result = eviction && commands.find((each) => each.commandId === commandInFlight(eviction));
+  if (result?.status !== 'failed' || result.exitCode !== NEWER_PROCESS) return known;
+  const { killDeadlineMs: _refused, ...host } = known;
+  const { outage } = host;
+  if (outage === undefined) return host;
+  const graceFromMs = isNewProcess(outage, host.report) ? outage.graceFromMs : nowMs;
+  return {
+    ...host,
+    report: { askedAtMs: nowMs, service: 'running', startedAtMs: nowMs },
+    outage: { ...outage, graceFromMs, mayRestart: true, wasKilled: false },
+  };
+};
+
+const withOutageTracked = (situation: Diagnosed, host: HostRecord, node: Diagnosis): HostRecord => {
+  const { worksSinceMs = null } = activeGroupState(situation.state).nodes[node.instanceId] ?? {};
+  // A process that answers before it has joined has not recovered yet.
+  if (worksSinceMs !== null && node.condition !== 'Starting') {
+    const { outage: _outage, report: _report, killDeadlineMs, ...healthy } = host;
+    const mayBeKilled =
+      killDeadlineMs !== undefined &&
+      situation.observation.nowMs < killDeadlineMs + DETECTION_DELAY_MS;
+    return mayBeKilled ? { ...healthy, killDeadlineMs } : healthy;
+  }
+  const outage =
+    host.outage ?? (isInOutage(situation, node) ? newOutage(situation, node) : undefined);
+  return outage === undefined ? host : { ...host, outage: outageAfter(situation, outage, node) };
+};
+
+const newOutage = (situation: Diagnosed, node: Diagnosis): Outage => {
+  const { state, observation } = situation;
+  const { nowMs } = observation;
+  const memory = activeGroupState(state).nodes[node.instanceId];
+  const sinceMs = node.suspicion?.sinceMs ?? nowMs;
+  const isNewcomer = memory?.hasWorked === false;
+  return {
+    sinceMs,
+    port: 'open',
+    // A member that was never seen healthy may have been restarting when it was first probed.
+    mayRestart: isNewcomer,
+    wasUnreachable: false,
+    wasKilled:
+      sinceMs < (hostOf(state, node.instanceId)?.killDeadlineMs ?? 0) + DETECTION_DELAY_MS ||
+      evictionsOf(state).some((each) => isSame(node)(each) && each.rungs.length > 0),
+    changedAtMs: sinceMs,
+    // However old the failure is, the host has time for one answer.
+    graceFromMs: isNewcomer
+      ? memory.firstSeenMs
+      : Math.max(sinceMs, nowMs + HOST_ANSWER_MS - restartGraceOf(situation, node)),
+  };
+};
+
+const outageAfter = (situation: Diagnosed, outage: Outage, node: Diagnosis): Outage => {
+  const { state, observation } = situation;
+  const { nowMs, rounds } = observation;
+  const port = portStateOf(situation, node) ?? outage.port;
+  // A start or a reboot invalidates earlier reports. A process exit does not invalidate any report that could allow a
+  // termination.
+  const isChanged = port !== outage.port && !(outage.port === 'open' && port === 'closed');
+  // No host is queried during a pause, so operators may stop and start the service unobserved.
+  const isUnderOperatorControl = isPaused(observation) || operatorClusterState(rounds) !== null;
+  // An operator may reboot a member that has been unhealthy for minutes. Its grace counts from then.
+  const hasJustGone =
+    hostOf(state, node.instanceId)?.outage?.mayRestart === false &&
+    outage.port === 'open' &&
+    port !== 'open';
+  // The timers restart after a gap in observation.
+  const seenSinceMs = activeGroupState(state).nodes[node.instanceId]?.failingSinceMs ?? 0;
+  return {
+    ...outage,
+    port,
+    mayRestart: outage.mayRestart || looksGone(situation, node, port),
+    wasUnreachable: outage.wasUnreachable || port === 'unreachable',
+    changedAtMs:
+      isChanged || isUnderOperatorControl ? nowMs : Math.max(outage.changedAtMs, seenSinceMs),
+    graceFromMs: isUnderOperatorControl || hasJustGone ? nowMs : outage.graceFromMs,
+    ...(hasFailingMaster(situation, node) && { masterFailedAtMs: nowMs }),
+  };
+};
+
+/** Another member, which the majority partition lists first, is suspected or was seen by no prober. */
+const hasFailingMaster = (situation: Diagnosed, node: Diagnosis): boolean => {
+  const { state, cluster, nodes, observation } = situation;
+  const masters = cluster.core.map((id) => activeGroupState(state).nodes[id]?.view?.[0]);
+  return nodes
+    .filter(({ address }) => address !== node.address && masters.includes(address))
+    .some(
+      ({ instanceId, suspicion }) =>
+        suspicion !== null || findingsOf(instanceId, observation.rounds).length === 0,
+    );
+};
+
+/** @returns `null` when no prober saw the node */
+const portStateOf = ({ observation }: Diagnosed, { instanceId }: Diagnosis): string | null => {
+  const findings = findingsOf(instanceId, observation.rounds);
+  if (findings.length === 0) return null;
+  if (findings.some(isRefusal)) return 'closed';
+  return findings.every(({ judgement }) => judgement.says === 'unreached') ? 'unreachable' : 'open';
+};
+
+/** The port is closed, another process is there, or no peer lists a member that does not merely hang. A rebooting host is unreachable. */
+const looksGone = ({ state, cluster }: Diagnosed, node: Diagnosis, port: string): boolean => {
+  const memory = activeGroupState(state).nodes[node.instanceId];
+  if (port === 'closed' || memory === undefined || isOtherProcess(memory)) return true;
+  if (memory.listedSinceMs !== null) return false;
+  return (
+    port === 'unreachable' || (cluster.core.length > 0 && node.suspicion?.evidence === 'fault')
+  );
+};
+
+/** Boot times of new instances say little about a service that an operator or a deployment restarts, so they never shorten its grace. */
+export const restartGraceOf = (
+  { policy, state }: Diagnosed,
+  { instanceId }: Pick<Diagnosis, 'instanceId'>,
+): number => {
+  const { boots, nodes } = activeGroupState(state);
+  const learntMs = graceOf(policy, boots);
+  return nodes[instanceId]?.hasWorked === false
+    ? learntMs
+    : Math.max(policy.startupGraceMs, learntMs);
+};
+
+/**
+ * The earliest time at which a query to the host counts. Within the tolerance, a script may be between stopping the
+ * service and starting it.
+ */
+export const reportCountsFromMs = ({ policy }: Diagnosed, outage: Outage): number =>
+  Math.max(outage.changedAtMs, outage.sinceMs + policy.faultToleranceMs);

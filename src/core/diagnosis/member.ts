@@ -1,0 +1,559 @@
+/**
+ * Determines the condition of one member.
+ *
+ * A failing member keeps its previous condition while it is within its tolerance, and the suspicion is reported
+ * alongside. After the tolerance it becomes `Zombie` if the cluster still lists it (and so waits for it), `Stuck` if it
+ * answers but its partition threads are stalled, `Dead` if no member lists it, and `Unreachable` if the sources
+ * disagree. A member that passes its probes can still be `Island`, `Severed` or `Impaired`.
+ */
+
+import { type Diagnosis, quorumOf, type Suspicion } from '../model/diagnosis.ts';
+import { isDeregistered, type Observation } from '../model/observation.ts';
+import type { Address, InstanceId } from '../model/observed/identity.ts';
+import {
+  type Impairment,
+  type Instance,
+  isDetached,
+  isInForeignStandby,
+} from '../model/observed/inventory.ts';
+import { isDraining, isLeaving } from '../model/observed/lifecycle.ts';
+import { failingApplications, type Round } from '../model/observed/probes.ts';
+import type { State } from '../model/state.ts';
+import type { BrokenLink, MemberState } from '../model/stored/group.ts';
+import type { Policy } from '../policy.ts';
+import { seconds } from '../seconds.ts';
+import { isExhausted, shortageOf } from './forecast/memory.ts';
+import { answersLate } from './late-responses.ts';
+import { severeLatencySuspicionOf, slownessOf } from './latency.ts';
+import { type NodeAssessment, neighbourRemark, unlessInstanceIsShared } from './neighbour.ts';
+import { disconnectedPeers, peerVerdict, unreachedSince } from './peers.ts';
+import {
+  findingsOf,
+  listRemedy,
+  observersOf,
+  remarkOf,
+  selfRemedy,
+  type Verdict,
+} from './round.ts';
+import { isOtherProcess, lastedWholeTolerance, suspicionOf, type Timers } from './timers.ts';
+
+/** One instance with the results of this probe round, before it is given a condition. */
+export interface ProbedNode {
+  readonly instance: Instance;
+  readonly memory: MemberState;
+  readonly verdict: Verdict;
+  readonly timers: Timers;
+}
+
+export interface Core {
+  readonly core: readonly InstanceId[];
+  readonly addresses: readonly Address[];
+  /** Every address that a member of the majority partition (`core`) lists. */
+  readonly listed: ReadonlySet<Address>;
+  /** The addresses at which more than one member is listed. */
+  readonly shared: ReadonlySet<Address>;
+  /** The majority partition lists addresses that belong to no instance of the group. */
+  readonly hasStrangers: boolean;
+  /**
+   * Members that the majority partition does not list, and whose application fails while the partition still serves
+   * requests.
+   */
+  readonly failingOutside: readonly InstanceId[];
+}
+
+export interface ClusterContext extends Core, Pick<State, 'retirement' | 'asked'> {
+  readonly policy: Policy;
+  readonly observation: Observation;
+  /** The other instances that are not known to be healthy, or that fail the load balancer's health check. */
+  readonly troubled: readonly InstanceId[];
+  readonly cuts: readonly BrokenLink[];
+  /** Most members are forecast to run out of memory. */
+  readonly isEachFilling: boolean;
+}
+
+export const diagnoseNode = (judged: ProbedNode, context: ClusterContext): Diagnosis => {
+  const { policy, observation } = context;
+  const { instance, memory, verdict, timers } = judged;
+  const cause = verdict.verdict === 'fails' ? verdict.cause : '';
+  const failing = withShortenedTolerance(suspicionOf(policy, timers, cause), judged, context);
+  const isOverdue = failing !== null && observation.nowMs >= failing.ripeAtMs;
+  const crawling = isOverdue ? null : severeLatencySuspicion(judged, context);
+  const suspicion = crawling ?? failing ?? suspicionOfHealthyMember(judged, context);
+  const found = unlessInstanceIsShared(
+    crawling === null ? conditionOf(judged, context) : assessed('Stuck', crawling.cause),
+    memory,
+  );
+  const isUnresponsive =
+    isOverdue &&
+    failing.evidence !== 'stuck' &&
+    !isLate(judged, context) &&
+    probersWithGoodAnswers(judged, policy).length === 0;
+  const isToleranceOver = suspicion === null || observation.nowMs >= suspicion.ripeAtMs;
+  const keepsCondition = !isToleranceOver && memory.condition !== 'Unknown';
+  return {
+    instanceId: instance.instanceId,
+    address: instance.address,
+    condition: keepsCondition ? memory.condition : found.condition,
+    suspicion,
+    because: found.because,
+    hostSilent: isHostSilent(judged, context),
+    ...(found.shortage !== undefined && { shortage: found.shortage }),
+    ...(found.isLeftToPeople === true && !keepsCondition && { isLeftToPeople: true }),
+    ...(found.mayBeEvictedByCommand === true && { mayBeEvictedByCommand: true }),
+    ...(found.impairment !== undefined && { impairment: found.impairment }),
+    ...(!isUnresponsive && mayHoldData(judged, context) && { isResponsive: true }),
+    ...(isLate(judged, context) && { isLate: true }),
+    ...slownessOf(memory),
+  };
+};
+
+const severeLatencySuspicion = (
+  { instance, memory, verdict }: ProbedNode,
+  { listed }: ClusterContext,
+): Suspicion | null =>
+  isAnswering(verdict) && listed.has(instance.address) && !isLeaving(instance)
+    ? severeLatencySuspicionOf(memory)
+    : null;
+
+/** The member gives Hazelcast-level answers in this round; an open port is not enough. */
+const isAnswering = (verdict: Verdict): boolean =>
+  verdict.verdict === 'works' || (verdict.verdict === 'fails' && verdict.evidence === 'stuck');
+
+/** The member is silent in this round, but answers those who wait for it. */
+const isLate = (judged: ProbedNode, context: ClusterContext): boolean => {
+  const { verdict, memory } = judged;
+  const isSilent = verdict.verdict === 'fails' && verdict.evidence === 'silence';
+  return isSilent && answersLate(memory) && !isOutOfMemory(judged, context);
+};
+
+const isRefused = ({ byObserver }: Verdict): boolean =>
+  byObserver.some((each) => each.says === 'fails' && each.isRefused === true);
+
+/** The process has answered at some time, is not known to have exited, and is not out of memory. */
+const mayHoldData = (judged: ProbedNode, context: ClusterContext): boolean => {
+  const { instance, memory, verdict } = judged;
+  if (isOutOfMemory(judged, context) || isDown(instance)) return false;
+  const isGone = isRefused(verdict) && observersOf(verdict.byObserver, 'works').length === 0;
+  // One prober's answer is enough: a member that was stalled when it was first probed has never been seen to work.
+  const answersAnyProber = verdict.byObserver.some(
+    (each) => each.says === 'works' || (each.says === 'fails' && each.evidence === 'stuck'),
+  );
+  return answersAnyProber || (memory.hasWorked && !isGone);
+};
+
+/**
+ * The tolerance exists to wait out a pause, which is pointless in two cases. A JVM that is out of memory does not
+ * recover. A silent member that its peers have dropped would resume as an island and later merge stale data. A refused
+ * connection never shortens the tolerance, because a new process may be starting.
+ */
+const withShortenedTolerance = (
+  suspicion: Suspicion | null,
+  judged: ProbedNode,
+  context: ClusterContext,
+): Suspicion | null => {
+  if (suspicion === null || isRefused(judged.verdict)) return suspicion;
+  const { ripeAtMs, sinceMs, cause } = suspicion;
+  if (isOutOfMemory(judged, context)) {
+    const exhausted = `${cause}, and its JVM has no memory left`;
+    const atMs = Math.min(context.observation.nowMs, ripeAtMs);
+    return { ...suspicion, ripeAtMs: atMs, cause: exhausted };
+  }
+  const isDropped = context.core.length > 0 && !context.listed.has(judged.instance.address);
+  return isDropped && isHanging(judged)
+    ? { ...suspicion, ripeAtMs: Math.min(ripeAtMs, sinceMs + context.policy.faultToleranceMs) }
+    : suspicion;
+};
+
+/** The process that was in the cluster accepts connections from every prober, and answers none. */
+const isHanging = ({ memory, verdict, timers }: ProbedNode): boolean =>
+  verdict.verdict === 'fails' &&
+  memory.coreUuid === memory.uuid &&
+  !isOtherProcess({ ...memory, failingSinceMs: timers.failingSinceMs }) &&
+  verdict.byObserver.every((each) => each.says === 'fails' && each.evidence === 'silence');
+
+const isOutOfMemory = ({ instance, memory }: ProbedNode, context: ClusterContext): boolean =>
+  isExhausted(context, context.observation.commands, instance.instanceId, memory.uuidSinceMs);
+
+/**
+ * The suspicion against a member that passes its probes: it runs outside the majority partition, or no peer reaches it.
+ */
+const suspicionOfHealthyMember = (
+  { instance, memory }: ProbedNode,
+  context: ClusterContext,
+): Suspicion | null => {
+  const { policy, observation } = context;
+  if (memory.strayingSinceMs !== null) {
+    const sinceMs = memory.strayingSinceMs;
+    const ripeAtMs = sinceMs + islandToleranceMs(policy, memory);
+    return { evidence: 'fault', sinceMs, ripeAtMs, cause: 'runs separately from the cluster' };
+  }
+  const sinceMs = unreachedSince(instance.instanceId, context, observation.nowMs);
+  return sinceMs === null
+    ? null
+    : {
+        evidence: 'silence',
+        sinceMs,
+        ripeAtMs: Math.max(observation.nowMs, sinceMs + policy.silenceToleranceMs),
+        cause: 'cannot be reached by any peer',
+      };
+};
+
+/**
+ * Members without a UUID (Hazelcast 2.x) get longer: a restart cannot be recognised, and rejoining takes several
+ * seconds.
+ */
+const islandToleranceMs = (policy: Policy, { uuid }: MemberState): number =>
+  uuid === '' ? policy.silenceToleranceMs + policy.stableAfterMs : policy.faultToleranceMs;
+
+const impaired = (impairment: string): NodeAssessment => ({
+  condition: 'Impaired',
+  because: `responds, but ${impairment}`,
+  impairment,
+});
+
+const assessed = (condition: Diagnosis['condition'], because: string): NodeAssessment => ({
+  condition,
+  because,
+});
+
+const conditionOf = (judged: ProbedNode, context: ClusterContext): NodeAssessment => {
+  const { policy, observation } = context;
+  const { instance, verdict, timers } = judged;
+  if (isLeaving(instance) && !endangersClusterWhileDraining(judged, context)) {
+    const leaving = isDetached(instance)
+      ? 'is outside the group'
+      : `is leaving the group (${instance.lifecycle}, ${instance.ec2State})`;
+    // Quorate does not manage this instance. In Standby it may stay indefinitely while its peers wait for it.
+    const isLeftToPeople =
+      (isInForeignStandby(instance) || isDetached(instance)) &&
+      verdict.verdict === 'fails' &&
+      context.listed.has(instance.address);
+    if (!isLeftToPeople) return assessed('Unknown', leaving);
+    const because = `${leaving}, but ${verdict.cause}, and the cluster waits for it`;
+    return { ...assessed('Unknown', because), isLeftToPeople, mayBeEvictedByCommand: true };
+  }
+  switch (verdict.verdict) {
+    case 'unseen':
+      return { condition: 'Unknown', because: unseenReason(observation) };
+    case 'works': {
+      const lost = observersOf(verdict.byObserver, 'unreached');
+      const sinceMs = Object.values(timers.streaks).map((streak) => streak.sinceMs);
+      if (observation.nowMs - Math.min(...sinceMs) >= policy.faultToleranceMs) {
+        return assessed('Unreachable', `responds, but ${lost.join(' and ')} cannot reach it`);
+      }
+      return conditionOfWorking(judged, context);
+    }
+    case 'unreadable':
+    case 'fails':
+      return verdict.verdict === 'unreadable' || verdict.isUnread === true
+        ? conditionOfUnread(judged, verdict, context)
+        : conditionOfFailing(judged, context);
+  }
+};
+
+/**
+ * Auto Scaling lets a member drain for minutes. A member that leaves gracefully answers until the end. A member that
+ * hangs or stalls meanwhile blocks its peers, and a member that they have dropped can still merge stale data.
+ */
+const endangersClusterWhileDraining = (judged: ProbedNode, { listed }: ClusterContext): boolean => {
+  const { instance, memory, verdict } = judged;
+  if (!isDraining(instance) || !memory.hasWorked) return false;
+  if (!listed.has(instance.address)) return isHanging(judged) || memory.strayingSinceMs !== null;
+  return (
+    verdict.verdict === 'fails' &&
+    verdict.byObserver.every((each) => each.says !== 'fails' || each.evidence !== 'fault')
+  );
+};
+
+const unseenReason = ({ rounds }: Observation): string => {
+  const missed = rounds.flatMap((round) => ('missed' in round ? [round.missed] : []));
+  return ['no prober has seen it', ...missed.slice(0, 1)].join(': ');
+};
+
+const conditionOfWorking = (judged: ProbedNode, context: ClusterContext): NodeAssessment => {
+  const { instance, memory } = judged;
+  const { policy, observation, core, listed } = context;
+  const { nowMs, rounds } = observation;
+  if (core.includes(instance.instanceId)) {
+    const found = conditionOfMember(judged, context);
+    const shortage = shortageOf(memory, nowMs);
+    if (found.condition === 'Healthy' && shortage !== null) {
+      const { of, inMs } = shortage;
+      const cause =
+        of === 'heap' ? 'the last release, and at what the cluster holds' : 'the last release';
+      const others = context.isEachFilling ? `, as most members do: look at ${cause}` : '';
+      const isShared = context.isEachFilling;
+      return {
+        ...impaired(`runs out of ${of} in ${seconds(inMs)}${others}`),
+        shortage: { ...shortage, isShared },
+      };
+    }
+    const remarks = [remarkOf(instance.instanceId, rounds), neighbourRemark(memory)];
+    const because = `${found.because}${remarks.join('')}`;
+    return found.condition === 'Healthy' ? { ...found, because } : found;
+  }
+  const unread = listRemedy(instance.instanceId, rounds);
+  if (unread !== null) return assessed('Unknown', unread);
+  const nameless = selfRemedy(instance, memory.view ?? [], rounds);
+  if (nameless !== null) return assessed('Unknown', nameless);
+  if (isJoining(policy, judged, nowMs) && (memory.view === null || !listed.has(instance.address))) {
+    return assessed('Starting', 'responds, but has not joined the cluster yet');
+  }
+  if (core.length === 0 || memory.view === null) {
+    return assessed('Unknown', 'responds, but no member list is confirmed yet');
+  }
+  if (memory.strayingSinceMs === null) {
+    return assessed('Unknown', 'responds, but it and the cluster do not list each other');
+  }
+  if (context.failingOutside.includes(instance.instanceId)) {
+    const because = 'lists the cluster, which has dropped it, and its application fails';
+    return assessed('Island', because);
+  }
+  const others = memory.view.length - 1;
+  const place = others === 0 ? 'alone' : `in a cluster of ${memory.view.length}`;
+  return assessed('Island', `runs ${place}, separately from the cluster`);
+};
+
+/** The condition of a member that passes its probes and is in the majority partition. */
+const conditionOfMember = (judged: ProbedNode, context: ClusterContext): NodeAssessment => {
+  const { policy, observation } = context;
+  const { nowMs } = observation;
+  const { instanceId, impairments } = judged.instance;
+  if (instanceId === context.retirement?.instanceId) {
+    return assessed('Retiring', 'is healthy, and is being replaced gracefully');
+  }
+  if (unreachedSince(instanceId, context, nowMs) !== null) {
+    return assessed('Zombie', 'answers probes, but no peer can reach it');
+  }
+  const cut = disconnectedPeers(instanceId, context.cuts, nowMs - policy.faultToleranceMs).filter(
+    (id) => context.core.includes(id),
+  );
+  if (cut.length > 0)
+    return assessed('Severed', `responds, but its link to ${cut.join(', ')} is cut`);
+  const [impairment] = impairments;
+  if (impairment === undefined && hasApplicationFailedTooLong(judged, nowMs)) {
+    return impaired(APPLICATION_FAILURE_REASON);
+  }
+  return impairment === undefined
+    ? assessed('Healthy', 'is a healthy cluster member')
+    : impaired(`AWS says ${describeImpairment(impairment, nowMs)}`);
+};
+
+/**
+ * How long the application may fail on a single member. It may be warming up or being deployed in place, and a new
+ * instance would take as long.
+ */
+const APPLICATION_FAILURE_TOLERANCE_MS = 300_000;
+
+const APPLICATION_FAILURE_REASON = 'its application has failed for 5 min, while the others serve';
+
+/** Only time in which the member was continuously observed to be healthy counts. */
+const hasApplicationFailedTooLong = (
+  { memory: { unservedSinceMs }, timers }: ProbedNode,
+  nowMs: number,
+): boolean =>
+  unservedSinceMs != null &&
+  nowMs - Math.max(unservedSinceMs, timers.worksSinceMs ?? nowMs) >=
+    APPLICATION_FAILURE_TOLERANCE_MS;
+
+export const describeImpairment = ({ kind, code, atMs }: Impairment, nowMs: number): string => {
+  const words = {
+    systemStatus: `its system status is ${code}`,
+    instanceStatus: `its instance status is ${code}`,
+    scheduledEvent: `${code} is scheduled for it`,
+    spotNotice: `its spot request is ${code}`,
+  };
+  return atMs === null ? words[kind] : `${words[kind]}, in ${seconds(Math.max(0, atMs - nowMs))}`;
+};
+
+interface IslandCandidate {
+  readonly instance: Instance;
+  readonly memory: MemberState;
+  readonly isWorking: boolean;
+}
+
+/**
+ * The process was launched or restarted within the startup grace period and has not joined yet. A member that has lost
+ * the cluster and runs alone passes every probe, and acknowledges writes that no other member sees. A restarted member
+ * looks the same until it joins. The UUID tells them apart, because a new process has a new UUID.
+ */
+const isJoining = (
+  policy: Policy,
+  { instance, memory }: Pick<IslandCandidate, 'instance' | 'memory'>,
+  nowMs: number,
+): boolean => {
+  const isSameProcess = memory.coreUuid !== null && memory.coreUuid === memory.uuid;
+  const startedAtMs = Math.max(instance.launchedAtMs, memory.uuidSinceMs);
+  return !isSameProcess && nowMs - startedAtMs < policy.startupGraceMs;
+};
+
+/** The time since which the member has run outside the majority partition; `null`: it does not. */
+export const islandSince = (
+  policy: Policy,
+  member: IslandCandidate,
+  { core, addresses, failingOutside }: Core,
+  nowMs: number,
+): number | null => {
+  const { instance, memory, isWorking } = member;
+  const list = memory.view ?? [];
+  // A member that lists itself under another address may be known to its peers by that address.
+  const isItself = list.length === 0 || list.includes(instance.address);
+  const isApart =
+    isWorking &&
+    memory.view !== null &&
+    isItself &&
+    core.length > 0 &&
+    !core.includes(instance.instanceId) &&
+    // A member that lists part of the majority partition belongs to it, even if its list is inconsistent, unless the
+    // partition does not list the member and the member's application fails.
+    (!list.some((address) => addresses.includes(address)) ||
+      failingOutside.includes(instance.instanceId)) &&
+    !isJoining(policy, member, nowMs);
+  return isApart ? (memory.strayingSinceMs ?? nowMs) : null;
+};
+
+const LATE = { cause: 'answers only after seconds', evidence: 'stuck' } as const;
+
+const conditionOfFailing = (judged: ProbedNode, context: ClusterContext): NodeAssessment => {
+  const { instance, memory, verdict, timers } = judged;
+  const { policy, observation, core, listed } = context;
+  if (verdict.verdict !== 'fails') return assessed('Unknown', 'is not failing');
+  const stall = verdict.byObserver.find(
+    (each) => each.says === 'fails' && each.evidence === 'stuck',
+  );
+  const { cause, evidence } =
+    stall?.says === 'fails' ? stall : isLate(judged, context) ? LATE : verdict;
+  const isListed = listed.has(instance.address);
+  const isYoung = observation.nowMs - instance.launchedAtMs < policy.startupGraceMs;
+  const isStalledAlone = evidence === 'stuck' && core.length === 0;
+  if (!memory.hasWorked && !isListed && isYoung && !isStalledAlone) {
+    return assessed('Starting', `${cause}, within its startup grace`);
+  }
+  if (!memory.hasWorked && isListed && evidence === 'fault') {
+    // The cluster has admitted this new member, which may listen on another port.
+    return assessed('Unknown', `${cause} and never worked before`);
+  }
+  // A new member's silence is timed from its launch, but affects the cluster only from when it joined.
+  const joinedForMs = observation.nowMs - (memory.listedSinceMs ?? observation.nowMs);
+  // The same applies to a restarted process.
+  const isNew = isOtherProcess({ ...memory, failingSinceMs: timers.failingSinceMs });
+  if (isNew && isListed && joinedForMs < policy.silenceToleranceMs) {
+    return assessed('Starting', `${cause}, and has only just joined the cluster`);
+  }
+  const doubt = disagreementOf(judged, context);
+  if (doubt !== null) return assessed('Unreachable', `${cause}, ${doubt}`);
+  if (isStalledAlone) return assessed('Stuck', `${cause}, and no other member is healthy`);
+  if (core.length === 0) return assessed('Dead', `${cause}, and no other member is healthy`);
+  if (!isListed) return assessed('Dead', `${cause}, and no other member lists it`);
+  if (evidence === 'stuck') return assessed('Stuck', `${cause}, and it is still a cluster member`);
+  return assessed('Zombie', `${cause}, but is still a cluster member`);
+};
+
+/**
+ * Why the failure is not confirmed; `null`: it is. A failure is confirmed when all probers report it, and either two of
+ * them reached the instance, or AWS, the host or the member's peers also report it.
+ */
+const disagreementOf = (judged: ProbedNode, context: ClusterContext): string | null => {
+  const { instance, memory, timers } = judged;
+  const { policy, core, listed, troubled, cuts } = context;
+  const { inventory, rounds, nowMs } = context.observation;
+  const fullStreaks = Object.entries(timers.streaks).filter(([, each]) =>
+    lastedWholeTolerance(policy, each),
+  );
+  const satisfied = probersWithGoodAnswers(judged, policy);
+  if (satisfied.length > 0) return `but ${satisfied.join(' and ')} gets good answers`;
+  if (fullStreaks.filter(([, { reached }]) => reached).length >= 2) return null;
+  if (isDown(instance)) return null;
+  // The host has read this from the JVM's own counters. It counts even if a peer still gets an occasional answer.
+  if (isOutOfMemory(judged, context)) return null;
+  const peers = peerVerdict(instance.instanceId, rounds, core);
+  if (peers === 'reached')
+    return 'but its peers reach it: only the network path from the probers is cut';
+  // A peer that reached the member a moment ago may have become unhealthy itself. Waiting lets other peers be asked.
+  const lastMs = Math.max(
+    ...cuts.flatMap(({ via, to, sinceMs }) =>
+      to === instance.instanceId && core.includes(via) ? [sinceMs] : [],
+    ),
+  );
+  if (peers === 'unreached' && nowMs - lastMs >= policy.silenceToleranceMs / 2) return null;
+  // Peers cannot be asked about a member that they have dropped, nor the load balancer about a deregistered one. The drop is their verdict.
+  const isDropped = memory.hasWorked && core.length > 0 && !listed.has(instance.address);
+  // Without target health, only a quorum's drop counts: members that a minority has dropped may be the cluster that serves.
+  const isQuorum = inventory.ok && core.length >= quorumOf(inventory.value.desired);
+  const isBeyondBalancer =
+    isDeregistered(context.observation, instance.instanceId) ||
+    (isQuorum && ['unused', 'unknown'].includes(instance.target));
+  // One unhealthy member can fail the load balancer's check on all members. With another unhealthy member present, that
+  // check counts only if two probers also report the failure.
+  // Auto Scaling deregisters an unhealthy target at once, so its own Unhealthy mark counts as well.
+  const isReportedUnhealthy =
+    instance.target === 'unhealthy' ||
+    instance.isMarkedUnhealthy === true ||
+    (isDropped && isBeyondBalancer);
+  if (isReportedUnhealthy && (fullStreaks.length >= 2 || troubled.length === 0)) return null;
+  return 'but no second source confirms it';
+};
+
+/** The probers that get good answers, except those that have just reported failures for a whole tolerance. */
+const probersWithGoodAnswers = (
+  { verdict, timers }: ProbedNode,
+  policy: Policy,
+): readonly string[] =>
+  observersOf(verdict.byObserver, 'works').filter((observer) => {
+    const streak = timers.streaks[observer];
+    return streak === undefined || !lastedWholeTolerance(policy, streak);
+  });
+
+/** SSM commands cannot run on the host, or no prober reaches the host and another source confirms the failure. */
+const isHostSilent = (judged: ProbedNode, context: ClusterContext): boolean => {
+  const { instance, verdict, timers } = judged;
+  if (instance.agentOnline === false || isDown(instance)) return true;
+  const isUnreached =
+    verdict.verdict === 'fails' && Object.values(timers.streaks).every(({ reached }) => !reached);
+  return isUnreached && disagreementOf(judged, context) === null;
+};
+
+const isDown = ({ ec2State }: Instance): boolean =>
+  ec2State !== 'running' && ec2State !== 'pending';
+
+/**
+ * The condition of a member whose answers cannot be read. The cause may be on Quorate's side, so the member is `Dead`
+ * only after its startup grace period, and only if its application also fails for a local reason.
+ */
+const conditionOfUnread = (
+  { instance, memory }: ProbedNode,
+  verdict: Extract<Verdict, { verdict: 'fails' | 'unreadable' }>,
+  { policy, observation: { nowMs, rounds }, core, listed }: ClusterContext,
+): NodeAssessment => {
+  const { cause, remedy = '' } = verdict;
+  const unknown = assessed('Unknown', `${cause}${remedy}`);
+  if (listed.has(instance.address)) return unknown;
+  // If the member was healthy before, this process is a restart and its grace period runs from its own start.
+  const startedAtMs = Math.max(instance.launchedAtMs, memory.hasWorked ? memory.uuidSinceMs : 0);
+  if (nowMs - startedAtMs < policy.startupGraceMs) {
+    return assessed('Starting', `${cause}, within its startup grace`);
+  }
+  return verdict.verdict === 'fails' && isApplicationFailureLocal(instance, rounds, core)
+    ? assessed('Dead', `${cause}, and it never came up`)
+    : unknown;
+};
+
+/**
+ * One unhealthy member or a database outage can fail the application on every member, which implicates none of them.
+ * The failure is local if a member of the majority partition still serves requests, or if the application refuses or
+ * closes every connection.
+ */
+const isApplicationFailureLocal = (
+  { instanceId, target }: Instance,
+  rounds: readonly Round[],
+  core: readonly InstanceId[],
+): boolean => {
+  // The load balancer's check passes, so the path that Quorate probes may be wrong.
+  if (target === 'healthy') return false;
+  const failing = failingApplications(rounds);
+  if (core.some((id) => !failing.includes(id))) return true;
+  const answers = findingsOf(instanceId, rounds).map(({ application }) => application);
+  return answers.every(
+    (answer) => answer.answer === 'wrong' && ['refused', 'closed'].includes(answer.cause),
+  );
+};

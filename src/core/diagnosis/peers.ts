@@ -1,0 +1,127 @@
+/**
+ * Evaluates peer checks: whether members can reach each other. Peers are the independent source for a member that no
+ * prober reaches, and the only source for a broken link between two members that are otherwise reachable.
+ */
+
+import type { InstanceId } from '../model/observed/identity.ts';
+import { passedSelfTest, type Round } from '../model/observed/probes.ts';
+import type { BrokenLink, GroupState } from '../model/stored/group.ts';
+
+/** One direction of the link between two members, combined over all probers in this round. */
+interface Link {
+  readonly via: InstanceId;
+  readonly to: InstanceId;
+  readonly open: boolean;
+}
+
+/** One answer proves that the link works. Silence counts only when no prober got an answer. */
+const peerLinksOf = (rounds: readonly Round[]): readonly Link[] => {
+  const wasChecked = rounds.filter(passedSelfTest).flatMap(({ crossings }) => crossings);
+  const links = new Map<string, Link>();
+  for (const { via, to, answer } of wasChecked) {
+    if (answer === 'none') continue;
+    const key = `${via} ${to}`;
+    const open = answer === 'ok' || links.get(key)?.open === true;
+    links.set(key, { via, to, open });
+  }
+  return [...links.values()];
+};
+
+/** Whether the peers in `trusted` reach a member; `nothing`: too few of them were asked or could tell. */
+export const peerVerdict = (
+  to: InstanceId,
+  rounds: readonly Round[],
+  trusted: readonly InstanceId[],
+): 'reached' | 'unreached' | 'nothing' => {
+  const links = peerLinksOf(rounds).filter((link) => link.to === to && trusted.includes(link.via));
+  if (links.some(({ open }) => open)) return 'reached';
+  const others = trusted.filter((id) => id !== to).length;
+  return links.length > 0 && links.length >= Math.min(PEERS_MIN, others) ? 'unreached' : 'nothing';
+};
+
+/** A single peer may have a broken link or be unhealthy itself, so two peers must agree where two exist. */
+const PEERS_MIN = 2;
+
+/** Links are checked in rotation, a few at a time. Older results are discarded. */
+const LINK_RESULT_TTL_MS = 30_000;
+
+export const cutsAfter = (
+  before: readonly BrokenLink[],
+  rounds: readonly Round[],
+  nowMs: number,
+): readonly BrokenLink[] => {
+  const links = peerLinksOf(rounds);
+  const wasChecked = (cut: BrokenLink): boolean =>
+    links.some(({ via, to }) => via === cut.via && to === cut.to);
+  const kept = before.filter(
+    (cut) => !wasChecked(cut) && nowMs - cut.seenAtMs < LINK_RESULT_TTL_MS,
+  );
+  const seen = links
+    .filter(({ open }) => !open)
+    .map(({ via, to }): BrokenLink => {
+      const known = before.find((cut) => cut.via === via && cut.to === to);
+      const sinceMs = known?.sinceMs ?? nowMs;
+      // One connection carries both directions, and only the end that a prober reaches can report on it.
+      const back = before.find((cut) => cut.via === to && cut.to === via);
+      // TCP doubles its retransmission delay, so a connection can stay stalled for as long again as the outage lasted.
+      const stalledUntilMs = isUnreachableByProber(to, rounds)
+        ? Math.max(nowMs + (nowMs - sinceMs), known?.stalledUntilMs ?? 0)
+        : (known?.stalledUntilMs ?? back?.stalledUntilMs);
+      const stalled = stalledUntilMs === undefined ? {} : { stalledUntilMs };
+      return { via, to, sinceMs, seenAtMs: nowMs, ...stalled };
+    });
+  return [...kept, ...seen];
+};
+
+/**
+ * Forgets that the links of these members were broken, but keeps the allowance for TCP's recovery from a network
+ * partition. The probers' connections recover too, so that members look stalled or new just then.
+ */
+export const withoutLinksOf = (
+  members: readonly InstanceId[],
+  cuts: readonly BrokenLink[],
+  nowMs: number,
+): readonly BrokenLink[] =>
+  cuts.flatMap((cut) => {
+    if (!members.includes(cut.via) && !members.includes(cut.to)) return [cut];
+    return (cut.stalledUntilMs ?? 0) > nowMs ? [{ ...cut, sinceMs: nowMs }] : [];
+  });
+
+/** A prober cannot reach the member either, which indicates a network partition rather than one broken link. */
+const isUnreachableByProber = (id: InstanceId, rounds: readonly Round[]): boolean =>
+  rounds
+    .filter(passedSelfTest)
+    .some(({ findings }) => findings[id]?.judgement.says === 'unreached');
+
+/** The peers whose link to or from the member has been broken since `sinceBeforeMs` or earlier. */
+export const disconnectedPeers = (
+  instanceId: InstanceId,
+  cuts: readonly BrokenLink[],
+  sinceBeforeMs: number,
+): readonly InstanceId[] => {
+  const old = cuts.filter(({ sinceMs }) => sinceMs <= sinceBeforeMs);
+  const others = old.flatMap(({ via, to }) =>
+    to === instanceId ? [via] : via === instanceId ? [to] : [],
+  );
+  return [...new Set(others)].sort();
+};
+
+/**
+ * The time since which no peer in the majority partition has reached the member, not counting TCP's recovery after a
+ * network partition; `null`: a peer reaches it, or there are too few peers to tell.
+ */
+export const unreachedSince = (
+  instanceId: InstanceId,
+  { core, cuts }: Pick<GroupState, 'core' | 'cuts'>,
+  nowMs: number,
+): number | null => {
+  if (cuts.length === 0) return null;
+  const others = core.filter((id) => id !== instanceId);
+  if (!core.includes(instanceId) || others.length < PEERS_MIN) return null;
+  const since = others.map((via) => {
+    const cut = cuts.find((each) => each.via === via && each.to === instanceId);
+    return cut === undefined ? Infinity : Math.max(cut.sinceMs, cut.stalledUntilMs ?? 0);
+  });
+  const sinceMs = Math.max(...since);
+  return sinceMs <= nowMs ? sinceMs : null;
+};

@@ -1,0 +1,127 @@
+/**
+ * Detects that requests fail although all members are healthy. If the application fails on several members, Quorate
+ * only notifies. If it fails on a single member, that member is replaced gracefully (member.ts).
+ *
+ * Failures count only after requests have been seen to succeed, so a wrong path in the fleets file is not an outage.
+ */
+
+import type { ClusterDiagnosis, Diagnosis } from '../model/diagnosis.ts';
+import type { Observation } from '../model/observation.ts';
+import type { Address, InstanceId } from '../model/observed/identity.ts';
+import type { Instance, Inventory } from '../model/observed/inventory.ts';
+import { failingApplications, passedSelfTest } from '../model/observed/probes.ts';
+import type { GroupState, MemberState } from '../model/stored/group.ts';
+
+/** Single requests fail occasionally, so even a failure on all members must last this long. */
+const ALL_FAILING_TOLERANCE_MS = 30_000;
+/**
+ * The time that the load balancer gets to route around a failure or to find new members healthy: five checks 30 s
+ * apart, plus a slow one.
+ */
+const SOME_FAILING_TOLERANCE_MS = 180_000;
+/** A single member whose application fails has been replaced by this time. */
+const PARTIAL_FAILURE_TOLERANCE_MS = 600_000;
+
+interface ClusterFindings {
+  readonly nodes: readonly Diagnosis[];
+  readonly cluster: ClusterDiagnosis;
+  /** The addresses that healthy members list. */
+  readonly listed: ReadonlySet<Address>;
+}
+
+type RequestFailureFields = Pick<GroupState, 'usersFail' | 'symptomsSinceMs'>;
+
+/** @returns no `usersFail` field until requests have been seen to succeed */
+export const requestFailuresAfter = (
+  { usersFail: before, symptomsSinceMs }: RequestFailureFields,
+  { rounds, inventory, nowMs }: Pick<Observation, 'rounds' | 'inventory' | 'nowMs'>,
+  { nodes, cluster, listed }: ClusterFindings,
+): RequestFailureFields => {
+  // A member that no peer lists does not affect the cluster, so it cannot explain the failures.
+  const isExplained = nodes.some(
+    ({ suspicion, condition, address }) =>
+      listed.has(address) && (suspicion !== null || condition === 'Starting'),
+  );
+  const hasQuorum = cluster.condition === 'Quorate' || cluster.condition === 'Degraded';
+  if (isExplained || !hasQuorum || !inventory.ok)
+    return { symptomsSinceMs: null, ...(before !== undefined && { usersFail: null }) };
+  // A member that is leaving, or that an operator has removed, is not expected to serve requests.
+  const healthy = nodes.flatMap(({ instanceId, suspicion, condition }) =>
+    suspicion === null && condition !== 'Starting' && condition !== 'Unknown' ? instanceId : [],
+  );
+  const failing = failingApplications(rounds).filter((id) => healthy.includes(id));
+  const toleranceMs =
+    failing.length > 0 && failing.length === healthy.length
+      ? ALL_FAILING_TOLERANCE_MS
+      : isFailureUserVisible(failing, inventory.value)
+        ? SOME_FAILING_TOLERANCE_MS
+        : null;
+  const symptoms = { symptomsSinceMs: failing.length > 0 ? (symptomsSinceMs ?? nowMs) : null };
+  if (toleranceMs === null) return { ...symptoms, usersFail: null };
+  if (before === undefined) return symptoms;
+  const sinceMs = before?.sinceMs ?? nowMs;
+  return { ...symptoms, usersFail: { sinceMs, ripeAtMs: sinceMs + toleranceMs } };
+};
+
+/**
+ * The application fails persistently on some members, and the load balancer routes traffic to the others. A single
+ * failing member is replaced before this applies.
+ */
+export const isPartlyServed = ({
+  usersFail,
+  symptomsSinceMs,
+  lastTickMs,
+}: RequestFailureFields & Pick<GroupState, 'lastTickMs'>): boolean =>
+  usersFail === null &&
+  symptomsSinceMs !== null &&
+  lastTickMs - symptomsSinceMs >= PARTIAL_FAILURE_TOLERANCE_MS;
+
+/** Traffic is still routed to a member whose application fails, or the load balancer has no healthy target. */
+export const isFailureUserVisible = (
+  failing: readonly string[],
+  { instances }: Inventory,
+): boolean => {
+  const judged = instances.filter(({ target }) => target === 'healthy' || target === 'unhealthy');
+  return (
+    (judged.length > 0 && judged.every(({ target }) => target === 'unhealthy')) ||
+    instances.some(
+      ({ instanceId, target }) =>
+        failing.includes(instanceId) && (target === 'healthy' || target === 'unknown'),
+    )
+  );
+};
+
+/** The time since which requests have failed, once the tolerance is over; otherwise `null`. */
+export const requestsFailingSince = ({
+  usersFail,
+  lastTickMs,
+}: Pick<GroupState, 'usersFail' | 'lastTickMs'>): number | null =>
+  usersFail != null && lastTickMs >= usersFail.ripeAtMs ? usersFail.sinceMs : null;
+
+/** The only member of the majority partition whose application fails; `null`: there is none, or there are several. */
+export const onlyMemberFailingRequests = (
+  core: readonly InstanceId[],
+  rounds: Observation['rounds'],
+): InstanceId | null => {
+  const failing = failingApplications(rounds);
+  const [first = null, ...more] = core.filter((id) => failing.includes(id));
+  return more.length === 0 && core.length > 1 ? first : null;
+};
+
+/** @returns no field until the member's application has been seen to serve, because a new instance would not fix that */
+export const applicationFailureAfter = (
+  { instance: { instanceId }, memory: { unservedSinceMs: before } }: TrackedMember,
+  alone: InstanceId | null,
+  { rounds, nowMs }: Pick<Observation, 'rounds' | 'nowMs'>,
+): Pick<MemberState, 'unservedSinceMs'> => {
+  const serves = rounds.some(
+    (round) => passedSelfTest(round) && round.findings[instanceId]?.application.answer === 'ok',
+  );
+  if (before === undefined && !serves) return {};
+  return { unservedSinceMs: alone === instanceId ? (before ?? nowMs) : null };
+};
+
+interface TrackedMember {
+  readonly instance: Pick<Instance, 'instanceId'>;
+  readonly memory: Pick<MemberState, 'unservedSinceMs'>;
+}

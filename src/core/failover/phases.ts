@@ -1,0 +1,512 @@
+/**
+ * The phases of a failover or planned switchover to the standby group.
+ *
+ *   launch -> form -> copy -> isolate -> level -> verify -> switch -> drain -> retire
+ *      |        |       |        |         |        |         |         |
+ *      '--------+-------+--------+---------+--------+---------'         '--> failback
+ *                         undo: roll back every change
+ *
+ * Until the switch, traffic stays on the old group, and a missed deadline can roll everything back. All traffic is
+ * switched at once, because a session lives on one cluster only. Quorate never fails back automatically (I10).
+ */
+
+import { diagnoseOtherSide } from '../diagnosis/diagnose.ts';
+import {
+  type Act,
+  blockedPlan,
+  type GroupAction,
+  type Member,
+  type Planned,
+  type Tick,
+} from '../model/actions.ts';
+import { type GroupDiagnosis, quorumOf } from '../model/diagnosis.ts';
+import { inventoryOf } from '../model/observation.ts';
+import type { ReplicationReport } from '../model/observed/failover.ts';
+import { oppositeGroup, targetOf } from '../model/observed/identity.ts';
+import { type Instance, isDetached } from '../model/observed/inventory.ts';
+import { isLeaving } from '../model/observed/lifecycle.ts';
+import { type State, withGroupState } from '../model/state.ts';
+import {
+  type Failover,
+  type FailoverPhase,
+  type ForwardPhase,
+  isEnding,
+} from '../model/stored/failover.ts';
+import {
+  withDeregisteredMembers,
+  withKilledMembers,
+} from '../remediation/reversible/registrations.ts';
+import { mayStallSurvivors } from '../safety/stale-member.ts';
+import { seconds } from '../seconds.ts';
+import { addPreviewRule, fatalRefusal } from './balancer-check.ts';
+import {
+  isOldGroupServing,
+  isReplicationAbandoned,
+  reasonToStopSwitchover,
+  withCopyProblem,
+} from './copy-problems.ts';
+import { drain, retire, terminateLeftoverInstances } from './old-group.ts';
+import { dropUnreachableUndo, withChange } from './rollback.ts';
+import {
+  ensureReplication,
+  hasReplicationCaughtUp,
+  isReplicationRequested,
+  reportOf,
+  withReport,
+} from './sessions.ts';
+import {
+  beginFailback,
+  beginUndo,
+  blocksInFailover,
+  isLate,
+  killActionFor,
+  nextPhase,
+  planFailoverActions,
+  planUndo,
+} from './transitions.ts';
+import {
+  areUp,
+  escalateOnQuorumLoss,
+  isAllGone,
+  prepareForTraffic,
+  reasonAgainstNewGroup,
+  reasonToCancel,
+  unknownMemberSuffix,
+  verifyNewGroup,
+} from './verify.ts';
+
+export const planMove = (given: Tick, known: Failover): Planned => {
+  const { policy, state: before, observation } = given;
+  const other = oppositeGroup(before.active);
+  const seen = diagnoseOtherSide(policy, before, observation);
+  const state = seen === null ? before : withGroupState(before, other, seen.memory);
+  const tick = { ...given, state };
+  const current = withCopyProblem(tick, escalateOnQuorumLoss(tick, withReport(known, observation)));
+  const { holds } = tick;
+  if (holds.length > 0) {
+    const { lastTickMs } = before.sides[other];
+    return blockedPlan(
+      tick,
+      { ...state, failover: withoutBlockedTime(tick, current, lastTickMs) },
+      holds,
+    );
+  }
+  const routed = afterSwitch(tick, current);
+  if ('plan' in routed) return routed;
+  const kept = isEnding(routed) ? dropUnreachableUndo(tick, routed) : routed;
+  return kept === routed
+    ? advancePhases(tick, kept, seen)
+    : planFailoverActions(tick, kept, [], '');
+};
+
+/** Events announce these phases before any of their actions runs. */
+const ANNOUNCED_PHASES: readonly FailoverPhase[] = ['switch', 'undo'];
+
+/**
+ * Advances through as many phases as this tick's observation allows. A completed phase leads to the next one at once; the
+ * first phase that acts or has to wait ends the tick. All transitions are committed before any action runs.
+ */
+const advancePhases = (tick: Tick, failover: Failover, seen: GroupDiagnosis | null): Planned => {
+  const needless = reasonToCancel(tick, failover) ?? reasonToStopSwitchover(tick, failover);
+  const why = needless ?? reasonAgainstNewGroup(tick, failover, seen);
+  const planned =
+    why === null
+      ? PHASE_PLANNERS[failover.phase](tick, failover, seen)
+      : beginUndo(tick, failover, why, needless === null ? {} : { isStandbyFit: true });
+  const { plan, state } = planned;
+  const next = state.failover;
+  const isOn = plan.kind === 'watch' && next !== null && next.phase !== failover.phase;
+  return isOn && !ANNOUNCED_PHASES.includes(next.phase)
+    ? checkAgainNow(tick, advancePhases({ ...tick, state }, next, seen))
+    : planned;
+};
+
+/** After a completed phase, the next tick runs immediately. */
+const checkAgainNow = ({ observation: { nowMs } }: Tick, planned: Planned): Planned =>
+  planned.plan.kind === 'watch'
+    ? { ...planned, plan: { ...planned.plan, nextCheckAtMs: nowMs } }
+    : planned;
+
+/** Time during which a safety rule blocks the failover does not count toward any deadline. */
+const withoutBlockedTime = (
+  { observation: { nowMs } }: Tick,
+  failover: Failover,
+  seenAtMs: number,
+): Failover => ({
+  ...failover,
+  // The other group's last reading may predate the block, so the result is capped at the current time.
+  phaseSinceMs: Math.min(nowMs, failover.phaseSinceMs + nowMs - (seenAtMs || nowMs)),
+});
+
+/**
+ * Once the switch was requested, only the load balancer's state shows which group has the traffic. If the new group has
+ * it, the failover continues, unless that group is already being scaled in. No action is taken while the load balancer
+ * cannot be read.
+ */
+const afterSwitch = (tick: Tick, failover: Failover): Failover | Planned => {
+  const { state, observation } = tick;
+  const { routing } = observation.move ?? {};
+  const { phase, to, size } = failover;
+  const isAsked = phase === 'undo' ? failover.isSwitchAsked : phase === 'switch';
+  if (!isAsked) return failover;
+  if (routing?.ok !== true) return planFailoverActions(tick, failover, [], '');
+  const isThere = routing.value.side === to;
+  const there = inventoryOf(tick, to);
+  const isGoing = phase === 'undo' && there.ok && there.value.desired < size;
+  const isSeen = state.sides[to].lastTickMs > 0;
+  if (isThere && isSeen && !isGoing) return completeSwitch(tick, failover);
+  if (phase === 'undo' && (isThere || routing.value.isHalf === true)) {
+    const back = { kind: 'switch', side: failover.from } as const;
+    return planFailoverActions(tick, failover, [back], 'routing traffic back to the old group');
+  }
+  return failover;
+};
+
+const completeSwitch = (tick: Tick, { refused: _over, ...switched }: Failover): Planned => {
+  const { state } = tick;
+  const failover = withDeregisteredMembers(switched, state);
+  // The new group has the traffic, so its size is no longer a change to roll back.
+  const changed = failover.changed.filter(({ what }) => what !== 'size');
+  const { retirement } = state;
+  const next = withChange({ ...failover, changed }, [
+    retirement && { what: 'standby', side: failover.from, node: targetOf(retirement) },
+  ]);
+  const there = withGroupsSwapped(state);
+  const abortedFor = failover.phase === 'undo' ? failover.abortedFor : null;
+  return abortedFor === null
+    ? nextPhase(tick, next, 'drain', there)
+    : beginFailback(tick, next, abortedFor, there);
+};
+
+/**
+ * Makes the other group the active one. Its members get their slots at once: they are the verified quorum, and a loss of
+ * that quorum must be detected.
+ */
+const withGroupsSwapped = (state: State): State => {
+  const active = oppositeGroup(state.active);
+  const seats = state.sides[active].core.map((instanceId, at) => ({ seat: at + 1, instanceId }));
+  // These records all refer to members of the old group.
+  const ended = { evictions: [], aside: [], retirement: null };
+  const {
+    restarts: _restarts,
+    remedy: _remedy,
+    earlierRemedy: _earlierRemedy,
+    retained: _retained,
+    ...rest
+  } = withGroupState(state, active, { seats });
+  return { ...rest, active, ...ended };
+};
+
+/** Launches the standby group's instances. */
+const launch = (tick: Tick, failover: Failover): Planned => {
+  const { policy, observation } = tick;
+  const { size, to } = failover;
+  const standby = inventoryOf(tick, to);
+  if (!standby.ok) {
+    return isLate(tick, failover, policy.launchDeadlineMs)
+      ? beginUndo(tick, failover, `the standby cannot be read: ${standby.error}`)
+      : planFailoverActions(tick, failover, [], '');
+  }
+  const { instances } = standby.value;
+  // Instances from an earlier failover hold stale sessions, which would override the ones replicated now.
+  const leaving = instances.filter(
+    (each) =>
+      isLeaving(each) &&
+      !isDetached(each) &&
+      each.ec2State !== 'terminated' &&
+      each.launchedAtMs < failover.phaseSinceMs,
+  );
+  const staying = instances.filter((each) => !isLeaving(each));
+  // Instances above the desired capacity that the group has kept are also left from an earlier failover.
+  if (staying.length > standby.value.desired) {
+    const kept = terminateLeftoverInstances(to, standby.value, failover.phaseSinceMs);
+    if (kept.length > 0)
+      return planFailoverActions(...killUnhealthyEarly(tick, failover, kept), LEFT_OVER);
+  }
+  const running = staying.filter(({ ec2State }) => ec2State === 'running').length;
+  if ((running < size || leaving.length > 0) && isLate(tick, failover, policy.launchDeadlineMs)) {
+    const count = `${running} of ${size} instances run after ${seconds(policy.launchDeadlineMs)}`;
+    return beginUndo(tick, failover, `${count}: ${shortageOf(leaving)}`);
+  }
+  // A rejected action is retried, but does not delay a group that has all its instances.
+  if (running >= size && leaving.length === 0) return nextPhase(tick, failover, 'form');
+  const acts: GroupAction[] = [];
+  if (standby.value.desired < size && leaving.length === 0) {
+    const { inventory } = observation;
+    const min = Math.min(size, inventory.ok ? inventory.value.min : size);
+    acts.push({ kind: 'scale', side: to, min, desired: size });
+  }
+  return planFailoverActions(
+    ...killUnhealthyEarly(tick, failover, acts),
+    `launching ${size} instances in the standby group`,
+  );
+};
+
+const LEFT_OVER = 'terminating instances left from an earlier failover';
+
+const shortageOf = ([first]: readonly Instance[]): string =>
+  first === undefined
+    ? 'is there capacity?'
+    : `${first.instanceId} from an earlier failover has not terminated yet`;
+
+/**
+ * All new members must list each other and no other member. At the deadline quorum is enough; the rest are evicted later.
+ */
+const form = (tick: Tick, failover: Failover, seen: GroupDiagnosis | null): Planned => {
+  const { policy } = tick;
+  const standby = inventoryOf(tick, failover.to);
+  const leaving = (standby.ok ? standby.value.instances : []).filter(isLeaving);
+  const core = (seen?.cluster.core ?? []).filter((id) =>
+    leaving.every(({ instanceId }) => instanceId !== id),
+  );
+  const lists = core.map((id) => seen?.memory.nodes[id]?.view?.length ?? 0);
+  const isWhole = core.length >= failover.size && lists.every((count) => count === core.length);
+  const isOver = isLate(tick, failover, policy.startupGraceMs);
+  if (isWhole || (isOver && core.length >= quorumOf(failover.size))) {
+    return nextPhase(tick, failover, afterForm(tick));
+  }
+  const done = `${core.length} of ${failover.size} members found each other`;
+  const acts = areUp(tick, failover, seen) ? prepareForTraffic(tick, failover) : [];
+  return isOver
+    ? beginUndo(
+        tick,
+        failover,
+        `the standby cluster does not form: ${done} after ${seconds(policy.startupGraceMs)}${unknownMemberSuffix(seen)}`,
+      )
+    : planFailoverActions(...killUnhealthyEarly(tick, failover, acts), done);
+};
+
+/** Sessions are copied from readable members, or restored from a snapshot if there is none. */
+const afterForm = (tick: Tick): ForwardPhase => {
+  const { policy } = tick;
+  if (isAllGone(tick)) return policy.vault === null ? 'verify' : 'restore';
+  return policy.sessions ? 'copy' : 'verify';
+};
+
+const copy = (tick: Tick, failover: Failover): Planned => {
+  const { policy } = tick;
+  if (isAllGone(tick) || isReplicationAbandoned(tick, failover))
+    return nextPhase(tick, failover, 'verify');
+  const report = reportOf(tick.observation, failover);
+  if (report !== null && report.passes >= 1) return nextPhase(tick, failover, 'isolate');
+  if (isLate(tick, failover, policy.copyDeadlineMs)) {
+    const why = `the sessions were not copied after ${seconds(policy.copyDeadlineMs)}`;
+    return failover.begunBy === 'loss'
+      ? nextPhase(tick, failover, 'verify')
+      : beginUndo(tick, failover, why);
+  }
+  return planFailoverActions(...continueReplication(tick, failover), 'copying the sessions');
+};
+
+/** Keeps session replication running while the load balancer checks the new group's targets. */
+const continueReplication = (
+  tick: Tick,
+  before: Failover,
+): ReturnType<typeof ensureReplication> => {
+  const [, failover, acts] = ensureReplication(tick, before);
+  return [tick, failover, [...prepareForTraffic(tick, failover), ...acts]];
+};
+
+const isolate = (tick: Tick, failover: Failover): Planned => {
+  if (failover.isPlanned) return nextPhase(tick, failover, 'level');
+  const isolated = killUnhealthy(tick, failover);
+  if (isolated.acts.length > 0) {
+    return planFailoverActions(
+      isolated.tick,
+      isolated.failover,
+      isolated.acts,
+      'killing the unhealthy members',
+    );
+  }
+  return isWaitingForKills(tick, failover)
+    ? planFailoverActions(...continueReplication(tick, failover), 'copying the sessions')
+    : nextPhase(tick, failover, 'level');
+};
+
+/** The wait for a member that fails and answers in turns ends after this many tolerances. */
+const TOLERANCES_MAX = 3;
+
+/**
+ * A gap between ticks restarts a zombie's tolerance, and the gate spares it meanwhile. The backups of its sessions
+ * cannot be read while it is a member, so the deadline counts from the end of that tolerance.
+ */
+const isWaitingForKills = (tick: Tick, failover: Failover): boolean => {
+  const { policy, nodes, cluster, observation } = tick;
+  const toleratedUntilMs = nodes
+    .filter(({ condition }) => condition === 'Zombie' && cluster.core.length > 0)
+    .flatMap(({ suspicion }) => suspicion?.ripeAtMs ?? []);
+  const untilMs = Math.max(failover.phaseSinceMs, ...toleratedUntilMs);
+  if (membersToKill(tick).length === 0 && untilMs <= observation.nowMs) return false;
+  const extraMs = Math.min(
+    untilMs - failover.phaseSinceMs,
+    TOLERANCES_MAX * policy.silenceToleranceMs,
+  );
+  return !isLate(tick, failover, extraMs + 2 * policy.killDeadlineMs);
+};
+
+/**
+ * With `prefer: mitigation`, unhealthy members are killed at once: serving requests takes priority over the sessions that
+ * only those members hold.
+ */
+const killUnhealthyEarly = (
+  tick: Tick,
+  failover: Failover,
+  acts: readonly Act[],
+): [tick: Tick, failover: Failover, acts: readonly Act[]] => {
+  const isUrgent = failover.begunBy === 'loss' && tick.policy.prefer === 'mitigation';
+  if (!isUrgent) return [tick, failover, acts];
+  const isolated = killUnhealthy(tick, failover);
+  return [isolated.tick, isolated.failover, [...acts, ...isolated.acts]];
+};
+
+/**
+ * Kills the unhealthy members of the old group, as far as the gate allows. The healthy members then promote their
+ * backups, and requests stop waiting.
+ *
+ * @returns the actions that are due, and the tick and the failover that record them
+ */
+const killUnhealthy = (
+  tick: Tick,
+  failover: Failover,
+): { readonly tick: Tick; readonly failover: Failover; readonly acts: readonly Act[] } => {
+  const { nowMs } = tick.observation;
+  const victims = nowMs - failover.isolatedAtMs >= KILL_RETRY_MS ? membersToKill(tick) : [];
+  if (victims.length === 0) return { tick, failover, acts: [] };
+  return {
+    tick: withKilledMembers(tick, victims),
+    failover: { ...failover, isolatedAtMs: nowMs },
+    acts: victims.map((each) => killActionFor(tick, each, failover)),
+  };
+};
+
+/** SSM dispatches and reports in 3 s, and two probe rounds then show whether members still list the killed one. */
+const KILL_RETRY_MS = 8_000;
+
+/** The unhealthy members that healthy members wait for, and that the permit allows to be killed. */
+const membersToKill = (tick: Tick): readonly Member[] =>
+  tick.nodes.filter(
+    (node) =>
+      (node.condition === 'Zombie' ||
+        node.condition === 'Stuck' ||
+        mayStallSurvivors(tick, node.facts)) &&
+      tick.cluster.core.length > 0 &&
+      blocksInFailover(tick, 'kill', node).length === 0,
+  );
+
+/** The switch would log out the users whose partitions are unread. */
+const awaitsUnreadSessions = (tick: Tick, failover: Failover): boolean =>
+  failover.begunBy === 'loss' &&
+  isOldGroupServing(tick) &&
+  (reportOf(tick.observation, failover)?.unreachable ?? 0) > 0 &&
+  !isLate(tick, failover, tick.policy.levelDeadlineMs);
+
+const catchUp = (tick: Tick, failover: Failover): Planned => {
+  const { policy } = tick;
+  if (isAllGone(tick) || isReplicationAbandoned(tick, failover))
+    return nextPhase(tick, failover, 'verify');
+  if (hasReplicationCaughtUp(tick, failover) && !awaitsUnreadSessions(tick, failover))
+    return nextPhase(tick, failover, 'verify');
+  if (isLate(tick, failover, policy.levelDeadlineMs)) {
+    if (failover.begunBy === 'order') {
+      return beginUndo(tick, failover, 'session replication did not catch up in time');
+    }
+    if (policy.prefer === 'mitigation') return nextPhase(tick, failover, 'verify');
+  }
+  return planFailoverActions(...continueReplication(tick, failover), 'copying the sessions');
+};
+
+/**
+ * Restores the latest snapshot into the new group when no member of the old group can be read. A failed restore never
+ * stops the failover, because a cluster without sessions is better than no cluster.
+ */
+const restoreSnapshot = (tick: Tick, failover: Failover): Planned => {
+  const { policy, observation } = tick;
+  const report = reportOf(observation, failover);
+  const isFailing = report?.phase === 'failed' && isLate(tick, failover, RESTORE_RETRY_MS);
+  const limitMs = policy.prefer === 'data' ? policy.copyDeadlineMs : policy.levelDeadlineMs;
+  const isOver = report?.phase === 'ended' || hasReplicationCaughtUp(tick, failover);
+  if (
+    isOver ||
+    isFailing ||
+    isReplicationAbandoned(tick, failover) ||
+    isLate(tick, failover, limitMs)
+  ) {
+    const because = `${failover.because}; ${describeRestored(report)}`;
+    return nextPhase(tick, { ...failover, because }, 'verify');
+  }
+  const [, asked, acts] = ensureReplication(tick, failover, true);
+  const all = [...addPreviewRule(tick, failover), ...acts];
+  return planFailoverActions(tick, asked, all, 'restoring the latest session snapshot');
+};
+
+/** How long a failing restore is retried. A transient error clears within seconds, not minutes. */
+const RESTORE_RETRY_MS = 15_000;
+
+/** Describes what was restored and its age, for all later messages about this failover. */
+const describeRestored = (report: ReplicationReport | null): string =>
+  report === null
+    ? 'the snapshot was not restored in time: session replication did not report'
+    : `snapshot: ${report.moved} sessions restored, ${report.detail}`;
+
+/** Proceeds to the switch once the new group is verified and the load balancer still routes to the old group. */
+const verify = (tick: Tick, failover: Failover): Planned => {
+  const { policy } = tick;
+  if (policy.sessions && canStartReplicationLate(tick, failover))
+    return nextPhase(tick, failover, 'copy');
+  const { problem, directBecause } = verifyNewGroup(tick, failover);
+  const why = problem ?? problemWithRouting(tick, failover);
+  if (why === null) {
+    const note =
+      directBecause === null ? '' : `; nodes verified directly, because ${directBecause}`;
+    return nextPhase(tick, { ...failover, because: `${failover.because}${note}` }, 'switch');
+  }
+  if (isLate(tick, failover, policy.verifyDeadlineMs)) return beginUndo(tick, failover, why);
+  const carried = isReplicationRequested(failover) ? continueReplication(tick, failover) : null;
+  return planFailoverActions(
+    ...(carried ?? [tick, failover, prepareForTraffic(tick, failover)]),
+    'verifying the new group',
+  );
+};
+
+const problemWithRouting = ({ observation }: Tick, { from }: Failover): string | null => {
+  const { routing } = observation.move ?? {};
+  if (routing?.ok !== true)
+    return `the load balancer cannot be read: ${routing?.error ?? 'it was not asked'}`;
+  return routing.value.side === from ? null : 'the routing was changed from outside Quorate';
+};
+
+/** No member of the old group could be read before, and now one can. */
+const canStartReplicationLate = (tick: Tick, failover: Failover): boolean => {
+  const [, , acts] = ensureReplication(tick, failover);
+  return !isReplicationRequested(failover) && !isAllGone(tick) && acts.length > 0;
+};
+
+/** The switch is requested only while the new group still passes verification. */
+const switchOver = (tick: Tick, failover: Failover): Planned => {
+  const refusal = fatalRefusal(failover);
+  if (refusal !== null) return beginUndo(tick, failover, refusal);
+  const { problem } = verifyNewGroup(tick, failover);
+  if (isLate(tick, failover, tick.policy.switchDeadlineMs))
+    return beginUndo(tick, failover, problem ?? 'the load balancer did not apply the change');
+  const acts = problem === null ? [{ kind: 'switch', side: failover.to } as const] : [];
+  return planFailoverActions(tick, failover, acts, 'routing all traffic to the new group');
+};
+
+type PhasePlanner = (tick: Tick, failover: Failover, seen: GroupDiagnosis | null) => Planned;
+
+const PHASE_PLANNERS: Readonly<Record<FailoverPhase, PhasePlanner>> = {
+  launch,
+  form,
+  copy,
+  isolate,
+  level: catchUp,
+  restore: restoreSnapshot,
+  verify,
+  switch: switchOver,
+  drain,
+  retire,
+  undo: planUndo,
+  settle: planUndo,
+  // Only a rebuild has this phase.
+  replace: planUndo,
+};

@@ -1,0 +1,246 @@
+/**
+ * What a failover has changed, and how each change is undone. A change is recorded before it is made, and removed from the record only
+ * when AWS shows the earlier state again (I8).
+ */
+import type { GroupAction, Tick } from '../model/actions.ts';
+import { inventoryOf, type Observation } from '../model/observation.ts';
+import type { GroupColor } from '../model/observed/identity.ts';
+import { type Inventory, isDetached, isInForeignStandby } from '../model/observed/inventory.ts';
+import { activeGroupState, listedOn, type State, withGroupState } from '../model/state.ts';
+import type { Failover, FailoverChange } from '../model/stored/failover.ts';
+import { membersAtRiskOnResume } from '../remediation/reversible/resuming.ts';
+import { destructionOf } from '../safety/destruction.ts';
+import { blocksGroupWithTraffic } from '../safety/group.ts';
+
+/**
+ * Whether AWS shows the earlier state. An unreadable state does not count as restored, nor does one that was read before the last
+ * change could have been made.
+ */
+const isRestored = (tick: Tick, failover: Failover, entry: FailoverChange): boolean => {
+  switch (entry.what) {
+    case 'preview': {
+      const { routing } = tick.observation.move ?? {};
+      return routing?.ok === true && routing.value.preview === null;
+    }
+    case 'courier':
+      return isReplicationOver(tick.observation, failover);
+    case 'processes':
+    case 'size':
+    case 'standby': {
+      const inventory = inventoryOf(tick, entry.side);
+      const isRead = inventory.ok && inventory.value.readAtMs > failover.phaseSinceMs;
+      return isRead && isAsBefore(entry, inventory.value);
+    }
+  }
+};
+
+const isAsBefore = (
+  entry: Extract<FailoverChange, { what: 'processes' | 'size' | 'standby' }>,
+  { suspended, min, desired, instances }: Inventory,
+): boolean => {
+  switch (entry.what) {
+    case 'processes':
+      // The call that resumes the processes also deletes their schedule.
+      return !entry.untilMs && entry.processes.every((each) => !suspended.includes(each));
+    case 'size':
+      return entry.isStale === true
+        ? desired === 0 &&
+            instances.every((each) => each.ec2State === 'terminated' || isDetached(each))
+        : min === entry.min && desired === entry.desired;
+    case 'standby':
+      return !instances.some(
+        (each) => each.instanceId === entry.node.instanceId && isInForeignStandby(each),
+      );
+  }
+};
+
+/**
+ * Replication is over: the worker reported its end or has long been silent, or no worker is running and a late one will
+ * find the job marked as ended. A worker takes seconds to start, so a missing report does not prove that it never will.
+ */
+export const isReplicationOver = ({ move, nowMs }: Observation, failover: Failover): boolean => {
+  if (move === null || !move.courier.ok) return false;
+  const report = move.courier.value?.job === failover.fence ? move.courier.value : null;
+  if (report?.phase === 'ended') return true;
+  const isAtWork = report !== null && report.phase !== 'failed';
+  if (!isAtWork && isToldToEnd(failover)) return true;
+  const heardAtMs = failover.courier?.heardAtMs ?? 0;
+  // A silent worker may still be running, so it must be told to end before the failover ends.
+  const sinceMs = isToldToEnd(failover) ? heardAtMs : Math.max(heardAtMs, failover.phaseSinceMs);
+  return nowMs - sinceMs >= WORKER_GONE_MS;
+};
+
+const isToldToEnd = ({ changed }: Failover): boolean =>
+  changed.some((entry) => entry.what === 'courier' && entry.isToldToEnd === true);
+
+/** The replication worker reports every second, so after a minute of silence it is considered gone. */
+const WORKER_GONE_MS = 60_000;
+
+const rollbackAction = (
+  entry: Exclude<FailoverChange, { what: 'processes' }>,
+  { to }: Failover,
+): GroupAction => {
+  switch (entry.what) {
+    case 'size': {
+      const { min, desired } = entry.isStale === true ? { min: 0, desired: 0 } : entry;
+      return { kind: 'scale', side: entry.side, min, desired };
+    }
+    case 'standby':
+      return { kind: 'dismiss', side: entry.side, node: entry.node };
+    case 'preview':
+      return { kind: 'endPreview', side: entry.side };
+    case 'courier':
+      return { kind: 'endCarry', side: to, job: entry.job };
+  }
+};
+
+/** The remaining changes and the actions that undo them, the last change first. */
+export const restore = (
+  tick: Tick,
+  failover: Failover,
+): { readonly left: readonly FailoverChange[]; readonly acts: readonly GroupAction[] } => {
+  const left = failover.changed.flatMap((entry) =>
+    isRestored(tick, failover, entry) ? followUpChanges(entry) : [entry],
+  );
+  // reversible/suspensions.ts resumes the processes.
+  const acts = left
+    .toReversed()
+    .flatMap((entry) => (entry.what === 'processes' ? [] : [rollbackAction(entry, failover)]));
+  return { left, acts };
+};
+
+/** A stale standby is first scaled to zero; its original size then remains to be restored. */
+const followUpChanges = (entry: FailoverChange): readonly FailoverChange[] => {
+  if (entry.what !== 'size' || entry.isStale !== true) return [];
+  const { what, side, min, desired } = entry;
+  return [{ what, side, min, desired }];
+};
+
+/**
+ * Marks a standby that was already running before the failover as stale. Its members keep the replicated sessions, so
+ * they are replaced; otherwise a later failover would find outdated sessions there.
+ */
+export const withStale = ({ changed, to }: Failover, isCarried: boolean): Failover['changed'] =>
+  changed.map((entry) =>
+    isCarried && entry.what === 'size' && entry.side === to && entry.desired > 0
+      ? { ...entry, isStale: true }
+      : entry,
+  );
+
+/** Keeps a group running after the failover. A member in Standby there stays until the group is retired (retained.ts). */
+export const withRetainedGroup = (
+  { state, observation }: Tick,
+  failover: Failover,
+  side: GroupColor,
+): { readonly state: State; readonly failover: Failover } => {
+  const there = failover.changed.filter((entry) => entry.what === 'standby' && entry.side === side);
+  const standingBy = there.find((entry) => entry.what === 'standby')?.node;
+  const retained = {
+    side,
+    sinceMs: observation.nowMs,
+    processes: [],
+    untilMs: 0,
+    ...(standingBy && { standingBy }),
+  };
+  return {
+    state: { ...state, retained },
+    failover: { ...failover, changed: failover.changed.filter((entry) => !there.includes(entry)) },
+  };
+};
+
+export const withChange = (
+  failover: Failover,
+  more: readonly (FailoverChange | null)[],
+): Failover => ({
+  ...failover,
+  changed: [...failover.changed, ...more.filter((each) => each !== null)],
+});
+
+/** How long AWS must report that the group does not exist, because a single reading may be wrong. */
+const MISSING_GROUP_TIMEOUT_MS = 30_000;
+/** Any other error may be transient, so it is tolerated for as long as the removal of a group may take. */
+const ROLLBACK_TIMEOUT_MS = 900_000;
+/** How long a rollback waits for the traffic to leave a group. It is short, because a rebuild may be waiting. */
+const TRAFFIC_TIMEOUT_MS = 60_000;
+
+/**
+ * Eventually abandons the rollback of changes in a group that is deleted, is unreadable or may have traffic, or in which
+ * Auto Scaling would replace healthy members. No other incident is handled while a rollback is being retried.
+ *
+ * @returns the same object while nothing is abandoned
+ */
+export const dropUnreachableUndo = (tick: Tick, failover: Failover): Failover => {
+  const isLost = (entry: FailoverChange): boolean =>
+    reasonToAbandon(tick, failover, entry) !== null;
+  const [lost] = failover.changed.filter(isLost);
+  if (lost === undefined || !('side' in lost)) return failover;
+  const why = reasonToAbandon(tick, failover, lost) ?? '';
+  const words = `what was changed on ${lost.side} is left as it is: ${why}`;
+  const changed = failover.changed.filter((entry) => !isLost(entry));
+  return failover.phase === 'undo'
+    ? { ...failover, changed, undoneFor: `${failover.undoneFor}; ${words}` }
+    : { ...failover, changed, because: `${failover.because}; ${words}` };
+};
+
+/** The active group is never abandoned for being unreadable: without its inventory no action is taken at all (I2). */
+const reasonToAbandon = (tick: Tick, failover: Failover, entry: FailoverChange): string | null => {
+  if (entry.what === 'preview' || entry.what === 'courier') return null;
+  const { state, observation } = tick;
+  const { phaseSinceMs } = failover;
+  const { side } = entry;
+  const inventory = inventoryOf(tick, side);
+  if (entry.what === 'processes' && observation.nowMs - phaseSinceMs >= ROLLBACK_TIMEOUT_MS) {
+    const [marked] = membersAtRiskOnResume(tick, entry).marked;
+    if (marked !== undefined) {
+      return `Auto Scaling would replace ${marked.instanceId}, which is healthy but cannot be marked Healthy`;
+    }
+  }
+  if (inventory.ok && entry.what !== 'processes') {
+    const destruction = destructionOf(tick, state, rollbackAction(entry, failover));
+    const isDue = observation.nowMs - phaseSinceMs >= TRAFFIC_TIMEOUT_MS;
+    if (isDue && destruction !== null && 'side' in destruction)
+      return blocksGroupWithTraffic(tick, destruction)[0]?.reason ?? null;
+  }
+  if (inventory.ok || side === state.active) return null;
+  const sinceMs = Math.max(phaseSinceMs, state.sides[side].lastTickMs);
+  const patienceMs = inventory.isGone === true ? MISSING_GROUP_TIMEOUT_MS : ROLLBACK_TIMEOUT_MS;
+  return observation.nowMs - sinceMs >= patienceMs ? inventory.error : null;
+};
+
+/**
+ * Standby members that joined the old cluster hold some of its data. They are removed one at a time, each after the
+ * backups are in sync again, because removing all at once would lose data.
+ *
+ * @returns the rollback actions, and the state that waits for the backups
+ */
+export const shrinkOneByOne = (
+  tick: Tick,
+  { path, from, to }: Failover,
+  acts: readonly GroupAction[],
+): { readonly acts: readonly GroupAction[]; readonly state: State } => {
+  const { policy, state, observation } = tick;
+  const { resync } = activeGroupState(state);
+  const standby = inventoryOf(tick, to);
+  const isMove = path === 'move' && state.active === from;
+  if (
+    !isMove ||
+    !standby.ok ||
+    listedOn(activeGroupState(state), standby.value.instances) === undefined
+  )
+    return { acts, state };
+  const { desired, instances } = standby.value;
+  const isSafe =
+    resync === null ||
+    (policy.prefer === 'mitigation' &&
+      observation.nowMs - resync.sinceMs >= policy.safetyDeadlineMs);
+  const isNext = isSafe && instances.length <= desired;
+  const others = acts.filter((act) => !(act.kind === 'scale' && act.side === to));
+  if (!isNext) return { acts: others, state };
+  const smaller: readonly GroupAction[] = acts.flatMap((act) =>
+    act.kind === 'scale' && act.side === to
+      ? [{ ...act, desired: Math.max(act.desired, desired - 1) }]
+      : [],
+  );
+  const waiting = { resync: { sinceMs: observation.nowMs, safeRounds: 0 } };
+  return { acts: [...smaller, ...others], state: withGroupState(state, state.active, waiting) };
+};

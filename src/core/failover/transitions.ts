@@ -1,0 +1,232 @@
+/** The phase transitions of a failover: advance, roll back, fail back and finish. */
+
+import {
+  type Act,
+  actionPlan,
+  idlePlan,
+  type Planned,
+  type SafetyBlock,
+  type Tick,
+} from '../model/actions.ts';
+import type { Diagnosis } from '../model/diagnosis.ts';
+import { interrupted } from '../model/evictions.ts';
+import { oppositeGroup, targetOf } from '../model/observed/identity.ts';
+import { INITIAL_STATE, type State, withCommandResult, withGroupState } from '../model/state.ts';
+import {
+  type Failover,
+  type ForwardPhase,
+  reasonToUndo,
+  toForwardPhase,
+} from '../model/stored/failover.ts';
+import { refusalsOf } from '../safety/permit.ts';
+import { restore, shrinkOneByOne, withRetainedGroup, withStale } from './rollback.ts';
+import { isReplicationRequested, isRestoring, jobToUndo, reportOf } from './sessions.ts';
+
+const enterPhase = (tick: Tick, state: State, failover: Failover): Planned => {
+  const phaseSinceMs = tick.observation.nowMs;
+  // The next phase is checked immediately.
+  return idlePlan(
+    { ...tick, nextCheckAtMs: phaseSinceMs },
+    { ...state, failover: { ...failover, phaseSinceMs } },
+  );
+};
+
+export const nextPhase = (
+  tick: Tick,
+  failover: Failover,
+  phase: ForwardPhase,
+  state: State = tick.state,
+): Planned => enterPhase(tick, state, toForwardPhase(failover, phase));
+
+export const beginUndo = (
+  tick: Tick,
+  given: Failover,
+  undoneFor: string,
+  more: { readonly abortedFor?: string; readonly isStandbyFit?: true } = {},
+): Planned => {
+  // After a failed failback, the original group holds the only copy of the sessions that were never replicated.
+  const isRetained = given.wasCopied === false && given.phase !== 'undo';
+  const { state, failover } = isRetained
+    ? withRetainedGroup(tick, given, given.to)
+    : { state: tick.state, failover: given };
+  return enterPhase(tick, state, {
+    abortedFor: null,
+    isSwitchAsked: failover.phase === 'switch',
+    ...failover,
+    ...more,
+    phase: 'undo',
+    undoneFor,
+    changed: withStale(failover, isReplicationRequested(failover)),
+  });
+};
+
+export const planFailoverActions = (
+  tick: Tick,
+  failover: Failover,
+  acts: readonly Act[],
+  reason: string,
+): Planned => {
+  const state = { ...tick.state, failover };
+  if (acts.length === 0) return idlePlan(tick, state);
+  return actionPlan(tick, state, acts, `failover: ${reason}`);
+};
+
+/** Why a failover may not remove this member. */
+export const blocksInFailover = (
+  tick: Tick,
+  kind: 'kill' | 'replace',
+  { instanceId }: Diagnosis,
+): readonly SafetyBlock[] => refusalsOf(tick, { kind, purpose: 'failover', instanceId });
+
+/** The action that asks an unhealthy member's host to kill the process. */
+export const killActionFor = (
+  { policy, observation: { nowMs } }: Tick,
+  node: Diagnosis,
+  { fence }: Failover,
+): Act => ({
+  kind: 'kill',
+  target: targetOf(node),
+  fence,
+  notAfterMs: nowMs + policy.killDeadlineMs,
+  startedBeforeMs: node.suspicion?.sinceMs ?? nowMs,
+});
+
+/** Rolls back every recorded change, retrying until AWS shows the earlier state, and then ends the failover. */
+export const planUndo = (tick: Tick, failover: Failover): Planned => {
+  const { policy, state, observation } = tick;
+  const { left, acts } = restore(tick, failover);
+  if (left.length > 0) {
+    const why = reasonToUndo(failover) ?? 'it is over';
+    const shrinking = shrinkOneByOne(tick, failover, acts);
+    const next = { ...tick, state: shrinking.state };
+    const going = { ...failover, changed: left };
+    return planFailoverActions(next, going, shrinking.acts, `rolling back its changes, ${why}`);
+  }
+  const { nowMs } = observation;
+  const againMs = nowMs + policy.failoverBackoffMs;
+  const undone = failover.phase === 'undo' ? failover : null;
+  const isUnwanted = failover.begunBy === 'loss' && (undone?.abortedFor ?? null) !== null;
+  const other = oppositeGroup(state.active);
+  const ended: State = {
+    ...withGroupState(state, other, INITIAL_STATE.sides[other]),
+    failover: null,
+    // An operator may retry at once. After a failed automatic failover, the other path is tried first, and the same path
+    // after a backoff. After an operator aborted one, none begins automatically during the backoff. A planned switchover
+    // that was rolled back does not delay an automatic failover.
+    standbyAfterMs:
+      undone?.path === 'move' && undone.isStandbyFit !== true ? againMs : state.standbyAfterMs,
+    failoverAfterMs:
+      undone !== null && (undone.path === 'rebuild' || isUnwanted)
+        ? againMs
+        : state.failoverAfterMs,
+    orders: withCommandResult(state.orders, failover.orderId, {
+      status: undone === null ? 'done' : 'refused',
+      detail: undone === null ? 'done' : `undone: ${undone.undoneFor}`,
+      atMs: nowMs,
+    }),
+  };
+  const isFalseStart = failover.begunBy === 'loss' && undone?.isStandbyFit === true && !isUnwanted;
+  return idlePlan(tick, isFalseStart ? withFalseStart(tick, ended) : ended);
+};
+
+/** The wait after the second false start in a row. It doubles with each further one. */
+const FALSE_START_DELAY_MS = 30_000;
+/** The next outage may be real, and waits this long at most. */
+const FALSE_START_DELAY_MAX_MS = 120_000;
+
+/**
+ * A cluster that fails and recovers in turns would launch and terminate the standby's instances without end. The first
+ * false start delays nothing, because a real outage may follow a scare.
+ */
+const withFalseStart = (
+  { policy: { failoverBackoffMs }, observation: { nowMs } }: Tick,
+  state: State,
+): State => {
+  const { falseStarts: last, failoverAfterMs } = state;
+  const count = last !== undefined && nowMs - last.atMs < 2 * failoverBackoffMs ? last.count : 0;
+  const delayMs = Math.min(FALSE_START_DELAY_MS * 2 ** (count - 1), FALSE_START_DELAY_MAX_MS);
+  return {
+    ...state,
+    falseStarts: { count: count + 1, atMs: nowMs },
+    failoverAfterMs: count === 0 ? failoverAfterMs : Math.max(failoverAfterMs, nowMs + delayMs),
+  };
+};
+
+/** A phase gets at least one tick to act and one to see the result, even in a fleet that is probed once a minute. */
+const MIN_TICKS_PER_PHASE = 2;
+
+export const isLate = (
+  { policy: { suspectTickEveryMs }, observation: { nowMs } }: Tick,
+  { phaseSinceMs }: Failover,
+  deadlineMs: number,
+): boolean =>
+  nowMs - phaseSinceMs >= Math.max(deadlineMs, MIN_TICKS_PER_PHASE * suspectTickEveryMs);
+
+/**
+ * Before the traffic switch, `abort` rolls everything back; after the switch, it fails back. Once the switch was
+ * requested, the load balancer's state decides which of the two applies.
+ *
+ * @returns the plan, or the reason why the abort is refused
+ */
+export const abort = (tick: Tick, failover: Failover, by: string): Planned | string => {
+  const why = `aborted by ${by}`;
+  if (failover.phase === 'drain') return beginFailback(tick, failover, why);
+  const isUndone =
+    failover.phase === 'undo' && (!failover.isSwitchAsked || failover.abortedFor !== null);
+  if (failover.phase === 'settle' || isUndone) return 'it is already being rolled back';
+  if (failover.phase === 'retire') {
+    return 'it is too late: the old group is being retired; switch back when that is done';
+  }
+  return beginUndo(tick, failover, why, { abortedFor: why, isStandbyFit: true });
+};
+
+/**
+ * Begins a failback. The old cluster runs until it is retired, so a failback is an ordinary failover in the opposite
+ * direction, which first replicates the new group's writes.
+ */
+export const beginFailback = (
+  tick: Tick,
+  failover: Failover,
+  why: string,
+  state: State = tick.state,
+): Planned => {
+  const fence = state.fence + 1;
+  const report = reportOf(tick.observation, failover);
+  const { copyProblem, ...kept } = failover;
+  const wasCopied =
+    !tick.policy.sessions ||
+    (!isRestoring(failover) &&
+      copyProblem === undefined &&
+      report?.unreachable === 0 &&
+      report.passes >= 1);
+  const back: Failover = {
+    ...kept,
+    fence,
+    undoes: jobToUndo(failover),
+    because: why,
+    begunBy: 'order',
+    isPlanned: false,
+    isForced: false,
+    wasCopied,
+    orderId: null,
+    from: failover.to,
+    to: failover.from,
+    courier: null,
+    // The new replication job supersedes the old one. If the failback fails, the original group is removed, unless its
+    // sessions were never copied.
+    changed: [
+      ...failover.changed.filter(({ what }) => what !== 'courier'),
+      ...(wasCopied ? [{ what: 'size', side: failover.from, min: 0, desired: 0 } as const] : []),
+    ],
+  };
+  const { nowMs } = tick.observation;
+  const end = {
+    status: 'refused',
+    detail: `traffic is switched back: ${why}`,
+    atMs: nowMs,
+  } as const;
+  const orders = withCommandResult(state.orders, failover.orderId, end);
+  // Sessions are copied back even if none was copied forward, because users have logged in since.
+  const phase = tick.policy.sessions || isReplicationRequested(failover) ? 'copy' : 'verify';
+  return nextPhase(tick, back, phase, { ...state, fence, evictions: interrupted(state), orders });
+};

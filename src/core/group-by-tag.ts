@@ -1,0 +1,106 @@
+/**
+ * A fleet whose group is replaced at each deployment selects it by tag, and follows the group that receives traffic. The state
+ * names the one group that is monitored and acted on. That group changes only between actions, or when it has been deleted.
+ */
+import { blockedBy, type SafetyBlock } from './model/actions.ts';
+import type { Reading } from './model/observed/fallible.ts';
+import { isSame } from './model/observed/identity.ts';
+import type { Inventory } from './model/observed/inventory.ts';
+import type { State } from './model/state.ts';
+import { type Eviction, evictionStepOf } from './model/stored/eviction.ts';
+import { EMPTY_GROUP_STATE } from './model/stored/group.ts';
+
+/** What the inventory reader needs to know in order to choose the group. */
+export interface Followed {
+  readonly group: string;
+  /** No action is in progress, so the reader may change over to the group that receives traffic. */
+  readonly mayLeave: boolean;
+  /** Quorate itself is emptying the group, so a lack of traffic does not mean that it was replaced. */
+  readonly isRebuilding: boolean;
+}
+
+export const followedIn = (state: State): Followed | undefined =>
+  state.following && {
+    group: state.following.group,
+    mayLeave:
+      state.failover === null &&
+      state.retirement === null &&
+      state.fences.length === 0 &&
+      (state.still?.processes.length ?? 0) === 0 &&
+      state.evictions.every((each) => each.confirmedAtMs === null || isOnlyDraining(each)),
+    isRebuilding: state.failover !== null,
+  };
+
+/** Auto Scaling may drain the instance for minutes. The group that receives traffic must not go unmonitored for that long. */
+const isOnlyDraining = (eviction: Eviction): boolean =>
+  eviction.evictedAtMs !== null && evictionStepOf(eviction, 'replace')?.outcome === 'done';
+
+/** Whether another group than the described one clearly receives the traffic. */
+export const hasTrafficLeft = (inventory: Reading<Inventory>): boolean => {
+  const following = inventory.ok ? inventory.value.following : undefined;
+  return following?.traffic.ok === true && following.traffic.value !== following.group;
+};
+
+/** I2: while it is not clear which group receives traffic, any action might disturb a deployment. */
+export const blocksUnclearGroup = (inventory: Reading<Inventory>): readonly SafetyBlock[] => {
+  const traffic = inventory.ok ? inventory.value.following?.traffic : undefined;
+  return traffic?.ok === false ? [blockedBy('I2', traffic.error)] : [];
+};
+
+/** The state's record of the described group; `undefined` if the fleets file names the group. */
+export const followingOf = ({ following }: Inventory): State['following'] => {
+  if (following === undefined) return undefined;
+  const { group, traffic } = following;
+  if (!traffic.ok) return { group, doubt: `${traffic.error}, so Quorate takes no action` };
+  const waiting = `${traffic.value} receives the traffic, but is not monitored until the action in ${group} has ended`;
+  return { group, doubt: traffic.value === group ? null : waiting };
+};
+
+/** Records the group that the inventory describes. After a changeover, the state describes the new group from scratch. */
+export const withFollowedGroup = (stored: State, inventory: Reading<Inventory>): State => {
+  if (!inventory.ok) return stored;
+  const following = followingOf(inventory.value);
+  const { following: known, ...state } = stored;
+  if (following === undefined) return known === undefined ? stored : state;
+  if (known !== undefined && known.group !== following.group)
+    return { ...forNewGroup(state), following };
+  return { ...(hasTrafficLeft(inventory) ? withoutRegistrations(state) : state), following };
+};
+
+/**
+ * Forgets the members that Quorate would register again once they recover. The groups may share a target group, where such a
+ * member would serve the previous release.
+ */
+const withoutRegistrations = (state: State): State => {
+  const { evictions, retirement } = state;
+  const isKept = (eviction: Eviction): boolean =>
+    eviction.confirmedAtMs !== null || (retirement !== null && isSame(retirement)(eviction));
+  return { ...state, aside: [], evictions: evictions.filter(isKept) };
+};
+
+/** Rate limits and boot times describe the fleet, and are kept. An action is still in progress here only if its group was deleted. */
+const forNewGroup = (state: State): State => {
+  const {
+    asked: _asked,
+    failedLaunches: _failedLaunches,
+    restarts: _restarts,
+    summary: _summary,
+    ...kept
+  } = state;
+  const blue = { ...EMPTY_GROUP_STATE, boots: state.sides.blue.boots };
+  return {
+    ...kept,
+    sides: { blue, green: EMPTY_GROUP_STATE },
+    aside: [],
+    evictions: [],
+    fences: [],
+    retirement: null,
+    failover: null,
+    still: null,
+    orders: state.orders.map((order) =>
+      order.status === 'accepted'
+        ? { ...order, status: 'done', detail: 'a deployment replaced the group' }
+        : order,
+    ),
+  };
+};

@@ -1,0 +1,349 @@
+/** The types for actions, plans and their outcomes. All values are plain data and survive a JSON round trip. */
+
+import type { Policy } from '../policy.ts';
+import type { Facts, MemberFacts } from '../safety/facts/facts.ts';
+import type { ClusterDiagnosis, Diagnosis } from './diagnosis.ts';
+import type { Observation } from './observation.ts';
+import type { Address, GroupColor, InstanceId, Target } from './observed/identity.ts';
+import type { State } from './state.ts';
+
+/** One call to AWS or to a host. Ids come from AWS or the fleets file, never from a member (I12). */
+export type Act = MemberAction | GroupAction | HostQuery;
+
+/** A read-only query to a host about its member's service. */
+export interface HostQuery {
+  readonly kind: 'ask';
+  readonly target: Target;
+  /** Where the probers reached the member's present process; 0: on `member.port`. The loop adds it just before the call. */
+  readonly port?: number;
+}
+
+/** An action on one member. `fence` is the fencing token: hosts refuse a lower number for the same victim. */
+export type MemberAction =
+  /** Removes the member from the load balancer. Skipped if it is the last healthy target. */
+  | { readonly kind: 'deregister'; readonly target: Target }
+  /** Reverts `deregister` when the member has recovered. `side` names its group if that is not the active one. */
+  | { readonly kind: 'register'; readonly target: Target; readonly side?: GroupColor }
+  /** Asks the victim's host to kill the member's process. */
+  | {
+      readonly kind: 'kill';
+      readonly target: Target;
+      readonly fence: number;
+      /** The host refuses the SSM command after this time. */
+      readonly notAfterMs: number;
+      /** The host refuses to kill a process that started after this time, because it is not the one that failed. */
+      readonly startedBeforeMs: number;
+      /** As in `HostQuery`. */
+      readonly port?: number;
+      /** The host waits until this time, and kills only a process that is then silent, with no collection or dump running. */
+      readonly ifSilentAtMs?: number;
+    }
+  /** Asks the host to start a service that has failed, or that the kill or stop with this fence number took down. */
+  | {
+      readonly kind: 'start';
+      readonly target: Target;
+      readonly fence: number;
+      readonly notAfterMs: number;
+      /** As in `HostQuery`. */
+      readonly port?: number;
+    }
+  /** Asks the peers' hosts to block the victim's address until `untilMs`, or until the fence is lifted. */
+  | {
+      readonly kind: 'fence';
+      readonly target: Target;
+      readonly otherAddresses?: readonly Address[];
+      readonly hosts: readonly InstanceId[];
+      readonly fence: number;
+      readonly notAfterMs: number;
+      readonly untilMs: number;
+      /** The number of expected members. A host refuses to fence more than a minority of them. */
+      readonly seats: number;
+    }
+  /** Reverts `fence`. */
+  | {
+      readonly kind: 'lift';
+      readonly target: Target;
+      readonly hosts: readonly InstanceId[];
+      readonly fence: number;
+      readonly notAfterMs: number;
+      readonly seats: number;
+    }
+  /** Asks the host to stop the member gracefully within `stopMs`. */
+  | {
+      readonly kind: 'stop';
+      readonly target: Target;
+      readonly fence: number;
+      readonly notAfterMs: number;
+      readonly stopMs: number;
+      /** As in `HostQuery`. */
+      readonly port?: number;
+    }
+  /** Auto Scaling drains the instance and launches a spare. The member stays in the cluster. */
+  | { readonly kind: 'enterStandby'; readonly target: Target }
+  /** Reverts `enterStandby`, and raises the desired capacity by one. */
+  | { readonly kind: 'exitStandby'; readonly target: Target }
+  /** Restores the group's desired capacity after `exitStandby`. */
+  | { readonly kind: 'resize'; readonly target: Target; readonly desired: number }
+  /** Terminates the instance through Auto Scaling. `shrink` also lowers the desired capacity, for an unneeded spare. */
+  | { readonly kind: 'replace'; readonly target: Target; readonly shrink: boolean }
+  /** Forces an EC2 termination, skipping the OS shutdown. */
+  | { readonly kind: 'terminate'; readonly target: Target };
+
+/** An action on a whole group, mostly for a failover or its rollback. Each one is safe to repeat. */
+export type GroupAction =
+  /** Sets the group's minimum size and desired capacity. */
+  | {
+      readonly kind: 'scale';
+      readonly side: GroupColor;
+      readonly min: number;
+      readonly desired: number;
+    }
+  | {
+      readonly kind: 'suspend';
+      readonly side: GroupColor;
+      readonly processes: readonly string[];
+      /** When an EventBridge schedule resumes the processes, even if Quorate has stopped running. */
+      readonly untilMs?: number;
+    }
+  | {
+      readonly kind: 'unsuspend';
+      readonly side: GroupColor;
+      readonly processes: readonly string[];
+      /** A schedule exists to resume the processes, and is no longer needed. */
+      readonly isScheduled?: true;
+    }
+  /** Clears Auto Scaling's `Unhealthy` mark, which Auto Scaling never clears by itself. */
+  | { readonly kind: 'markHealthy'; readonly side: GroupColor; readonly node: Target }
+  /** Adds a listener rule that forwards requests with Quorate's header to this group. That starts its health checks. */
+  | { readonly kind: 'preview'; readonly side: GroupColor }
+  | { readonly kind: 'endPreview'; readonly side: GroupColor }
+  /** Routes all traffic to this group. If that takes two changes, a second action completes the first. */
+  | { readonly kind: 'switch'; readonly side: GroupColor }
+  /** Starts or restarts session replication, from the readable members to the members of the new group. */
+  | {
+      readonly kind: 'carry';
+      readonly side: GroupColor;
+      readonly job: number;
+      readonly from: readonly Target[];
+      readonly to: readonly Target[];
+      /** The earlier replication job that this one reverses; `null`: none. */
+      readonly undoes: number | null;
+    }
+  /** Terminates an instance in Standby in a group that is being retired. Scaling to zero would not remove it. */
+  | { readonly kind: 'dismiss'; readonly side: GroupColor; readonly node: Target }
+  /** Restores sessions from the last complete snapshot, when no member is readable. */
+  | {
+      readonly kind: 'restore';
+      readonly side: GroupColor;
+      readonly job: number;
+      readonly to: readonly Target[];
+    }
+  /** Takes a session snapshot from these members. */
+  | { readonly kind: 'keep'; readonly side: GroupColor; readonly nodes: readonly Target[] }
+  /** Tells the replication job to finish its work in progress and end. */
+  | { readonly kind: 'endCarry'; readonly side: GroupColor; readonly job: number };
+
+/** The group that an action applies to. */
+export const groupOfAction = (act: Act, active: GroupColor): GroupColor =>
+  ('side' in act ? act.side : undefined) ?? active;
+
+/** The result of one action. */
+export interface Performed {
+  readonly kind: Act['kind'];
+  readonly startedAtMs: number;
+  readonly finishedAtMs: number;
+  /**
+   * `deferred`: AWS throttled the call, so nothing happened and it can be retried. `unknown`: the response was lost,
+   * and a later observation will show the result. `skipped`: a precondition failed just before the call.
+   */
+  readonly outcome: 'done' | 'failed' | 'deferred' | 'unknown' | 'skipped';
+  readonly detail: string;
+  readonly commandId: string | null;
+  /** A suspension succeeded, but the call that schedules its end timed out or was throttled. */
+  readonly needsSchedule?: true;
+  /** A deregistration found the member in no target group. */
+  readonly wasUnregistered?: true;
+}
+
+/** A result together with its member and, for an SSM command to peers, the fence number and the hosts. */
+export interface ActionOutcome extends Performed {
+  /** `null`: the action applied to a whole group. */
+  readonly instanceId: InstanceId | null;
+  readonly fence: number | null;
+  readonly hosts: readonly InstanceId[];
+  /** The group of a suspension. */
+  readonly side?: GroupColor;
+}
+
+type RailId =
+  | 'I1'
+  | 'I2'
+  | 'I3'
+  | 'I4'
+  | 'I5'
+  | 'I6'
+  | 'I9'
+  | 'I10'
+  | 'I11'
+  | 'I12'
+  | 'I13'
+  | 'I14'
+  | 'I15'
+  | 'I16';
+
+/** A safety rule (`rail`) that blocks an action. `untilMs` is when the block ends; `null`: when the situation changes. */
+export interface SafetyBlock {
+  readonly rail: RailId;
+  readonly instanceId: InstanceId | null;
+  readonly reason: string;
+  readonly untilMs: number | null;
+  readonly override?: Override;
+  /** `kept`: the tag `quorate:keep-until`. `detached`: an operator has taken the instance out of the group. */
+  readonly code?: 'kept' | 'detached';
+}
+
+/** The operator's command that passes a block, and the block's reason without that command. */
+interface Override {
+  readonly name: 'evict' | 'replace' | 'failover' | 'abort' | 'retire';
+  readonly cause: string;
+}
+
+/** Creates a block. By default it applies to the whole fleet and has no end time. */
+export const blockedBy = (
+  rail: RailId,
+  reason: string,
+  instanceId: InstanceId | null = null,
+  untilMs: number | null = null,
+): SafetyBlock => ({ rail, instanceId, reason, untilMs });
+
+/** Names the command that overrides a block. The reason ends with it too, for readers of events and for earlier versions. */
+export const withOverride = (block: SafetyBlock, name: Override['name']): SafetyBlock => {
+  const override = { name, cause: block.reason };
+  const reason = `${block.reason}: npx --no-install quorate ${overrideCommand(name, block.instanceId)}`;
+  return { ...block, reason, override };
+};
+
+/** What follows the word `quorate`. */
+export const overrideCommand = (name: string, instanceId: InstanceId | null): string =>
+  `${name}${instanceId === null ? '' : ` ${instanceId}`} --reason "..."`;
+
+/** A block that the command `evict` overrides. */
+export const blockedUnlessEvicted = (...block: Parameters<typeof blockedBy>): SafetyBlock =>
+  withOverride(blockedBy(...block), 'evict');
+
+export type Plan =
+  | { readonly kind: 'watch'; readonly nextCheckAtMs: number }
+  | {
+      readonly kind: 'hold';
+      readonly holds: readonly SafetyBlock[];
+      readonly nextCheckAtMs: number;
+    }
+  | {
+      readonly kind: 'act';
+      readonly acts: readonly Act[];
+      /** Run the final check first: probe the victim once more, and cancel the plan if it is healthy. */
+      readonly lastLook: boolean;
+      readonly reason: string;
+      /** What is blocked while these actions run. Absent: nothing. */
+      readonly holds?: readonly SafetyBlock[];
+      readonly nextCheckAtMs: number;
+    };
+
+/** Everything that a plan reports as blocked, whether or not it has actions as well. */
+export const blocksOf = (plan: Plan): readonly SafetyBlock[] =>
+  plan.kind === 'watch' ? [] : (plan.holds ?? []);
+
+/** Maintenance actions that are due in addition to any plan. */
+export interface MaintenanceActions {
+  readonly acts: readonly Act[];
+  readonly reason: string;
+  readonly holds?: readonly SafetyBlock[];
+}
+
+/** A tick's observation and its diagnosis. */
+export interface Diagnosed {
+  readonly policy: Policy;
+  readonly observation: Observation;
+  /** The state after this tick's diagnosis. During planning, it also includes what has been planned so far. */
+  readonly state: State;
+  readonly nodes: readonly Diagnosis[];
+  readonly cluster: ClusterDiagnosis;
+}
+
+/** A diagnosed member with its facts. */
+export interface Member extends Diagnosis {
+  readonly facts: MemberFacts;
+}
+
+/** All inputs of a decision. */
+export interface Situation extends Diagnosed {
+  readonly nodes: readonly Member[];
+  readonly facts: Facts;
+}
+
+/** A plan, and the state that records it. */
+export interface Planned {
+  readonly plan: Plan;
+  readonly state: State;
+}
+
+export interface Tick extends Situation {
+  readonly nextCheckAtMs: number;
+  /** The blocks that apply to every action. */
+  readonly holds: readonly SafetyBlock[];
+}
+
+type Next = Pick<Tick, 'nextCheckAtMs'>;
+
+export const idlePlan = ({ nextCheckAtMs }: Next, state: State): Planned => ({
+  plan: { kind: 'watch', nextCheckAtMs },
+  state,
+});
+
+export const blockedPlan = (
+  { nextCheckAtMs }: Next,
+  state: State,
+  holds: readonly SafetyBlock[],
+): Planned => ({ plan: { kind: 'hold', holds, nextCheckAtMs }, state });
+
+/** A plan with actions and no final check. */
+export const actionPlan = (
+  { nextCheckAtMs }: Next,
+  state: State,
+  acts: readonly Act[],
+  reason: string,
+): Planned => ({ plan: { kind: 'act', acts, lastLook: false, reason, nextCheckAtMs }, state });
+
+/** Adds blocks to a plan, whether or not it has actions. */
+export const withBlocks = (plan: Plan, more: readonly SafetyBlock[]): Plan => {
+  if (more.length === 0) return plan;
+  const holds = [...blocksOf(plan), ...more];
+  return plan.kind === 'act'
+    ? { ...plan, holds }
+    : { kind: 'hold', holds, nextCheckAtMs: plan.nextCheckAtMs };
+};
+
+/** The result of a plan, for `settle`. `untouched`: no action of this eviction can have been attempted yet. */
+export type Outcome =
+  | {
+      readonly kind: 'acted';
+      readonly confirmed: boolean;
+      readonly outcomes: readonly ActionOutcome[];
+    }
+  /** The final check found the victim healthy. */
+  | { readonly kind: 'stoodDown'; readonly reason: string; readonly untouched: boolean }
+  /** A check just before the action failed (lease lost, target changed, no prober available). Nothing was done. */
+  | {
+      readonly kind: 'prevented';
+      readonly rail: RailId | 'lease';
+      readonly reason: string;
+      readonly untouched: boolean;
+    };
+
+/** A condition that changed in this tick. `instanceId` is `null` for the cluster's condition. */
+export interface Change {
+  readonly instanceId: InstanceId | null;
+  readonly from: Change['to'] | null;
+  readonly to: Diagnosis['condition'] | ClusterDiagnosis['condition'];
+  readonly because: string;
+}

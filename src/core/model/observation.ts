@@ -1,0 +1,86 @@
+/**
+ * The input of one tick. Its parts are declared in observed/.
+ *
+ * Times are milliseconds since the epoch on the controller's clock. The probers' clocks are never used.
+ */
+import type { CommandResult, OperatorCommand, Pause } from './observed/commands.ts';
+import type { Preview, ReplicationReport, Routing, SnapshotReport } from './observed/failover.ts';
+import type { Reading } from './observed/fallible.ts';
+import type { GroupColor, InstanceId } from './observed/identity.ts';
+import type { Instance, Inventory } from './observed/inventory.ts';
+import type { Round } from './observed/probes.ts';
+import type { BalancerCounts } from './stored/history.ts';
+
+/** One tick's observation of one group. */
+interface GroupObservation {
+  readonly inventory: Reading<Inventory>;
+  readonly rounds: readonly Round[];
+}
+
+/** The additional observations that a failover needs. */
+export interface FailoverObservation {
+  /** The group that is not active; `null`: the fleet has no standby. */
+  readonly other: GroupObservation | null;
+  readonly routing: Reading<Routing>;
+  /** The verification requests through the load balancer; empty while there is no verification rule. */
+  readonly previews: readonly Preview[];
+  /** The last session replication report, of any job. The value is `null` if there is none yet. */
+  readonly courier: Reading<ReplicationReport | null>;
+}
+
+/** All input of one tick. The inherited fields describe the active group, and `move` describes the other one. */
+export interface Observation extends GroupObservation {
+  /** When this tick was scheduled to start. */
+  readonly dueAtMs: number;
+  /** The time before the first probe was sent. Failures in this round are dated with it. */
+  readonly startedAtMs: number;
+  /** The time after the last response, which is the time of the decision. */
+  readonly nowMs: number;
+  /** Background rounds with a long deadline that have just ended (diagnosis/late-responses.ts). Absent in recordings of earlier versions. */
+  readonly rechecks?: readonly Round[];
+  /** The status of each pending SSM command, as far as SSM reports it. */
+  readonly commands: readonly CommandResult[];
+  readonly pause: Pause | null;
+  /** Operators' commands, oldest first. */
+  readonly orders: readonly OperatorCommand[];
+  /** `null`: not read, because no failover is in progress or likely. */
+  readonly move: FailoverObservation | null;
+  /** The last snapshot report; `null`: snapshots are not configured. The value is `null` if there is no report yet. */
+  readonly vault: Reading<SnapshotReport | null> | null;
+  /** The load balancer's counts, oldest first; `null`: no read has ended since the last tick. Absent: they are not read. */
+  readonly counts?: Reading<readonly BalancerCounts[]> | null;
+}
+
+/** Returns `undefined` if the instance is not listed or the inventory cannot be read. */
+export const instanceIn = (
+  { inventory }: Pick<Observation, 'inventory'>,
+  instanceId: InstanceId,
+): Instance | undefined =>
+  inventory.ok
+    ? inventory.value.instances.find((each) => each.instanceId === instanceId)
+    : undefined;
+
+/** The load balancer has no word for a target that has drained, so `unknown` counts only while it knows the others. */
+export const isDeregistered = (observation: Observation, instanceId: InstanceId): boolean => {
+  const { inventory } = observation;
+  const { target } = instanceIn(observation, instanceId) ?? {};
+  const isRead =
+    inventory.ok && inventory.value.instances.some((each) => each.target === 'healthy');
+  return target === 'draining' || (target === 'unknown' && isRead);
+};
+
+interface ObservedState {
+  readonly state: { readonly active: GroupColor };
+  readonly observation: Observation;
+}
+
+export const inventoryOf = (
+  { state, observation }: ObservedState,
+  side: GroupColor,
+): Reading<Inventory> =>
+  side === state.active
+    ? observation.inventory
+    : (observation.move?.other?.inventory ?? {
+        ok: false,
+        error: 'the standby group was not read',
+      });

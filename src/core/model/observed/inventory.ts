@@ -1,0 +1,150 @@
+/** What AWS reports about a group and its instances. */
+
+import type { Reading } from './fallible.ts';
+import type { Address, InstanceId, Target } from './identity.ts';
+
+/** A calm fleet's inventory is read again after this long, and before each action, so a change may be seen that late. */
+export const INVENTORY_MAX_AGE_MS = 15_000;
+
+export type TargetState =
+  | 'initial'
+  | 'healthy'
+  | 'unhealthy'
+  | 'draining'
+  | 'unused'
+  | 'unavailable'
+  /** Not registered in the target group, or a state that AWS added later. */
+  | 'unknown';
+
+/** One instance of the fleet's group, as reported by AWS. */
+export interface Instance {
+  readonly instanceId: InstanceId;
+  readonly address: Address;
+  /** The instance's other addresses on any network interface, including public ones. Absent: none. */
+  readonly otherAddresses?: readonly Address[];
+  readonly zone: string;
+  /** EC2 state: `pending`, `running`, `shutting-down`, `terminated`, `stopping`, `stopped`. */
+  readonly ec2State: string;
+  /** Auto Scaling lifecycle: `InService`, `Pending:Wait`, `Terminating`, ... Unknown words are tolerated. */
+  readonly lifecycle: string;
+  /** Quorate put the instance in Standby for a graceful replacement, so it does not count as leaving. */
+  readonly isRetiring?: true;
+  readonly launchedAtMs: number;
+  /** Carries `quorate:fleet=<this fleet>` (I11). */
+  readonly tagged: boolean;
+  readonly target: TargetState;
+  /** Auto Scaling has marked the instance `Unhealthy`. `ReplaceUnhealthy` will replace it even if it has recovered. */
+  readonly isMarkedUnhealthy?: true;
+  /** The SSM agent reported recently; `null` when AWS did not say. */
+  readonly agentOnline: boolean | null;
+  /** The problems that AWS reports for the instance. Also empty if they could not be read. */
+  readonly impairments: readonly Impairment[];
+  /** The instance is protected from Quorate by the tag `quorate:keep-until`. */
+  readonly kept?: KeepProtection;
+  /** `quorate rehearse` has marked the instance. Only reports read this: a rehearsal is remediated like any fault. */
+  readonly isRehearsed?: true;
+}
+
+export interface KeepProtection {
+  /** Who protects the instance and why, for display. */
+  readonly reason: string;
+  /** `null`: the end time cannot be parsed. */
+  readonly untilMs: number | null;
+}
+
+/** An AWS report that an instance is unhealthy or will be taken away. */
+export interface Impairment {
+  readonly kind: 'systemStatus' | 'instanceStatus' | 'scheduledEvent' | 'spotNotice';
+  /** AWS's code: `impaired`, `instance-retirement`, `marked-for-termination`, ... */
+  readonly code: string;
+  /** When AWS acts on it; `null` when it does not say. */
+  readonly atMs: number | null;
+}
+
+/** An external change to the group that is in progress. Quorate must not interfere with it (I5). */
+export interface OtherActor {
+  readonly kind: 'instanceRefresh' | 'suspendedProcess' | 'deployment';
+  /** The refresh, process or tag concerned, for display. */
+  readonly detail: string;
+}
+
+export interface Inventory {
+  readonly readAtMs: number;
+  /** Present for a fleet that selects its group by tag (group-by-tag.ts). */
+  readonly following?: {
+    /** The group that this inventory describes. */
+    readonly group: string;
+    /** The group that receives traffic, or why that is not clear. */
+    readonly traffic: Reading<string>;
+  };
+  readonly groupTagged: boolean;
+  readonly desired: number;
+  /** The group's MaxSize. */
+  readonly max: number;
+  /** The group's MinSize. */
+  readonly min: number;
+  /** Auto Scaling processes that are suspended now, by Quorate or by others. */
+  readonly suspended: readonly string[];
+  /** Auto Scaling marks instances that the load balancer finds unhealthy (health check type ELB). */
+  readonly isCheckedByBalancer?: true;
+  /** A Network Load Balancer, which takes minutes to register a target, uses one of the target groups, or that is not known. */
+  readonly mayRegisterSlowly?: true;
+  readonly otherActors: readonly OtherActor[];
+  /** The active instance refresh. Absent: there is none, or it cannot be read. */
+  readonly refresh?: {
+    readonly id: string;
+    readonly group: string;
+    readonly region: string;
+    /** It will replace further instances: it is not being cancelled or rolled back. */
+    readonly isAdvancing: boolean;
+    readonly startedAtMs: number;
+    /** How long it waits for a new instance before it terminates the next one. */
+    readonly warmupMs: number;
+  };
+  /** The longest deregistration delay of the group's target groups. Absent: not known. */
+  readonly deregistrationDelayMs?: number;
+  /** Terminated instances that Auto Scaling no longer lists. Members that still list them wait for them in vain. */
+  readonly departed: readonly InstanceId[];
+  readonly instances: readonly Instance[];
+  /** Instances that Auto Scaling lists but EC2 does not describe, perhaps not yet. This is no evidence. Absent: none. */
+  readonly unread?: readonly InstanceId[];
+  /** Known instances that EC2 runs but Auto Scaling no longer lists: detached, or missing from a response. Absent: none. */
+  readonly outside?: readonly InstanceId[];
+  /** The load balancer's private addresses, for the probers' self-test; `null`: unknown in this tick. */
+  readonly balancerAddresses: readonly Address[] | null;
+}
+
+/** Whether EC2 has reassigned the target's address to another instance. */
+export const isReused = ({ instances }: Inventory, { instanceId, address }: Target): boolean =>
+  instances.some((each) => each.address === address && each.instanceId !== instanceId);
+
+const STANDBY = /^(Entering)?Standby$/;
+
+/**
+ * Marks the instance that Quorate put in Standby for a graceful replacement. Auto Scaling neither counts it nor routes
+ * requests to it, but it remains a cluster member. An instance that others put in Standby counts as leaving.
+ */
+export const withOwnStandby = (
+  inventory: Inventory,
+  retirement: Pick<Target, 'instanceId'> | null,
+): Inventory => ({
+  ...inventory,
+  instances: inventory.instances.map((each) =>
+    each.instanceId === retirement?.instanceId && STANDBY.test(each.lifecycle)
+      ? { ...each, isRetiring: true }
+      : each,
+  ),
+});
+
+/** Somebody else put the instance in Standby. The inventory must have passed through `withOwnStandby`. */
+export const isInForeignStandby = ({ lifecycle, isRetiring }: Instance): boolean =>
+  isRetiring !== true && STANDBY.test(lifecycle);
+
+/** An operator detached the instance from the group, and it still carries the fleet's tag. */
+export const isDetached = ({ lifecycle }: Instance): boolean => lifecycle === 'Detached';
+
+export const isInOwnStandby = ({ isRetiring }: Instance): boolean => isRetiring === true;
+
+/** Auto Scaling reports `Standby` only after the load balancer has drained the instance. */
+export const isDrained = ({ lifecycle, isRetiring }: Instance): boolean =>
+  isRetiring === true && lifecycle === 'Standby';

@@ -1,0 +1,158 @@
+/** The state of a fleet: everything that Quorate has started, and its members. The parts' schemas are in stored/. */
+import * as v from 'valibot';
+import { OperatorCommandKind } from './observed/commands.ts';
+import { GroupColor, InstanceId } from './observed/identity.ts';
+import { Attempt, FailedLaunches } from './stored/attempts.ts';
+import { Handover, RefreshHold } from './stored/departures.ts';
+import { type Eviction, Fence, GracefulReplacement, Kill, Remedy } from './stored/eviction.ts';
+import { Failover, Retained, SnapshotState } from './stored/failover.ts';
+import { type DataOf, Integer, Ms } from './stored/fields.ts';
+import { EMPTY_GROUP_STATE, type GroupState } from './stored/group.ts';
+import { Incident, NotificationState, Summary } from './stored/history.ts';
+import { HostRecord } from './stored/host-record.ts';
+import { Restart, Silences, WitnessedKill } from './stored/restart.ts';
+import { DeregisteredMember, HealthCheckSuspension } from './stored/reversible-changes.ts';
+
+/** The result of an operator's command, stored under its request id. */
+const OperatorCommandRecord = v.looseObject({
+  id: v.string(),
+  kind: OperatorCommandKind,
+  /** `null`: the command applies to the whole fleet. */
+  instanceId: v.nullable(InstanceId),
+  /** The instance of a restart (`RESTART_MEMBER`). */
+  member: v.exactOptional(InstanceId),
+  by: v.string(),
+  /** `accepted`: the action has started, and its progress is reported like that of an automatic one. */
+  status: v.picklist(['accepted', 'refused', 'done']),
+  /** Why the command was refused, or how it ended, for display. */
+  detail: v.string(),
+  atMs: Ms,
+});
+export type OperatorCommandRecord = DataOf<typeof OperatorCommandRecord>;
+
+/** The stored state of a fleet, apart from its groups: everything that Quorate has started. */
+export const StoredFleetState = v.looseObject({
+  /** The group that serves the traffic. */
+  active: v.optional(GroupColor, 'blue'),
+  fence: Integer,
+  /** Deregistered members that may recover by themselves. */
+  aside: v.optional(v.array(DeregisteredMember), []),
+  still: v.optional(v.nullable(HealthCheckSuspension), null),
+  asked: v.exactOptional(v.array(HostRecord)),
+  /** The silent members that the loop asks again with a long deadline. Absent: none. */
+  rechecksDue: v.exactOptional(v.array(InstanceId)),
+  kills: v.array(Kill),
+  failedLaunches: v.exactOptional(FailedLaunches),
+  attempts: v.exactOptional(v.array(Attempt)),
+  remedy: v.exactOptional(Remedy),
+  /** The last kill for the other symptom. */
+  earlierRemedy: v.exactOptional(Remedy),
+  retirement: v.optional(v.nullable(GracefulReplacement), null),
+  /** No graceful replacement starts before this time, because the last one could not get a spare. */
+  retireAfterMs: v.optional(Ms, 0),
+  restarts: v.exactOptional(v.array(Restart)),
+  witnessedKill: v.exactOptional(WitnessedKill),
+  silences: v.exactOptional(Silences),
+  handover: v.exactOptional(Handover),
+  refreshHold: v.exactOptional(RefreshHold),
+  fences: v.optional(v.array(Fence), []),
+  failover: v.optional(v.nullable(Failover), null),
+  retained: v.exactOptional(Retained),
+  /** For a fleet that selects its group by tag: the monitored group, and why that may be the wrong one (group-by-tag.ts). */
+  following: v.exactOptional(v.looseObject({ group: v.string(), doubt: v.nullable(v.string()) })),
+  /** No automatic failover starts before this time, because the last one was rolled back. */
+  failoverAfterMs: v.optional(Ms, 0),
+  /** How many automatic failovers in a row were rolled back because the cluster recovered, and when the last one was. */
+  falseStarts: v.exactOptional(v.looseObject({ count: Integer, atMs: Ms })),
+  /** Until this time the fleet is rebuilt in place, because the last failover to the standby failed. */
+  standbyAfterMs: v.optional(Ms, 0),
+  /** The status of session snapshots; `null`: unknown. */
+  vault: v.optional(v.nullable(SnapshotState), null),
+  /** Newest last. */
+  orders: v.optional(v.array(OperatorCommandRecord), []),
+  /** Absent in rows of versions that did not write it. */
+  summary: v.exactOptional(Summary),
+  /** The incident that is open, or that ended in the last tick. Absent: none. */
+  incident: v.exactOptional(Incident),
+  /** The notifications sent. Absent while nothing is wrong. */
+  told: v.exactOptional(NotificationState),
+  /** When each standing reminder is due next (alerting/reminders.ts). Absent: there is none. */
+  reminders: v.exactOptional(v.record(v.string(), Ms)),
+});
+
+export interface State extends DataOf<typeof StoredFleetState> {
+  /** The state of the group without traffic is kept only during a failover. */
+  readonly sides: Readonly<Record<GroupColor, GroupState>>;
+  /** All unfinished evictions, oldest first. The one in flight is the last. */
+  readonly evictions: readonly Eviction[];
+}
+
+export const evictionsOf = ({ evictions }: Pick<State, 'evictions'>): readonly Eviction[] =>
+  evictions;
+
+export const INITIAL_STATE: State = {
+  active: 'blue',
+  sides: { blue: EMPTY_GROUP_STATE, green: EMPTY_GROUP_STATE },
+  fence: 0,
+  evictions: [],
+  aside: [],
+  still: null,
+  kills: [],
+  retirement: null,
+  retireAfterMs: 0,
+  fences: [],
+  failover: null,
+  failoverAfterMs: 0,
+  standbyAfterMs: 0,
+  orders: [],
+  vault: null,
+};
+
+/** Records how an accepted command ended. */
+export const withCommandResult = (
+  orders: State['orders'],
+  orderId: string | null,
+  end: Pick<OperatorCommandRecord, 'status' | 'detail' | 'atMs'>,
+): State['orders'] =>
+  orders.map((order) =>
+    order.id === orderId && order.status === 'accepted' ? { ...order, ...end } : order,
+  );
+
+export const hostOf = ({ asked = [] }: State, instanceId: InstanceId): HostRecord | undefined =>
+  asked.find((each) => each.instanceId === instanceId);
+
+export const activeGroupState = ({ active, sides }: Pick<State, 'active' | 'sides'>): GroupState =>
+  sides[active];
+
+/** The first of the targets' addresses that a member of the group lists; `undefined`: none is listed. */
+export const listedOn = (
+  { nodes }: Pick<GroupState, 'nodes'>,
+  targets: readonly { readonly address: string }[],
+): string | undefined =>
+  Object.values(nodes)
+    .flatMap(({ view }) => view ?? [])
+    .find((each) => targets.some(({ address }) => address === each));
+
+/** Updates the stored state of one member of the active group. An unknown member is ignored. */
+export const withNode = (
+  state: State,
+  instanceId: InstanceId,
+  change: Partial<GroupState['nodes'][InstanceId]>,
+): State => {
+  const { nodes } = activeGroupState(state);
+  const node = nodes[instanceId];
+  return node === undefined
+    ? state
+    : withGroupState(state, state.active, {
+        nodes: { ...nodes, [instanceId]: { ...node, ...change } },
+      });
+};
+
+export const withGroupState = (
+  state: State,
+  side: GroupColor,
+  change: Partial<GroupState>,
+): State => ({
+  ...state,
+  sides: { ...state.sides, [side]: { ...state.sides[side], ...change } },
+});

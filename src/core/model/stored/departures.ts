@@ -1,0 +1,47 @@
+/** The stored records of what Quorate does when AWS takes instances away. */
+import * as v from 'valibot';
+import { Address, GroupColor, InstanceId } from '../observed/identity.ts';
+import { type DataOf, Integer, Ms, OptionalTrue } from './fields.ts';
+
+/** Several members are announced to leave, and are stopped one at a time (remediation/handover.ts). */
+export const Handover = v.looseObject({
+  sinceMs: Ms,
+  /** The members that are still to leave, and the size of the cluster. */
+  leavers: v.array(InstanceId),
+  members: Integer,
+  /** The members have answered whether their backups are in sync. */
+  isReadable: OptionalTrue,
+  /** Why the data cannot be saved: a `HandoverProblem`. */
+  problem: v.exactOptional(v.string()),
+  /** The member whose turn it is. */
+  turn: v.exactOptional(
+    v.looseObject({
+      instanceId: InstanceId,
+      address: Address,
+      /** Since when it gets no new requests; absent until the load balancer has confirmed that. */
+      outSinceMs: v.exactOptional(Ms),
+      /** Recorded before the stop is sent. `commandId` is `null` until SSM has accepted it. */
+      stop: v.exactOptional(
+        v.looseObject({ fence: Integer, atMs: Ms, commandId: v.nullable(v.string()) }),
+      ),
+    }),
+  ),
+});
+export type Handover = DataOf<typeof Handover>;
+
+/** Quorate's suspension of an instance refresh (remediation/refresh-hold.ts). */
+export const RefreshHold = v.looseObject({
+  refreshId: v.string(),
+  group: v.string(),
+  region: v.string(),
+  side: GroupColor,
+  /** As in `HealthCheckSuspension`. */
+  processes: v.array(v.string()),
+  untilMs: Ms,
+  scheduleMisses: v.exactOptional(Integer),
+  /** `asked`, then `held` once AWS shows the suspension. `resumed`: an operator has ended it. `over`: nothing calls for it. */
+  status: v.string(),
+  /** The new instances that have failed to join. */
+  failed: v.array(InstanceId),
+});
+export type RefreshHold = DataOf<typeof RefreshHold>;

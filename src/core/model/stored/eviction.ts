@@ -1,0 +1,138 @@
+/** The stored records of evictions, fences and graceful replacements. */
+import * as v from 'valibot';
+import { Address, InstanceId } from '../observed/identity.ts';
+import { type DataOf, Integer, Ms, MsOrNull, OptionalTrue } from './fields.ts';
+import { NodeCondition } from './group.ts';
+
+/** One host that was asked to block a victim's address, or to unblock it. */
+const FencedHost = v.looseObject({
+  instanceId: InstanceId,
+  wanted: v.picklist(['fence', 'lift']),
+  status: v.picklist(['asked', 'done', 'failed']),
+  askedAtMs: Ms,
+  /** The SSM command id; `null` while the result of SendCommand is unknown. */
+  commandId: v.nullable(v.string()),
+  detail: v.string(),
+});
+export type FencedHost = DataOf<typeof FencedHost>;
+
+/** The firewall rules on peers' hosts against one victim. The record stays until every host has removed its rule (I8). */
+export const Fence = v.looseObject({
+  fence: Integer,
+  instanceId: InstanceId,
+  address: Address,
+  /** The victim's other EC2 addresses. Its peers may know it by one of them. */
+  otherAddresses: v.exactOptional(v.array(Address)),
+  /** The victim was the master, so either all of its peers fence it or none (remediation/fence.ts). */
+  isMaster: v.boolean(),
+  /** When the hosts remove the rule by themselves. */
+  untilMs: Ms,
+  hosts: v.array(FencedHost),
+});
+export type Fence = DataOf<typeof Fence>;
+
+/** The graceful replacement of a member that still serves: a spare joins first, and then the member leaves. */
+export const GracefulReplacement = v.looseObject({
+  fence: Integer,
+  instanceId: InstanceId,
+  address: Address,
+  because: v.string(),
+  orderId: v.nullable(v.string()),
+  startedAtMs: Ms,
+  /** The group's desired capacity while the member is in Standby. A rollback restores it. */
+  desired: v.number(),
+  /** The instances that existed before the spare was launched. */
+  veterans: v.array(InstanceId),
+  phase: v.picklist(['spare', 'safe', 'drain', 'stop', 'undo']),
+  phaseSinceMs: Ms,
+  /** Whether this phase's action was accepted. In `undo`: whether the return to service may have been accepted. */
+  isAsked: v.boolean(),
+  commandId: v.nullable(v.string()),
+});
+export type GracefulReplacement = DataOf<typeof GracefulReplacement>;
+
+/** A past kill, for the rate limit (I9). `seat` is the victim's member slot. */
+export const Kill = v.looseObject({
+  atMs: Ms,
+  seat: v.nullable(v.number()),
+  instanceId: InstanceId,
+  /** When the victim began to fail; absent in rows of earlier versions. */
+  failingSinceMs: v.exactOptional(Ms),
+  /** The victim had never joined the cluster, so the kill counts against no limit. */
+  isFailedLaunch: OptionalTrue,
+});
+export type Kill = DataOf<typeof Kill>;
+
+const EvictionStep = v.looseObject({
+  rung: v.picklist(['deregister', 'kill', 'fence', 'replace', 'terminate']),
+  startedAtMs: Ms,
+  deadlineMs: Ms,
+  outcome: v.picklist(['pending', 'done', 'failed', 'unknown', 'skipped']),
+  detail: v.string(),
+  /** The SSM command id of a kill. */
+  commandId: v.nullable(v.string()),
+  /** When SSM accepted the kill. Absent until then, and in rows of earlier versions. */
+  sentAtMs: v.exactOptional(Ms),
+  /** The strongest sign so far that the kill has worked, and the latest time at which that can have happened (remediation/kill-effect.ts). */
+  effect: v.exactOptional(v.looseObject({ sign: v.string(), atMs: Ms })),
+});
+export type EvictionStep = DataOf<typeof EvictionStep>;
+export type EvictionStepName = EvictionStep['rung'];
+
+/** An eviction, as a state machine that any later invocation can resume (I6). `rungs` are its steps so far. */
+export const Eviction = v.looseObject({
+  /** The fence number (fencing token). Hosts refuse a lower one for the same victim. */
+  fence: Integer,
+  instanceId: InstanceId,
+  address: Address,
+  condition: NodeCondition,
+  failingSinceMs: Ms,
+  startedAtMs: Ms,
+  /** When the final check confirmed the diagnosis. The eviction then proceeds for as long as that check is recent. */
+  confirmedAtMs: MsOrNull,
+  /** When the victim had left the view of every cluster member. */
+  evictedAtMs: MsOrNull,
+  /** `order` (an operator's command) and `retirement` (a graceful replacement) are not cancelled by a final check. */
+  begunBy: v.optional(v.picklist(['tolerance', 'order', 'retirement']), 'tolerance'),
+  orderId: v.optional(v.nullable(v.string()), null),
+  /** What is wrong with a responsive victim (safety/remedy.ts). Absent: the victim was not responsive. */
+  symptom: v.exactOptional(v.string()),
+  /** The next eviction no longer waits for this one (remediation/finishing.ts). At most one eviction lacks this (I1). */
+  isFinishing: OptionalTrue,
+  /** Why the victim was killed, if its host did that before the eviction began (remediation/witnessed-kill.ts). */
+  because: v.exactOptional(v.string()),
+  /** An operator has commanded a restart, and not a replacement. */
+  isRestart: OptionalTrue,
+  /** Somebody else had already deregistered the victim. */
+  wasOut: OptionalTrue,
+  rungs: v.array(EvictionStep),
+});
+export type Eviction = DataOf<typeof Eviction>;
+
+/** The last kill of a responsive member, remembered until its symptom has gone (safety/remedy.ts). */
+export const Remedy = v.looseObject({
+  fence: Integer,
+  instanceId: InstanceId,
+  symptom: v.string(),
+  /** The kill, or the last time that another member had the symptom past its tolerance. */
+  seenAtMs: Ms,
+});
+
+export const evictionStepOf = (
+  eviction: Eviction,
+  name: EvictionStepName,
+): EvictionStep | undefined => eviction.rungs.find(({ rung }) => rung === name);
+
+/** The id of the kill's SSM command, while its result is pending. */
+export const commandInFlight = (eviction: Eviction): string | null => {
+  const kill = evictionStepOf(eviction, 'kill');
+  return kill?.outcome === 'pending' ? kill.commandId : null;
+};
+
+/** Resets an eviction to unconfirmed, so that it is diagnosed again and then resumed or rolled back. */
+export const asUnconfirmed = (eviction: Eviction): Eviction => ({
+  ...eviction,
+  confirmedAtMs: null,
+  evictedAtMs: null,
+  rungs: [],
+});

@@ -1,0 +1,294 @@
+/**
+ * The state of one group (a `side`) that is kept between ticks: its members and the cluster that they form. The state
+ * is stored, so every type is inferred from the schema that parses it.
+ *
+ * Times are milliseconds since the epoch on the controller's clock. The probers' clocks are never used.
+ */
+import * as v from 'valibot';
+import { Address, InstanceId } from '../observed/identity.ts';
+import { Answered } from '../observed/probes.ts';
+import { Count, type DataOf } from './fields.ts';
+
+const Ms = v.number();
+const MsOrNull = v.nullable(Ms);
+
+/** The keys of a record, with their literal type. */
+export const namesOf = <Name extends string>(
+  set: Readonly<Record<Name, unknown>>,
+): readonly Name[] => Object.keys(set).filter((name): name is Name => name in set);
+
+/**
+ * The conditions of a member and of a cluster, each with the description that `quorate explain` prints. Both sets are
+ * closed, and the same names appear in state, logs, metrics, events, the CLI and the runbook.
+ */
+export const NODE_CONDITIONS = {
+  Healthy: 'responds and is a cluster member',
+  Starting: 'launched or restarted within the startup grace, and not a cluster member yet',
+  Zombie: 'fails health checks but is still a cluster member',
+  Stuck: 'responds, but its partition threads are stalled: requests for its data fail',
+  Island: 'responds, but is split from the majority partition: its users see different data',
+  Ghost: 'its instance is gone, but it is still a cluster member and requests wait for it',
+  Dead: 'fails, and no other member lists it',
+  Severed: 'is healthy, but cannot reach another healthy member; never evicted for that',
+  Unreachable: 'the sources of evidence disagree; never evicted automatically',
+  Impaired:
+    'responds, but needs replacing: its instance is impaired or will be reclaimed, its application fails, or it is running out of memory',
+  Retiring: 'is healthy, and is being replaced gracefully',
+  Unknown: 'cannot be evaluated; never evicted automatically',
+} as const;
+
+export type NodeCondition = keyof typeof NODE_CONDITIONS;
+export const NodeCondition = v.picklist(namesOf(NODE_CONDITIONS));
+
+export const CLUSTER_CONDITIONS = {
+  Quorate: 'all expected members are healthy',
+  Degraded: 'has quorum, but is not fully healthy',
+  Forming: 'members are starting and may still reach quorum',
+  Split: 'split-brain: enough members respond, but no partition has quorum',
+  QuorumLost: 'some members are healthy, but too few for quorum',
+  Down: 'no member is healthy',
+  Blind: 'no prober can see the cluster: no automatic action',
+  Unknown: 'cannot be evaluated: no automatic action',
+} as const;
+
+export type ClusterCondition = keyof typeof CLUSTER_CONDITIONS;
+const ClusterCondition = v.picklist(namesOf(CLUSTER_CONDITIONS));
+
+/** Re-replication after the loss of a member. Backups count as out of sync until the members report otherwise (I4). */
+const Resync = v.looseObject({
+  sinceMs: Ms,
+  /** Consecutive rounds in which every cluster member reported its backups in sync. */
+  safeRounds: v.number(),
+});
+export type Resync = DataOf<typeof Resync>;
+
+/** What is known about the cluster's backups (diagnosis/backups.ts). */
+const Backups = v.looseObject({
+  /** The members when backups were last in sync, and those that joined since. Empty: never known to be in sync. */
+  members: v.array(
+    v.looseObject({
+      address: Address,
+      /** The `uuidSinceMs` of the member's process; 0 for a member outside the group; -1 if its copies do not count. */
+      sinceMs: Ms,
+    }),
+  ),
+  /** Members that left alone while backups were in sync, so that the cluster kept all of their data. */
+  covered: v.array(InstanceId),
+  /** The last membership change or negative answer; `null` while backups are known to be in sync. */
+  askingSinceMs: MsOrNull,
+  /** Consecutive rounds in which every member reported its backups in sync. */
+  safeRounds: v.number(),
+  /** Since when the cluster has been observed without a gap. */
+  watchedSinceMs: Ms,
+});
+export type Backups = DataOf<typeof Backups>;
+
+/** A one-way link failure between two members, found by a peer check. */
+const BrokenLink = v.looseObject({
+  via: InstanceId,
+  to: InstanceId,
+  sinceMs: Ms,
+  seenAtMs: Ms,
+  /** Set if a prober could not reach `to` either. After such a network outage, TCP backoff may last until this time. */
+  stalledUntilMs: v.exactOptional(Ms),
+});
+export type BrokenLink = DataOf<typeof BrokenLink>;
+
+/**
+ * One slot of the expected members, from which quorum is computed. A slot is added when a new member is stable, and is
+ * removed only on a deliberate scale-in.
+ */
+const MemberSlot = v.looseObject({
+  seat: v.pipe(v.number(), v.integer()),
+  /** `null` after the slot's member was evicted, until a new member is stable. */
+  instanceId: v.nullable(InstanceId),
+});
+export type MemberSlot = DataOf<typeof MemberSlot>;
+
+/** A loss of quorum. */
+const Loss = v.looseObject({
+  sinceMs: Ms,
+  /** Since when the loss is certain: the members needed for quorum are unhealthy, gone or overdue. `null`: not yet. */
+  sureSinceMs: MsOrNull,
+  /** When the remaining members last served well enough that no failover was needed. */
+  servedAtMs: v.exactOptional(Ms),
+});
+export type Loss = DataOf<typeof Loss>;
+
+/** One prober's run of failed rounds for one member. An occasional successful probe does not end it. */
+const Streak = v.looseObject({
+  sinceMs: Ms,
+  /** The first bad response in the streak; `null` while there were only timeouts. */
+  faultSinceMs: MsOrNull,
+  /** Since when the member has continuously answered probes but served no canary read. */
+  stuckSinceMs: v.optional(MsOrNull, null),
+  /** How long the member has been stalled. Rounds without an answer do not count, and any canary reply ends the stall. */
+  stall: v.exactOptional(
+    v.looseObject({
+      anyMs: v.number(),
+      /** How long all sampled partitions have been stalled; `null`: some answer. */
+      allMs: MsOrNull,
+      /** The time of the last round if the member was stalled in it, else `null`. */
+      seenAtMs: MsOrNull,
+    }),
+  ),
+  /** The prober reached the host at least once, so the failures are the member's and not the network's. */
+  reached: v.boolean(),
+  /** Since when the prober has seen no failure, after the last failed round. */
+  quietSinceMs: MsOrNull,
+  /** How long the current process was seen failing by its own fault, excluding the time from a failed to a good round. */
+  failedMs: v.optional(v.number(), 0),
+  /** `failedMs` reduced by healthy time, and capped at the fault tolerance. */
+  owedMs: v.optional(v.number(), 0),
+  /** The end of the last round, if the member failed in it by its own fault; otherwise `null`. */
+  badUntilMs: v.optional(MsOrNull, null),
+});
+export type Streak = DataOf<typeof Streak>;
+
+/** The failure time carried over from a streak while probes succeed, to detect a flapping member (docs/adr/0011). */
+const FailureDebt = v.looseObject({
+  failedMs: v.number(),
+  /** The part of `failedMs` since the first bad response; `null`: there were only timeouts. */
+  faultMs: v.nullable(v.number()),
+  /** Since when the probes have succeeded. */
+  sinceMs: Ms,
+  /** How long the member must stay healthy, from `atMs` on, until this record is dropped. */
+  owedMs: v.number(),
+  atMs: Ms,
+});
+export type FailureDebt = DataOf<typeof FailureDebt>;
+
+/** One sample of a memory pool: seconds since the epoch, and usage in 1/10,000 of the pool's limit. */
+const MemorySample = v.looseObject({ atS: Count, full: Count });
+export type MemorySample = DataOf<typeof MemorySample>;
+
+/** The memory usage samples of a process, newest first. */
+export const MemoryTrend = v.looseObject({
+  /** Metaspace or PermGen. */
+  classes: v.array(MemorySample),
+  /** Heap usage after garbage collections. */
+  heap: v.array(MemorySample),
+  /** G1's old generation with its garbage, while it is more than half full. Absent with other collectors. */
+  g1Old: v.exactOptional(v.array(MemorySample)),
+  /** When the member's metrics last gave a usable level of each pool. The host is queried for the others. */
+  classesMeteredAtS: v.exactOptional(Count),
+  heapMeteredAtS: v.exactOptional(Count),
+  /** Metaspace has no limit, so its exhaustion cannot be forecast. */
+  isFree: v.exactOptional(v.boolean()),
+  /** When the host was last queried for memory counters, and the number of full collections at that time. */
+  askedAtS: v.exactOptional(Count),
+  collections: v.exactOptional(Count),
+  /** When the last full collection ended. */
+  collectedAtS: v.exactOptional(Count),
+});
+export type MemoryTrend = DataOf<typeof MemoryTrend>;
+
+const MemberState = v.looseObject({
+  address: Address,
+  firstSeenMs: Ms,
+  /** The member was healthy at least once. */
+  hasWorked: v.boolean(),
+  /** Since when the member has been healthy in every round. */
+  worksSinceMs: v.optional(MsOrNull, null),
+  /** The first failed probe since the last round that succeeded for every prober that reached the member. */
+  failingSinceMs: MsOrNull,
+  /** The current failure streaks, by prober. */
+  streaks: v.optional(v.record(v.string(), Streak), {}),
+  /** By prober, the failure time of past streaks that healthy time has not yet offset. */
+  owed: v.optional(v.record(v.string(), FailureDebt), {}),
+  /** Since when the cluster has continuously listed the member. */
+  listedSinceMs: MsOrNull,
+  /** The member's view in the last round, oldest first. A read can be inconsistent, so this view is unconfirmed. */
+  lastView: v.nullable(v.array(Address)),
+  /** The confirmed view: the last one that the member returned in two consecutive rounds. */
+  view: v.nullable(v.array(Address)),
+  /** The uuid of the member's process, which changes with every restart and merge. Empty: the member does not report one. */
+  uuid: v.optional(v.string(), ''),
+  uuidSinceMs: v.optional(Ms, 0),
+  /** When the member's port last refused a connection. Unlike a new uuid, this shows that its process had ended. */
+  refusedAtMs: v.exactOptional(Ms),
+  /** The host under which the member last listed itself, if that differs from its address. */
+  listedAs: v.exactOptional(v.string()),
+  /** The probes that the current process has answered. Absent in rows of older versions. */
+  answered: v.exactOptional(Answered),
+  /** Samples of the current process. controller/memory-trends.ts stores them outside the row, which is written every 5 s. */
+  filling: v.exactOptional(MemoryTrend),
+  /** The period in which the cluster listed a second member at this address. */
+  neighbour: v.exactOptional(v.nullable(v.looseObject({ sinceMs: Ms, untilMs: Ms }))),
+  /** The uuid with which the member was in the majority partition; `null`: it never was. */
+  coreUuid: v.optional(v.nullable(v.string()), null),
+  /** Since when the member has been running outside the majority partition. */
+  strayingSinceMs: v.optional(MsOrNull, null),
+  /** Since when the application check has failed on this member alone. Absent until the check has first passed. */
+  unservedSinceMs: v.exactOptional(MsOrNull),
+  /** A run of late canary replies (diagnosis/latency.ts). */
+  late: v.exactOptional(
+    v.looseObject({
+      sinceMs: Ms,
+      seenAtMs: Ms,
+      tookMs: v.number(),
+      /** Since when this member alone has been very slow on all sampled partitions. */
+      crawlingSinceMs: MsOrNull,
+    }),
+  ),
+  /** The latest rechecks of a silent member, oldest first: `1` for an answer, `0` for none (diagnosis/late-responses.ts). */
+  rechecks: v.exactOptional(v.looseObject({ seenAtMs: Ms, answers: v.string() })),
+  /** The canary partition that did not answer, to be checked again. */
+  canaryPartition: v.optional(MsOrNull, null),
+  /** The instance carried the fleet's tag when EC2 last described it (I11). */
+  tagged: v.optional(v.boolean(), false),
+  condition: NodeCondition,
+  conditionSinceMs: Ms,
+  /** The first of the consecutive inventory reads that omitted the instance. A single read may be stale. */
+  missingSinceMs: v.optional(MsOrNull, null),
+});
+export type MemberState = DataOf<typeof MemberState>;
+
+/** The member answers probes again, but has not yet been healthy for as long as it had failed. */
+export const hasRecentFailures = ({ owed }: Pick<MemberState, 'owed'>): boolean =>
+  Object.keys(owed).length > 0;
+
+/** An instance missing from the inventory for this long is gone. Auto Scaling's responses lag by a second or two. */
+export const GONE_AFTER_MS = 5_000;
+
+/** `seats` are the expected member slots. `core` is the majority partition (see `ClusterDiagnosis`). */
+export const GroupState = v.looseObject({
+  lastTickMs: Ms,
+  nodes: v.record(InstanceId, MemberState),
+  seats: v.array(MemberSlot),
+  core: v.array(InstanceId),
+  cluster: ClusterCondition,
+  clusterSinceMs: Ms,
+  resync: v.optional(v.nullable(Resync), null),
+  backups: v.exactOptional(Backups),
+  /** `null` while the cluster has quorum, or while no prober can see it. */
+  loss: v.optional(v.nullable(Loss), null),
+  /** How long quorum was observed lost, including time in which it depended on members that may be flapping. */
+  lostMs: v.optional(v.number(), 0),
+  cuts: v.optional(v.array(BrokenLink), []),
+  /** Since when an application check has failed although every member is healthy. */
+  symptomsSinceMs: v.optional(MsOrNull, null),
+  /** Requests fail and no member is the cause (diagnosis/request-failures.ts); `null`: they succeed. Absent until they first did. */
+  usersFail: v.exactOptional(v.nullable(v.looseObject({ sinceMs: Ms, ripeAtMs: Ms }))),
+  /** Since when no member has admitted a prober's canary client; `null`: one does, or no canary is in use. */
+  muteSinceMs: v.optional(MsOrNull, null),
+  /** Boot times in ms, from launch until the cluster listed the member, newest last. They set the startup grace. */
+  boots: v.optional(v.array(v.number()), []),
+});
+export type GroupState = DataOf<typeof GroupState>;
+
+export const EMPTY_GROUP_STATE: GroupState = {
+  lastTickMs: 0,
+  nodes: {},
+  seats: [],
+  core: [],
+  cluster: 'Unknown',
+  clusterSinceMs: 0,
+  resync: null,
+  loss: null,
+  lostMs: 0,
+  cuts: [],
+  symptomsSinceMs: null,
+  muteSinceMs: null,
+  boots: [],
+};

@@ -1,0 +1,224 @@
+/**
+ * The stored data for status and notifications: the last tick's summary, the incident, and the notifications sent. No
+ * action depends on it. Every type is inferred from the schema that parses it.
+ */
+import * as v from 'valibot';
+import { InstanceId } from '../observed/identity.ts';
+import type { DataOf } from './fields.ts';
+
+const Ms = v.number();
+const MsOrNull = v.nullable(Ms);
+
+const StoredBlock = v.looseObject({
+  rail: v.string(),
+  instanceId: v.nullable(InstanceId),
+  reason: v.string(),
+  untilMs: MsOrNull,
+  override: v.exactOptional(v.looseObject({ name: v.string(), cause: v.string() })),
+  code: v.exactOptional(v.string()),
+});
+export type StoredBlock = DataOf<typeof StoredBlock>;
+
+/** A process that has held data since backups were last in sync (alerting/data-loss.ts). */
+const Holder = v.looseObject({
+  instanceId: InstanceId,
+  uuid: v.string(),
+  goneAtMs: v.exactOptional(Ms),
+  /** Since when no new backups could be made before it left, and the size of the cluster then. */
+  riskSinceMs: v.exactOptional(Ms),
+  of: v.exactOptional(v.number()),
+  /** It left, or restarted, between two ticks that were far apart. */
+  isUnseen: v.exactOptional(v.literal(true)),
+  /** It left without a chance to hand its data over: it crashed, was killed, or stopped while backups were out of sync. */
+  isAbrupt: v.exactOptional(v.literal(true)),
+});
+export type Holder = DataOf<typeof Holder>;
+const Holders = v.array(Holder);
+
+/** The outage clock (alerting/outage.ts). */
+const Outage = v.looseObject({
+  sinceMs: Ms,
+  /** The last tick in which users were affected. */
+  seenAtMs: Ms,
+  /** The last tick in which requests failed, their estimated share from 0 to 1, and the highest share so far. Absent: only data is at stake. */
+  failing: v.exactOptional(v.looseObject({ atMs: Ms, share: v.number(), peak: v.number() })),
+  /** The time in which users were affected, in slices of 10 s. */
+  affected: v.array(v.looseObject({ fromMs: Ms, ms: v.number() })),
+  /** When the notification and the page became due. Absent: not yet. */
+  notifyAtMs: v.exactOptional(Ms),
+  pageAtMs: v.exactOptional(Ms),
+  isRecurring: v.exactOptional(v.literal(true)),
+});
+export type Outage = DataOf<typeof Outage>;
+
+/** Something that hurts users or endangers their data (alerting/impact.ts). */
+const Impact = v.looseObject({
+  /** An `ImpactKind`. A later version may write other kinds. */
+  kind: v.string(),
+  instanceIds: v.array(InstanceId),
+  sinceMs: Ms,
+  seenAtMs: v.exactOptional(Ms),
+  notifyAtMs: Ms,
+  /** `null`: this impact pages nobody. */
+  pageAtMs: MsOrNull,
+  /** The group that receives the traffic instead of the active one, if that is known. */
+  routedTo: v.exactOptional(v.string()),
+});
+export type Impact = DataOf<typeof Impact>;
+
+/** The load balancer's own counts for the active group in one minute, from CloudWatch. */
+export const BalancerCounts = v.looseObject({
+  /** The start of that minute. */
+  fromMs: Ms,
+  requests: v.number(),
+  /** Responses with a status of 5xx, from the targets or from the load balancer. */
+  errors: v.number(),
+  /** The mean response time; `null`: not reported. */
+  responseMs: MsOrNull,
+});
+export type BalancerCounts = DataOf<typeof BalancerCounts>;
+
+/** The result of the last tick, so that status is available without probing the cluster. */
+export const Summary = v.looseObject({
+  /** The time of the tick. If it differs from `lastTickMs`, a version that writes no summary has run since. */
+  atMs: Ms,
+  mode: v.string(),
+  /** `Policy.failover`: `act` or `tell`. */
+  failover: v.string(),
+  /** The reason for the cluster's condition. */
+  because: v.string(),
+  /** The safety rules that blocked the next action. */
+  holds: v.array(StoredBlock),
+  /** Instances protected by the tag `quorate:keep-until`, healthy or not. Absent: none. */
+  kept: v.exactOptional(v.array(StoredBlock)),
+  /** Members forecast to run out of memory, earliest first. Absent: none. */
+  fills: v.exactOptional(
+    v.array(v.looseObject({ instanceId: InstanceId, of: v.string(), atMs: Ms })),
+  ),
+  /** The commands that would be accepted now. Present only while something is blocked, slow or without quorum. */
+  accepted: v.exactOptional(
+    v.looseObject({
+      evict: v.array(InstanceId),
+      replace: v.array(InstanceId),
+      failover: v.boolean(),
+    }),
+  ),
+  /** Absent: there is no impact. */
+  impacts: v.exactOptional(v.array(Impact)),
+  /** Absent: users were not affected in the last three minutes. */
+  outage: v.exactOptional(Outage),
+  /** Data that the cluster could not serve in this tick (`UnservedData`). */
+  unserved: v.exactOptional(v.looseObject({ cause: v.string(), names: v.array(v.string()) })),
+  /** Present while the cluster lacks quorum, and from a member's departure until backups are in sync again. */
+  holders: v.exactOptional(Holders),
+  /** The members' last answer was that backups are not in sync. Present only with `holders`. */
+  isOutOfSync: v.exactOptional(v.literal(true)),
+  /** The counts of the latest complete minutes, newest last. Absent: the fleet does not read them. Empty: unknown. */
+  counts: v.exactOptional(v.array(BalancerCounts)),
+  /** When the counts were last read, and why that failed. */
+  countsRead: v.exactOptional(v.looseObject({ atMs: Ms, error: v.exactOptional(v.string()) })),
+  /** The members whose eviction is expected to end in a restart. Absent: none. */
+  restarting: v.exactOptional(v.array(InstanceId)),
+  /** The members whose termination Auto Scaling had announced, for as long as they are diagnosed or evicted. Absent: none. */
+  draining: v.exactOptional(v.array(InstanceId)),
+  /** `ClusterDiagnosis.isStalled`. */
+  isStalled: v.exactOptional(v.literal(true)),
+  /** The group's desired capacity is 0. */
+  isScaledToZero: v.exactOptional(v.literal(true)),
+  /** When the routing is read next. Present only while the active group may receive no traffic. */
+  routingDueAtMs: v.exactOptional(Ms),
+  /** Auto Scaling replaces instances that fail the load balancer's health check, unless Quorate suspends that. */
+  hasElbHealthChecks: v.exactOptional(v.literal(true)),
+  /** Members within their tolerance. */
+  suspects: v.array(
+    v.looseObject({ instanceId: InstanceId, cause: v.string(), sinceMs: Ms, ripeAtMs: Ms }),
+  ),
+});
+export type Summary = DataOf<typeof Summary>;
+
+/** A member that failed for longer than its tolerance, or that was removed. */
+const Affected = v.looseObject({
+  instanceId: InstanceId,
+  condition: v.string(),
+  because: v.string(),
+  sinceMs: Ms,
+  /** The outcome: `sick` (still unhealthy), `recovered` by itself, `evicted` by Quorate, or `taken` out by others. */
+  fate: v.string(),
+  fateAtMs: Ms,
+  /** Who requested the eviction, and why. Absent: the eviction was automatic. */
+  askedBy: v.exactOptional(v.string()),
+  /** How Quorate's restart of the member on its host ended: `rejoined` or `failed`. Absent: there was none. */
+  restart: v.exactOptional(v.string()),
+  /** In shadow mode, when the member would have been evicted. */
+  dueAtMs: v.exactOptional(Ms),
+  /** `quorate rehearse` caused the failure. */
+  isRehearsal: v.exactOptional(v.literal(true)),
+});
+export type Affected = DataOf<typeof Affected>;
+
+/** The sessions that an incident cost (alerting/data-loss.ts). */
+const DataLoss = v.looseObject({
+  /** `all`, `some` or `unknown`. */
+  extent: v.string(),
+  detail: v.string(),
+  /** Nothing else shows that anything happened, so even an unknown extent is reported. */
+  isUnseen: v.exactOptional(v.literal(true)),
+  /** No message has reported the loss yet. */
+  isPending: v.exactOptional(v.literal(true)),
+  atMs: Ms,
+});
+export type DataLoss = DataOf<typeof DataLoss>;
+
+export const Incident = v.looseObject({
+  sinceMs: Ms,
+  /** `null`: the incident is still open. */
+  endedMs: v.nullable(Ms),
+  /** Since when the fleet has been healthy again. */
+  quietSinceMs: v.nullable(Ms),
+  mode: v.string(),
+  /** The cluster's worst condition during the incident. `because` gives its reason. */
+  cluster: v.string(),
+  because: v.string(),
+  /** How long requests were affected: they waited for an unhealthy member, or failed on a target that had traffic. */
+  feltMs: v.number(),
+  members: v.array(Affected),
+  failover: v.exactOptional(
+    v.looseObject({
+      path: v.string(),
+      to: v.string(),
+      because: v.string(),
+      /** `under way`, `done`, or why the failover was rolled back. */
+      end: v.string(),
+    }),
+  ),
+  /** The kinds of impact that were confirmed during the incident. */
+  impacts: v.exactOptional(v.array(v.string())),
+  /** Why a failover failed, even if a later one succeeded. */
+  failoverFailure: v.exactOptional(v.string()),
+  /** The members that held the data when the incident began, or when backups were last in sync. */
+  holders: v.exactOptional(Holders),
+  loss: v.exactOptional(DataLoss),
+  /** Without a `loss`: `kept` if every session is known to have had a copy, else `unchecked`. Absent: not recorded. */
+  data: v.exactOptional(v.string()),
+});
+export type Incident = DataOf<typeof Incident>;
+
+/** The notifications sent for the open incident, so that no invocation repeats them (alerting/notifications.ts). */
+export const NotificationState = v.looseObject({
+  /** When the problem began. */
+  sinceMs: Ms,
+  /** Since when a safety rule has continuously blocked an action; `null`: nothing is blocked. */
+  heldSinceMs: v.nullable(Ms),
+  /** When the last notification was due; `null`: there was none yet. */
+  atMs: v.nullable(Ms),
+  /** When the last page was due, and when the last outage of the incident began. Each outage pages once. */
+  pagedAtMs: v.exactOptional(Ms),
+  outageSinceMs: v.exactOptional(Ms),
+  /** The topics of the notifications sent. */
+  topics: v.array(v.string()),
+  /** Members that were evicted or, in shadow mode, would have been. */
+  victims: v.array(InstanceId),
+  /** Since when the fleet has been healthy again. */
+  wellSinceMs: v.nullable(Ms),
+});
+export type NotificationState = DataOf<typeof NotificationState>;

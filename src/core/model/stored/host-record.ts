@@ -1,0 +1,52 @@
+/** The stored record of what a member's host has reported, and of the member's outage. It is part of the state row. */
+import * as v from 'valibot';
+import { Address, InstanceId } from '../observed/identity.ts';
+import type { DataOf } from './fields.ts';
+
+const Ms = v.number();
+
+/** A host's report on the member's service, with the values of infra/documents/ask-host.sh. */
+const HostReport = v.looseObject({
+  askedAtMs: Ms,
+  service: v.string(),
+  /** When the running process started; `null`: no process runs, or the host did not say. */
+  startedAtMs: v.nullable(Ms),
+  isStopping: v.exactOptional(v.literal(true)),
+});
+export type HostReport = DataOf<typeof HostReport>;
+
+/** One failure of a member, from its first failed probe until it is healthy again. */
+const Outage = v.looseObject({
+  sinceMs: Ms,
+  /** What the probes find at the member's port: `open`, `closed` or `unreachable`. */
+  port: v.string(),
+  /** The process that failed is gone or may be, and another one may be starting. */
+  mayRestart: v.boolean(),
+  /** The host was unreachable at some time during the outage. */
+  wasUnreachable: v.boolean(),
+  /** Quorate has asked the host to kill the member, so a stopped service is not an operator's doing. */
+  wasKilled: v.boolean(),
+  /** The last start, reboot, pause or gap in observation. An older report is outdated. */
+  changedAtMs: Ms,
+  /** When the master, which alone drops and admits members, was last seen failing. Absent: it has not failed, or is this member. */
+  masterFailedAtMs: v.exactOptional(Ms),
+  /** When the startup grace began. */
+  graceFromMs: Ms,
+});
+export type Outage = DataOf<typeof Outage>;
+
+/** One host's pending query, its last report, and the outage of its member (diagnosis/host-reports.ts). */
+export const HostRecord = v.looseObject({
+  instanceId: InstanceId,
+  address: Address,
+  askedAtMs: v.number(),
+  /** The SSM command id, while the query is pending. */
+  commandId: v.nullable(v.string()),
+  /** The member's JVM has no memory left. */
+  isExhausted: v.boolean(),
+  report: v.exactOptional(HostReport),
+  outage: v.exactOptional(Outage),
+  /** The deadline of the last kill command. The member may recover before the host runs it. */
+  killDeadlineMs: v.exactOptional(Ms),
+});
+export type HostRecord = DataOf<typeof HostRecord>;

@@ -1,0 +1,120 @@
+/** Records the outcome of a plan's actions in the state. Actions that were planned but not attempted are dropped. */
+
+import { runTimers, STOPPED_TIMERS } from './diagnosis/timers.ts';
+import { withRoutingOutcome } from './failover/balancer-check.ts';
+import { withReplicationOutcome } from './failover/sessions.ts';
+import type { ActionOutcome, Outcome } from './model/actions.ts';
+import { inFlightOf, withEviction, withoutEviction } from './model/evictions.ts';
+import { isSame } from './model/observed/identity.ts';
+import { withRestartOutcome } from './model/restarts.ts';
+import { activeGroupState, type State, withNode } from './model/state.ts';
+import { asUnconfirmed, type Eviction } from './model/stored/eviction.ts';
+import type { Failover } from './model/stored/failover.ts';
+import type { Policy } from './policy.ts';
+import { withActionOutcome } from './remediation/eviction-steps.ts';
+import { withOutcome } from './remediation/fence.ts';
+import { withHandoverOutcome } from './remediation/handover.ts';
+import { withReplacementOutcome } from './remediation/replacement.ts';
+import { withRegistrationOutcomes } from './remediation/reversible/registrations.ts';
+import { withScheduleOutcome } from './remediation/reversible/suspension-records.ts';
+import { withWitnessedOutcome } from './remediation/witnessed-kill.ts';
+import { withKill } from './safety/rate-limit.ts';
+
+/** @param policy sets how long the kill history is kept for the rate limit */
+export const settle = (policy: Policy, state: State, outcome: Outcome, nowMs: number): State => {
+  switch (outcome.kind) {
+    case 'prevented':
+      return outcome.untouched ? withoutPlan(state) : withoutUnsentFences(state);
+    case 'stoodDown':
+      return afterCancellation(policy, state, { untouched: outcome.untouched, nowMs });
+    case 'acted':
+      return afterActions(policy, state, outcome, nowMs);
+  }
+};
+
+/** Removes the eviction that was about to begin, and its unsent fence. Its command, if any, is decided again. */
+const withoutPlan = (state: State): State => {
+  const inFlight = inFlightOf(state);
+  if (inFlight === null) return state;
+  return {
+    ...withoutEviction(state, inFlight),
+    fences: state.fences.filter(({ fence }) => fence !== inFlight.fence),
+    orders: state.orders.filter(({ id }) => id !== inFlight.orderId),
+  };
+};
+
+/** Removes fences that were not sent to any host. */
+const withoutUnsentFences = (state: State): State => ({
+  ...state,
+  fences: state.fences.filter(
+    ({ hosts }) =>
+      !hosts.every(({ wanted, commandId }) => wanted === 'fence' && commandId === null),
+  ),
+});
+
+const afterCancellation = (
+  policy: Policy,
+  before: State,
+  { untouched, nowMs }: { readonly untouched: boolean; readonly nowMs: number },
+): State => {
+  const inFlight = inFlightOf(before);
+  if (inFlight === null) return before;
+  const state = withGoodRound(policy, before, inFlight, nowMs);
+  // If an earlier tick may have acted already, the next tick resumes the eviction or rolls it back.
+  return untouched
+    ? withoutPlan(state)
+    : withEviction(withoutUnsentFences(state), asUnconfirmed(inFlight));
+};
+
+const afterActions = (
+  policy: Policy,
+  state: State,
+  { confirmed, outcomes }: Extract<Outcome, { kind: 'acted' }>,
+  nowMs: number,
+): State => {
+  const fences = state.fences.map((fence) => outcomes.reduce(withOutcome, fence));
+  const retirement =
+    state.retirement &&
+    outcomes.filter(isSame(state.retirement)).reduce(withReplacementOutcome, state.retirement);
+  const failover = state.failover && outcomes.reduce(withFailoverOutcome, state.failover);
+  const evictions = state.evictions.map((eviction) => {
+    const own = outcomes.filter(isSame(eviction));
+    // The final check applied only to the victim of the eviction in flight.
+    const isConfirmed = confirmed && eviction.isFinishing !== true;
+    return own.reduce(
+      withActionOutcome,
+      isConfirmed ? { ...eviction, confirmedAtMs: nowMs } : eviction,
+    );
+  });
+  const updated = outcomes.reduce(
+    (next, outcome) =>
+      [withScheduleOutcome, withHandoverOutcome, withRestartOutcome, withWitnessedOutcome].reduce(
+        (each, apply) => apply(each, outcome),
+        next,
+      ),
+    withRegistrationOutcomes({ ...state, fences, retirement, failover, evictions }, outcomes),
+  );
+  return evictions.reduce<State>(
+    (next, eviction) => withKill(policy, next, eviction, nowMs),
+    updated,
+  );
+};
+
+const withFailoverOutcome = (failover: Failover, outcome: ActionOutcome): Failover =>
+  [withReplicationOutcome, withRoutingOutcome].reduce(
+    (next, apply) => apply(next, outcome),
+    failover,
+  );
+
+/** A final check that finds the member healthy counts as a successful probe round. */
+const withGoodRound = (
+  policy: Policy,
+  state: State,
+  { instanceId }: Eviction,
+  nowMs: number,
+): State => {
+  const node = activeGroupState(state).nodes[instanceId];
+  if (node === undefined) return state;
+  const { owed } = runTimers(policy, node, { verdict: 'works', byObserver: [] }, nowMs);
+  return withNode(state, instanceId, { ...STOPPED_TIMERS, owed });
+};

@@ -1,0 +1,90 @@
+/**
+ * Tracks members that are outside the cluster but not evicted yet: their process may be restarting, or the gate
+ * protects them. They do the cluster no harm, so they are only deregistered from the load balancer, and registered
+ * again when they have rejoined (reversible/registrations.ts).
+ */
+
+import { isNewProcess } from '../diagnosis/host-reports.ts';
+import type { Member, Tick } from '../model/actions.ts';
+import { isEvictable } from '../model/diagnosis.ts';
+import { instanceIn } from '../model/observation.ts';
+import { isSame, targetOf } from '../model/observed/identity.ts';
+import { isLeaving } from '../model/observed/lifecycle.ts';
+import { isRestarting } from '../model/restarts.ts';
+import { activeGroupState, evictionsOf, hostOf } from '../model/state.ts';
+import type { DeregisteredMember } from '../model/stored/reversible-changes.ts';
+import { blocksDestruction } from '../safety/gate.ts';
+import { blocksQuorumLoss } from '../safety/quorum.ts';
+import { blocksDeregistration } from '../safety/rules.ts';
+import { mayDrainEarly } from './early-drain.ts';
+
+/** Adds a record for each member that is newly outside the cluster or may be drained early, and updates the records from the host reports. */
+export const trackRestarts = (tick: Tick): Tick => {
+  const { state, nodes } = tick;
+  const added = nodes
+    .filter((node) => ![...evictionsOf(state), ...state.aside].some(isSame(node)))
+    .filter(({ instanceId }) => state.retirement?.instanceId !== instanceId)
+    .flatMap((node) => {
+      const isOutside =
+        isOutsideCluster(tick, node) ||
+        (isRestarting(state, node.instanceId) && tick.facts.cluster.canServe);
+      if (isOutside && blocksDeregistration(tick, node.instanceId).length === 0)
+        return [restartRecordOf(tick, node)];
+      return mayDrainEarly(tick, node) ? [{ ...restartRecordOf(tick, node), isEarly: true }] : [];
+    });
+  const known = state.aside.map((aside) => {
+    const node = nodes.find(isSame(aside));
+    return node?.suspicion == null ? aside : { ...aside, ...fromHostRecord(tick, node) };
+  });
+  return { ...tick, state: { ...state, aside: [...known, ...added] } };
+};
+
+export const restartRecordOf = (tick: Tick, node: Member): DeregisteredMember => ({
+  ...targetOf(node),
+  failingSinceMs: node.suspicion?.sinceMs ?? tick.observation.nowMs,
+  isOut: false,
+  ...fromHostRecord(tick, node),
+});
+
+const fromHostRecord = (
+  tick: Tick,
+  node: Member,
+): Pick<
+  DeregisteredMember,
+  'untilMs' | 'askedAtMs' | 'commandId' | 'service' | 'isStartedAgain'
+> => {
+  const { outage, report } = hostOf(tick.state, node.instanceId) ?? {};
+  return {
+    untilMs: node.facts.graceEndMs,
+    askedAtMs: report?.askedAtMs ?? 0,
+    commandId: null,
+    service: report?.service ?? null,
+    isStartedAgain: outage !== undefined && isNewProcess(outage, report),
+  };
+};
+
+/**
+ * Whether the member is past its tolerance and is either `Dead`, or an `Island` that the gate protects. A new member
+ * that never started is replaced instead, once the gate allows it.
+ */
+export const isOutsideCluster = (tick: Tick, node: Member): boolean => {
+  const { instanceId, condition } = node;
+  const instance = instanceIn(tick.observation, instanceId);
+  if (!isEvictable(node, tick.observation.nowMs) || instance?.ec2State !== 'running') return false;
+  if (isLeaving(instance) || (condition !== 'Dead' && condition !== 'Island')) return false;
+  // Without quorum, the island may be the real cluster.
+  if (condition === 'Island' && blocksQuorumLoss(tick, node.facts).length > 0) return false;
+  const hasWorked = activeGroupState(tick.state).nodes[instanceId]?.hasWorked === true;
+  return (condition === 'Dead' && hasWorked) || blocksDestruction(tick, instanceId).length > 0;
+};
+
+/**
+ * Whether the member is within its startup grace period, which is not reported as a block. The exception is a stopped
+ * member once quorum is lost.
+ */
+export const isInStartupGrace = (tick: Tick, node: Member): boolean => {
+  const [block] = node.isResponsive === true ? [] : blocksDestruction(tick, node.instanceId);
+  if (block === undefined || tick.holds.length > 0) return false;
+  const isInGrace = tick.observation.nowMs < node.facts.graceEndMs;
+  return isInGrace && (block.rail === 'I15' || tick.facts.cluster.canServe);
+};

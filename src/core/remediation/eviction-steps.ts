@@ -1,0 +1,439 @@
+/**
+ * The eviction sequence as a state machine: which step comes next, and what confirms the previous one.
+ *
+ *   final check -> deregister -> kill -> (no member lists it) -> replace -> (terminated) -> done
+ *                                 |                                ^ |
+ *                                 | host unreachable: in parallel  | '--> terminate by force
+ *                                 | unconfirmed in time, or failed |
+ *                                 '-------> fence on the peers ----'
+ *                                             lifted if it fails
+ *
+ * The final check is the last point at which an eviction is cancelled. Its result is valid for as long as the kill may
+ * take. After a longer interruption (a pause, a handover, blind probers) the check is repeated, unless the peers were
+ * asked to fence, because then the eviction must continue.
+ *
+ * A step that fails permanently, or is not confirmed by its deadline, is followed by the next one. A step whose
+ * response was lost or throttled is retried until its deadline. That is safe, because hosts accept a repeated fence
+ * number and AWS accepts a repeated termination.
+ */
+
+import type { Act, ActionOutcome, Situation } from '../model/actions.ts';
+import type { CommandStatus } from '../model/observed/commands.ts';
+import { targetOf } from '../model/observed/identity.ts';
+import type { Instance } from '../model/observed/inventory.ts';
+import {
+  type Eviction,
+  type EvictionStep,
+  type EvictionStepName,
+  evictionStepOf,
+  type Fence,
+} from '../model/stored/eviction.ts';
+import {
+  beginFence,
+  commandBatchesOf,
+  fenceAct,
+  isPartialMasterFence,
+  type Peers,
+  refusalForFence,
+  rollBackFence,
+  stateOfFence,
+} from './fence.ts';
+import { killEffectAfter, predatesKillEffect } from './kill-effect.ts';
+
+/** Starts an eviction step, and replaces the record of an earlier attempt. */
+const beginStep = (
+  eviction: Eviction,
+  rung: EvictionStepName,
+  startedAtMs: number,
+  deadlineMs: number,
+): Eviction => ({
+  ...eviction,
+  rungs: [
+    ...eviction.rungs.filter((each) => each.rung !== rung),
+    { rung, startedAtMs, deadlineMs, outcome: 'unknown', detail: '', commandId: null },
+  ],
+});
+
+const withStep = (
+  eviction: Eviction,
+  name: EvictionStepName,
+  change: Partial<EvictionStep>,
+): Eviction => ({
+  ...eviction,
+  rungs: eviction.rungs.map((rung) => (rung.rung === name ? { ...rung, ...change } : rung)),
+});
+
+const withStepOutcome = (
+  eviction: Eviction,
+  name: EvictionStepName,
+  outcome: EvictionStep['outcome'],
+  detail: string,
+): Eviction => withStep(eviction, name, { outcome, detail });
+
+/** Marks the termination as done. The instance is gone, whether or not Quorate terminated it. */
+export const withTerminationDone = (eviction: Eviction): Eviction =>
+  withStepOutcome(
+    eviction,
+    evictionStepOf(eviction, 'terminate') ? 'terminate' : 'replace',
+    'done',
+    'gone',
+  );
+
+/** No response was recorded: the call may or may not have happened, and is safe to repeat. */
+const hasNoAnswer = (rung: EvictionStep | undefined): boolean => rung?.outcome === 'unknown';
+
+/** Records the outcome of an AWS call in its eviction step. */
+export const withActionOutcome = (
+  eviction: Eviction,
+  { kind, outcome, detail, commandId, finishedAtMs }: ActionOutcome,
+): Eviction => ({
+  ...eviction,
+  rungs: eviction.rungs.map((rung) =>
+    rung.rung === kind && (rung.outcome === 'unknown' || rung.outcome === 'pending')
+      ? {
+          ...rung,
+          ...outcomeOf(kind, outcome),
+          detail,
+          commandId: commandId ?? rung.commandId,
+          ...(kind === 'kill' && outcome === 'done' && { sentAtMs: finishedAtMs }),
+        }
+      : rung,
+  ),
+});
+
+/** An accepted kill, fence or termination stays pending until its effect is observed. */
+const outcomeOf = (
+  kind: Act['kind'],
+  outcome: ActionOutcome['outcome'],
+): Pick<EvictionStep, 'outcome'> => {
+  if (outcome === 'deferred') return { outcome: 'unknown' };
+  // A failed fence may have been applied on some hosts. It stays pending until `followFence` has dealt with them.
+  if (kind === 'fence') return { outcome: 'pending' };
+  return { outcome: outcome === 'done' && kind !== 'deregister' ? 'pending' : outcome };
+};
+
+/** What is currently observed about the victim. */
+export interface EvictionContext extends Pick<Situation, 'policy'> {
+  /** Whether any cluster member lists the victim; `null` when there is no majority partition to ask. */
+  readonly listed: boolean | null;
+  /** Whether any peer listed the victim in the latest probe round. A single round does not confirm that it has left. */
+  readonly listedLast: boolean;
+  /** `null` when the instance is missing from the inventory, perhaps only temporarily. */
+  readonly instance: Instance | null;
+  /** EC2 has terminated the instance, or it is permanently missing from the inventory. */
+  readonly isGone: boolean;
+  /** The status of the SSM kill command. */
+  readonly command: CommandStatus | null;
+  /** The victim's host cannot run SSM commands. */
+  readonly hostSilent: boolean;
+  /** What this tick shows of the kill's effect (kill-effect.ts). */
+  readonly killSign: string | null;
+  /** When this tick's probes began, and the peers' member lists were read. */
+  readonly probedAtMs: number;
+  readonly peers: Peers;
+  /** The fence against the victim; `null` if none was started. */
+  readonly fence: Fence | null;
+  readonly seats: number;
+  readonly nowMs: number;
+}
+
+/** The result of advancing an eviction. Without actions, the eviction waits. */
+export interface EvictionProgress {
+  readonly eviction: Eviction;
+  readonly fence: Fence | null;
+  readonly acts: readonly Act[];
+  readonly lastLook: boolean;
+  readonly reason: string;
+}
+
+const wait = (eviction: Eviction, { fence }: Pick<EvictionContext, 'fence'>): EvictionProgress => ({
+  eviction,
+  fence,
+  acts: [],
+  lastLook: false,
+  reason: '',
+});
+
+/**
+ * Whether the final check is missing or outdated. None is needed if AWS is terminating the victim, its peers are
+ * fencing it, or an operator or a graceful replacement began the eviction: it then continues in any case.
+ */
+export const needsFinalCheck = (
+  { confirmedAtMs, begunBy }: Eviction,
+  { policy, instance, fence, nowMs }: EvictionContext,
+): boolean =>
+  begunBy === 'tolerance' &&
+  fence === null &&
+  !isTerminating(instance) &&
+  nowMs - (confirmedAtMs ?? 0) > policy.killDeadlineMs + policy.lateAfterMs;
+
+const isTerminating = (instance: Instance | null): boolean =>
+  instance?.ec2State === 'shutting-down' || instance?.lifecycle.startsWith('Terminat') === true;
+
+/** The first steps, deregister and kill. They run together once the final check has confirmed the diagnosis. */
+export const firstEvictionSteps = (
+  before: Eviction,
+  context: EvictionContext,
+): EvictionProgress => {
+  const { policy, fence, nowMs } = context;
+  const opened = beginStep(before, 'deregister', nowMs, nowMs);
+  const eviction = beginStep(opened, 'kill', nowMs, nowMs + policy.killDeadlineMs);
+  const lastLook = before.begunBy === 'tolerance';
+  const step = { eviction, fence, acts: firstActs(eviction), lastLook, reason: 'evict' };
+  // If the host cannot run commands, the kill is expected to fail, so the fence starts at the same time.
+  return context.hostSilent ? withFence(step, context) : step;
+};
+
+const firstActs = (eviction: Eviction): readonly Extract<Act, { kind: EvictionStepName }>[] => [
+  { kind: 'deregister', target: targetOf(eviction) },
+  {
+    kind: 'kill',
+    target: targetOf(eviction),
+    fence: eviction.fence,
+    notAfterMs: evictionStepOf(eviction, 'kill')?.deadlineMs ?? eviction.startedAtMs,
+    startedBeforeMs: eviction.failingSinceMs,
+  },
+];
+
+/** Advances an eviction that has passed its final check. */
+export const nextEvictionStep = (before: Eviction, context: EvictionContext): EvictionProgress => {
+  const known = withEvictedAt(withCommand(withKillEffect(before, context), context), context);
+  if (context.isGone) return fenceTerminatedMember(withTerminationDone(known), context);
+  if (context.instance === null) return wait(known, context);
+  const terminate = evictionStepOf(known, 'terminate');
+  if (terminate !== undefined) return followTermination(known, terminate, context);
+  const replace = evictionStepOf(known, 'replace');
+  if (replace !== undefined) {
+    const isOverdue = context.nowMs >= replace.deadlineMs || replace.outcome === 'failed';
+    return isOverdue
+      ? startTermination(known, 'terminate', context)
+      : followTermination(known, replace, context);
+  }
+  if (known.evictedAtMs !== null)
+    return isKillResultAwaited(known, context)
+      ? wait(known, context)
+      : startTermination(known, 'replace', context);
+  if (areNewerListsAwaited(known, context)) return wait(known, context);
+  const { eviction, step } = advanceFence(known, context);
+  if (step !== null) return step;
+  const kill = evictionStepOf(eviction, 'kill');
+  const isKillOver =
+    kill === undefined || kill.outcome === 'failed' || context.nowMs >= kill.deadlineMs;
+  return isKillOver
+    ? startTermination(eviction, 'replace', context)
+    : retryFirstSteps(eviction, kill, context);
+};
+
+/**
+ * Whether to wait for the result of the kill. The member may have left the member lists because it was restarted, and
+ * only the host's answer, which arrives a little later, shows that.
+ */
+const isKillResultAwaited = (eviction: Eviction, { fence, nowMs }: EvictionContext): boolean => {
+  const kill = evictionStepOf(eviction, 'kill');
+  const isOpen = kill?.outcome === 'pending' || kill?.outcome === 'unknown';
+  return isOpen && eviction.begunBy !== 'order' && fence === null && nowMs < kill.deadlineMs;
+};
+
+const withCommand = (eviction: Eviction, { command }: EvictionContext): Eviction => {
+  if (command === null || command.status === 'pending' || command.status === 'unknown')
+    return eviction;
+  const outcome = command.status === 'succeeded' ? 'done' : 'failed';
+  return withStepOutcome(eviction, 'kill', outcome, command.detail);
+};
+
+const withKillEffect = (eviction: Eviction, { killSign, nowMs }: EvictionContext): Eviction =>
+  withStep(eviction, 'kill', killEffectAfter(evictionStepOf(eviction, 'kill'), killSign, nowMs));
+
+/** Whether the lists that still name the victim must be read again before a fence or a replacement begins. */
+const areNewerListsAwaited = (
+  eviction: Eviction,
+  { fence, listedLast, probedAtMs }: EvictionContext,
+): boolean =>
+  fence === null && listedLast && predatesKillEffect(evictionStepOf(eviction, 'kill'), probedAtMs);
+
+const withEvictedAt = (eviction: Eviction, { listed, nowMs }: EvictionContext): Eviction =>
+  listed === false && eviction.evictedAtMs === null
+    ? { ...eviction, evictedAtMs: nowMs }
+    : eviction;
+
+/**
+ * Retries the first steps if they got no response; the kill is retried until its original deadline. Each retry of the
+ * kill gets a full deadline of its own, because SSM takes seconds just to dispatch it.
+ */
+const retryFirstSteps = (
+  before: Eviction,
+  kill: EvictionStep,
+  context: EvictionContext,
+): EvictionProgress => {
+  const { policy, fence, nowMs } = context;
+  const isLost = hasNoAnswer(kill) && nowMs < kill.startedAtMs + policy.killDeadlineMs;
+  const deadlineMs = nowMs + policy.killDeadlineMs;
+  const eviction = isLost ? withStep(before, 'kill', { deadlineMs }) : before;
+  const acts = firstActs(eviction).filter(({ kind }) =>
+    kind === 'kill' ? isLost : hasNoAnswer(evictionStepOf(eviction, kind)),
+  );
+  return { eviction, fence, acts, lastLook: false, reason: 'ask again' };
+};
+
+const startTermination = (
+  eviction: Eviction,
+  rung: 'replace' | 'terminate',
+  context: EvictionContext,
+): EvictionProgress => ({
+  eviction: beginStep(
+    eviction,
+    rung,
+    context.nowMs,
+    context.nowMs + terminationTimeoutMs(eviction, rung, context),
+  ),
+  fence: context.fence,
+  acts: [terminationAction(rung, eviction)],
+  lastLook: needsFinalCheck(eviction, context),
+  reason: rung === 'replace' ? replaceReason(eviction) : 'it is still there',
+});
+
+const terminationTimeoutMs = (
+  { evictedAtMs }: Eviction,
+  rung: 'replace' | 'terminate',
+  { policy }: EvictionContext,
+): number => {
+  if (rung === 'terminate') return policy.terminateDeadlineMs;
+  return evictedAtMs === null ? policy.replaceUnprovenDeadlineMs : policy.replaceDeadlineMs;
+};
+
+const terminationAction = (kind: 'replace' | 'terminate', eviction: Eviction): Act =>
+  kind === 'replace'
+    ? { kind, target: targetOf(eviction), shrink: false }
+    : { kind, target: targetOf(eviction) };
+
+const replaceReason = (eviction: Eviction): string => {
+  if (eviction.evictedAtMs !== null) return 'it is out of the cluster';
+  const fence = evictionStepOf(eviction, 'fence');
+  const tried = fence === undefined ? '' : `, and its peers could not fence it (${fence.detail})`;
+  return `it is still a cluster member, and ${unconfirmedKillReason(eviction)}${tried}`;
+};
+
+const unconfirmedKillReason = (eviction: Eviction): string =>
+  `the kill was not confirmed (${evictionStepOf(eviction, 'kill')?.detail || 'no answer in time'})`;
+
+/** Waits for a termination in progress, or retries it if the response was lost or throttled. */
+const followTermination = (
+  eviction: Eviction,
+  rung: EvictionStep,
+  context: EvictionContext,
+): EvictionProgress => {
+  const kind = rung.rung === 'terminate' ? 'terminate' : 'replace';
+  if (kind === 'terminate' && (context.nowMs >= rung.deadlineMs || rung.outcome === 'failed')) {
+    return startTermination(eviction, 'terminate', context);
+  }
+  if (!hasNoAnswer(rung) || isTerminating(context.instance)) return wait(eviction, context);
+  // Auto Scaling rejects every call until the load balancer has drained the instance (300 s by default).
+  const isDraining = context.instance?.lifecycle === 'EnteringStandby';
+  if (kind === 'replace' && isDraining) return wait(eviction, context);
+  const acts = [terminationAction(kind, eviction)];
+  const lastLook = needsFinalCheck(eviction, context);
+  return { eviction, fence: context.fence, acts, lastLook, reason: `ask again to ${kind}` };
+};
+
+/** The instance is gone, so the only step left is to fence its address while the cluster still lists it. */
+const fenceTerminatedMember = (eviction: Eviction, context: EvictionContext): EvictionProgress => {
+  const rung = evictionStepOf(eviction, 'fence');
+  if (context.listed !== true || isFailedOrSkipped(rung)) return wait(eviction, context);
+  if (rung !== undefined) return followFence(eviction, rung, context);
+  const step = withFence(
+    { ...wait(eviction, { fence: null }), reason: 'it is gone, but is still a cluster member' },
+    context,
+  );
+  return step.acts.length > 0 ? step : wait(step.eviction, context);
+};
+
+const isFailedOrSkipped = (rung: EvictionStep | undefined): boolean =>
+  rung?.outcome === 'failed' || rung?.outcome === 'skipped';
+
+/** The result of considering the fence step. `step` is `null` when the eviction continues without a fence. */
+interface FenceDecision {
+  readonly eviction: Eviction;
+  readonly step: EvictionProgress | null;
+}
+
+/** Starts the fence step when it is due, and monitors it afterwards. The step is skipped if a fence is not possible. */
+const advanceFence = (eviction: Eviction, context: EvictionContext): FenceDecision => {
+  const rung = evictionStepOf(eviction, 'fence');
+  // A step without a response or a fence record has not begun: a check just before the action prevented it.
+  const isBegun = rung !== undefined && (!hasNoAnswer(rung) || context.fence !== null);
+  if (isBegun) {
+    return {
+      eviction,
+      step: isFailedOrSkipped(rung) ? null : followFence(eviction, rung, context),
+    };
+  }
+  if (!isFenceDue(eviction, context) || !context.listedLast) return { eviction, step: null };
+  const lastLook = needsFinalCheck(eviction, context);
+  const reason = context.hostSilent
+    ? 'its host cannot run SSM commands'
+    : unconfirmedKillReason(eviction);
+  const step = withFence({ ...wait(eviction, { fence: null }), lastLook, reason }, context);
+  return { eviction: step.eviction, step: step.acts.length > 0 ? step : null };
+};
+
+const isFenceDue = (
+  eviction: Eviction,
+  { policy, hostSilent, nowMs }: EvictionContext,
+): boolean => {
+  const kill = evictionStepOf(eviction, 'kill');
+  if (hostSilent || kill === undefined || kill.outcome === 'failed') return true;
+  // A kill that SSM has not accepted yet is retried first, because SSM would not accept the fence either.
+  if (hasNoAnswer(kill)) return nowMs >= kill.deadlineMs;
+  const plannedAtMs = kill.deadlineMs - policy.killDeadlineMs;
+  // A slow SendCommand must not move the fence past the kill's deadline, when the instance would be replaced without one.
+  const latestMs = Math.max(kill.deadlineMs, plannedAtMs + policy.fenceAfterMs);
+  return nowMs >= Math.min((kill.sentAtMs ?? plannedAtMs) + policy.fenceAfterMs, latestMs);
+};
+
+/** Adds the fence step, or records why it is skipped. */
+const withFence = (step: EvictionProgress, context: EvictionContext): EvictionProgress => {
+  const { policy, peers, seats, nowMs } = context;
+  const why = refusalForFence(peers, seats);
+  const eviction = beginStep(step.eviction, 'fence', nowMs, nowMs + policy.fenceDeadlineMs);
+  if (why !== null)
+    return { ...step, eviction: withStepOutcome(eviction, 'fence', 'skipped', why) };
+  const fence = beginFence(eviction, context);
+  const acts = commandBatchesOf(fence, peers.areAgentsOnline).map((hosts) =>
+    fenceAct(fence, hosts, nowMs, seats),
+  );
+  return { ...step, eviction, fence, acts: [...step.acts, ...acts] };
+};
+
+/**
+ * Waits for the hosts' results. A fence that fails, or has no effect by its deadline, is lifted, unless it is a partly
+ * applied fence of the master.
+ */
+const followFence = (
+  eviction: Eviction,
+  rung: EvictionStep,
+  context: EvictionContext,
+): EvictionProgress => {
+  const { fence, nowMs } = context;
+  const state = fence === null ? 'failed' : stateOfFence(fence);
+  if (fence !== null && state !== 'failed' && nowMs < rung.deadlineMs) {
+    const isHolding = state === 'holds';
+    return wait(
+      isHolding ? withStepOutcome(eviction, 'fence', 'done', 'holds') : eviction,
+      context,
+    );
+  }
+  const isStaying = fence !== null && isPartialMasterFence(fence);
+  const detail = `${fenceFailureReason(fence)}; ${isStaying ? FENCE_STAYS : 'undone'}`;
+  return wait(withStepOutcome(eviction, 'fence', 'failed', detail), {
+    fence: fence === null || isStaying ? fence : rollBackFence(fence),
+  });
+};
+
+const FENCE_STAYS = 'existing fences stay, and the other hosts are asked again';
+
+const fenceFailureReason = (fence: Fence | null): string => {
+  const host = fence?.hosts.find(({ status }) => status === 'failed');
+  return host === undefined
+    ? 'not all of its peers answered in time, or it did not help'
+    : `${host.instanceId}: ${host.detail}`;
+};

@@ -1,0 +1,437 @@
+/** The life cycle of one eviction: how it begins, is resumed by a later invocation, and ends. */
+
+import { NEWER_PROCESS } from '../diagnosis/host-reports.ts';
+import { NO_ANSWERS } from '../diagnosis/process.ts';
+import { findingsOf } from '../diagnosis/round.ts';
+import { STOPPED_TIMERS } from '../diagnosis/timers.ts';
+import {
+  blockedBy,
+  blockedPlan,
+  idlePlan,
+  type Member,
+  type Planned,
+  type Tick,
+} from '../model/actions.ts';
+import { clusterHasQuorum, type Diagnosis, isEvictable, quorumOf } from '../model/diagnosis.ts';
+import { withEviction, withoutEviction } from '../model/evictions.ts';
+import { instanceIn, type Observation } from '../model/observation.ts';
+import { type InstanceId, isSame, targetOf } from '../model/observed/identity.ts';
+import { isDetached, isInOwnStandby, isReused } from '../model/observed/inventory.ts';
+import { isHeldByHook, isLeaving } from '../model/observed/lifecycle.ts';
+import { withRestart } from '../model/restarts.ts';
+import { activeGroupState, type State, withCommandResult, withNode } from '../model/state.ts';
+import {
+  asUnconfirmed,
+  commandInFlight,
+  type Eviction,
+  evictionStepOf,
+  type Fence,
+} from '../model/stored/eviction.ts';
+import type { WitnessedKill } from '../model/stored/restart.ts';
+import { withAttemptsOf, withBackOff, withoutAttempts } from '../safety/back-off.ts';
+import { destructionOf } from '../safety/destruction.ts';
+import { blocksDestruction } from '../safety/gate.ts';
+import { blocksEvictionUnderWay, refusalsOf } from '../safety/permit.ts';
+import { symptomOf } from '../safety/remedy.ts';
+import { blocksDroppedMember } from '../safety/stale-member.ts';
+import {
+  type EvictionContext,
+  type EvictionProgress,
+  firstEvictionSteps,
+  needsFinalCheck,
+  nextEvictionStep,
+  withTerminationDone,
+} from './eviction-steps.ts';
+import { isPartialMasterFence, peerIds, peersOf } from './fence.ts';
+import { killSignOf } from './kill-effect.ts';
+import { endsInRestart, newRestart } from './restart-begin.ts';
+import { isDeregisteredByOthers, withSparedMember } from './reversible/registrations.ts';
+
+type Origin = Pick<Eviction, 'begunBy' | 'orderId' | 'isRestart'>;
+
+/** Begins an eviction with a new fence number, a record and the first steps. */
+export const beginEviction = (tick: Tick, node: Diagnosis, how: Origin): Planned => {
+  const reason = how.begunBy === 'tolerance' ? 'evict' : `evict, by ${how.begunBy}`;
+  const state = how.begunBy === 'order' ? withoutAttempts(tick.state, node.instanceId) : tick.state;
+  return evict({ ...tick, state }, recordOf(tick, node, how), reason);
+};
+
+/**
+ * Begins the eviction of a member that was stopped gracefully. What remains is to confirm that it has left the cluster,
+ * and to replace its instance.
+ */
+export const beginEvictionAfterStop = (tick: Tick, node: Diagnosis, how: Origin): Planned => {
+  const { policy, state, observation } = tick;
+  const startedAtMs = observation.nowMs;
+  const deadlineMs = startedAtMs + policy.killDeadlineMs;
+  const rung = { startedAtMs, deadlineMs, outcome: 'done', commandId: null } as const;
+  const eviction: Eviction = {
+    ...recordOf(tick, node, how),
+    rungs: [
+      { ...rung, rung: 'deregister', detail: 'drained' },
+      { ...rung, rung: 'kill', detail: 'stopped gracefully' },
+    ],
+  };
+  return idlePlan(tick, { ...withEviction(state, eviction), fence: eviction.fence });
+};
+
+/** Begins the eviction of a member that its host has already killed (witnessed-kill.ts). */
+export const beginEvictionAfterKill = (
+  tick: Tick,
+  node: Diagnosis,
+  {
+    fence,
+    failingSinceMs,
+    commandId,
+    detail,
+  }: Pick<WitnessedKill, 'fence' | 'failingSinceMs' | 'commandId'> & { readonly detail: string },
+): Planned => {
+  const { nowMs } = tick.observation;
+  const isOut = tick.state.aside.find(isSame(node))?.isOut === true;
+  const rung = { startedAtMs: nowMs, deadlineMs: nowMs + tick.policy.killDeadlineMs };
+  const eviction: Eviction = {
+    ...recordOf(tick, node, { begunBy: 'tolerance', orderId: null }),
+    fence,
+    failingSinceMs,
+    condition: 'Zombie',
+    because: 'did not answer, and its host confirmed that and killed it',
+    confirmedAtMs: nowMs,
+    rungs: [
+      {
+        ...rung,
+        rung: 'deregister',
+        outcome: isOut ? 'done' : 'unknown',
+        detail: '',
+        commandId: null,
+      },
+      { ...rung, rung: 'kill', outcome: 'done', detail, commandId },
+    ],
+  };
+  return idlePlan(tick, withEviction(tick.state, eviction));
+};
+
+const recordOf = (tick: Tick, node: Diagnosis, how: Origin): Eviction => {
+  const { nowMs } = tick.observation;
+  return {
+    fence: tick.state.fence + 1,
+    ...targetOf(node),
+    ...diagnosisOf(node, nowMs),
+    startedAtMs: nowMs,
+    confirmedAtMs: how.begunBy === 'tolerance' ? null : nowMs,
+    evictedAtMs: null,
+    ...how,
+    ...(isDeregisteredByOthers(tick, node.instanceId) && { wasOut: true }),
+    rungs: [],
+  };
+};
+
+const diagnosisOf = (
+  node: Diagnosis,
+  otherwiseSinceMs: number,
+): Pick<Eviction, 'condition' | 'failingSinceMs' | 'symptom'> => {
+  const symptom = symptomOf(node);
+  return {
+    condition: node.condition,
+    failingSinceMs: node.suspicion?.sinceMs ?? otherwiseSinceMs,
+    ...(symptom !== null && { symptom }),
+  };
+};
+
+const evict = (tick: Tick, eviction: Eviction, reason: string): Planned => {
+  const context = contextOf(tick, eviction);
+  return context.isGone
+    ? planOfStep(tick, nextEvictionStep(confirmed(eviction, tick), context))
+    : planOfStep(tick, { ...firstEvictionSteps(eviction, context), reason });
+};
+
+/** Marks the eviction as confirmed. A victim whose instance is gone needs no final check. */
+const confirmed = (eviction: Eviction, { observation: { nowMs } }: Tick): Eviction => ({
+  ...eviction,
+  confirmedAtMs: eviction.confirmedAtMs ?? nowMs,
+});
+
+const planOfStep = (tick: Tick, step: EvictionProgress): Planned => {
+  const { state } = tick;
+  const { eviction, fence } = step;
+  const next = {
+    ...withEviction(state, eviction),
+    fence: Math.max(state.fence, eviction.fence),
+    fences: withFence(state.fences, fence),
+  };
+  const { acts, lastLook, reason } = step;
+  if (acts.length === 0) return idlePlan(tick, next);
+  const plan = { kind: 'act', acts, lastLook, reason, nextCheckAtMs: tick.nextCheckAtMs } as const;
+  const due = withBackOff(tick, { plan, state: next });
+  if (due.plan.kind === 'act') return due;
+  // Nothing is tried, so neither a new eviction nor a new fence is recorded.
+  const isKnown = state.evictions.some((each) => each.fence === eviction.fence);
+  return idlePlan(tick, withAttemptsOf(due.state, isKnown ? withEviction(state, eviction) : state));
+};
+
+const withFence = (fences: readonly Fence[], fence: Fence | null): readonly Fence[] =>
+  fence === null ? fences : [...fences.filter((each) => each.fence !== fence.fence), fence];
+
+/** Plans the next step of one eviction, whether it is in flight or finishing. */
+export const planEviction = (tick: Tick, eviction: Eviction): Planned => {
+  const { state, nodes, observation } = tick;
+  const context = contextOf(tick, eviction);
+  if (context.isGone && isEvictionComplete(eviction, context)) {
+    const detail = 'evicted and its instance terminated';
+    return idlePlan(tick, endEviction(state, observation, withTerminationDone(eviction), detail));
+  }
+  if (isLeftToHook(eviction, context)) {
+    const detail = "out of the cluster; the group's lifecycle hook decides when the instance goes";
+    return idlePlan(tick, endEviction(state, observation, eviction, detail));
+  }
+  if (isRestarted(eviction, context)) return restartDiagnosis(tick, eviction);
+  if (eviction.confirmedAtMs === null && !context.isGone) {
+    return tick.holds.length > 0 ? blockedPlan(tick, state, tick.holds) : resume(tick, eviction);
+  }
+  const node = nodes.find(isSame(eviction));
+  if (node !== undefined && isKilledAndOut(eviction, context) && endsInRestart(tick, eviction))
+    return idlePlan(tick, asRestart(tick, eviction, node));
+  const step = nextEvictionStep(confirmed(eviction, tick), context);
+  const [destruction] = step.acts.flatMap(
+    (act) => destructionOf(tick, withEviction(state, step.eviction), act) ?? [],
+  );
+  const holds =
+    destruction === undefined || tick.holds.length > 0
+      ? blocksEvictionUnderWay(tick, eviction.instanceId)
+      : refusalsOf(tick, destruction);
+  if (holds.length > 0) {
+    // The member has recovered and the next step is blocked, as when quorum depends on it. The eviction becomes
+    // unconfirmed, so that the member is registered again instead of staying deregistered after a failed kill.
+    const isBack = node?.suspicion === null && tick.holds.length === 0;
+    return isBack && needsFinalCheck(eviction, context)
+      ? idlePlan(tick, withEviction(state, asUnconfirmed(eviction)))
+      : blockedPlan(tick, state, holds);
+  }
+  const isReplacing = step.acts.some(({ kind }) => kind === 'replace' || kind === 'terminate');
+  return planIfDetached(tick, step.eviction, context, isReplacing) ?? planOfStep(tick, step);
+};
+
+const DETACHED_REASON = 'its instance was detached from the group and must be terminated manually';
+
+/**
+ * An operator may detach the victim meanwhile, perhaps to inspect it. A kill or a fence that is under way continues,
+ * but the instance is terminated only if an operator requested the eviction.
+ *
+ * @returns `null` if the eviction takes its next step
+ */
+const planIfDetached = (
+  tick: Tick,
+  eviction: Eviction,
+  { instance, listedLast, nowMs }: EvictionContext,
+  isReplacing: boolean,
+): Planned | null => {
+  const { state, cluster, observation } = tick;
+  const { begunBy, instanceId, evictedAtMs } = eviction;
+  if (begunBy === 'order' || instance === null || !isDetached(instance)) return null;
+  const end = (detail: string): Planned =>
+    idlePlan(tick, endEviction(state, observation, eviction, detail));
+  // Member lists lag behind a new fence, and ending the eviction would lift it.
+  const isFencing = nowMs < (evictionStepOf(eviction, 'fence')?.deadlineMs ?? 0);
+  const isMember = listedLast && cluster.core.includes(instanceId);
+  if (isMember && !isFencing) return end('it has recovered, outside the group');
+  if (evictedAtMs === null && !isReplacing) return null;
+  return evictedAtMs !== null && evictionStepOf(eviction, 'kill')?.outcome === 'done'
+    ? end(`out of the cluster; ${DETACHED_REASON}`)
+    : blockedPlan(tick, state, [
+        { ...blockedBy('I11', DETACHED_REASON, instanceId), code: 'detached' },
+      ]);
+};
+
+const isKilledAndOut = (eviction: Eviction, { listed, command }: EvictionContext): boolean =>
+  listed === false &&
+  (evictionStepOf(eviction, 'kill')?.outcome === 'done' || command?.status === 'succeeded');
+
+/** Somebody else began the termination, and forcing it would cut their hook short. */
+const isLeftToHook = (eviction: Eviction, context: EvictionContext): boolean =>
+  context.instance !== null &&
+  isHeldByHook(context.instance) &&
+  evictionStepOf(eviction, 'replace') === undefined &&
+  isKilledAndOut(eviction, context);
+
+/** The eviction ends first, so that an earlier version that takes over does not replace the member after it has rejoined. */
+const asRestart = (tick: Tick, eviction: Eviction, node: Member): State => {
+  const { fence, orderId, isRestart, wasOut } = eviction;
+  const about = { fence, orderId, phase: 'start', cause: isRestart ? 'commanded' : 'killed' };
+  const spared = withSparedMember(tick, withoutEviction(tick.state, eviction), node, {
+    isOut: evictionStepOf(eviction, 'deregister')?.outcome === 'done',
+    ...(wasOut && { wasOut }),
+  });
+  return withRestart(spared, newRestart(tick, node, about));
+};
+
+/** Whether the host refused the kill because a newer process is running, and no later step has begun. */
+const isRestarted = ({ begunBy, rungs }: Eviction, { command }: EvictionContext): boolean =>
+  begunBy === 'tolerance' &&
+  command?.status === 'failed' &&
+  command.exitCode === NEWER_PROCESS &&
+  rungs.every(({ rung }) => rung === 'deregister' || rung === 'kill');
+
+/** Restarts the diagnosis. The new process gets its own tolerance, and is registered again if it is healthy. */
+const restartDiagnosis = (tick: Tick, eviction: Eviction): Planned => {
+  const fresh = { ...STOPPED_TIMERS, uuidSinceMs: tick.observation.nowMs, answered: NO_ANSWERS };
+  const state = withNode(tick.state, eviction.instanceId, fresh);
+  return idlePlan(tick, withEviction(state, asUnconfirmed(eviction)));
+};
+
+/**
+ * Whether the eviction of a terminated member is complete. The member harms the others for as long as they list it:
+ * peers that saw no connection break wait for it until their heartbeat timeout. If they cannot be made to drop it, it
+ * stays a `Ghost`, but other evictions no longer wait for it.
+ */
+const isEvictionComplete = (
+  eviction: Eviction,
+  { policy, listed, fence, nowMs }: EvictionContext,
+): boolean => {
+  const outcome = evictionStepOf(eviction, 'fence')?.outcome;
+  const isAsked = fence !== null && isPartialMasterFence(fence);
+  const cannotBeFenced = (outcome === 'failed' || outcome === 'skipped') && !isAsked;
+  return (
+    listed === false || cannotBeFenced || nowMs >= eviction.startedAtMs + policy.ghostPatienceMs
+  );
+};
+
+/**
+ * Ends the eviction and the operator command that began it. If the victim was being replaced gracefully, its spare
+ * takes its place. If EC2 terminated the victim while it was in Standby, Auto Scaling still lists it, so the
+ * replacement is rolled back to remove it from the group. A rollback that has already begun continues.
+ */
+const endEviction = (
+  state: State,
+  { inventory, nowMs }: Observation,
+  eviction: Eviction,
+  detail: string,
+): State => {
+  const { instanceId, orderId } = eviction;
+  const { retirement, orders } = state;
+  const isReplaced = retirement?.instanceId === instanceId && retirement.phase !== 'undo';
+  const isLeft =
+    inventory.ok &&
+    inventory.value.instances.some((each) => isSame(eviction)(each) && isInOwnStandby(each));
+  const undone = { phase: 'undo', phaseSinceMs: nowMs, isAsked: false, commandId: null } as const;
+  const left = isReplaced && isLeft ? { ...retirement, ...undone } : null;
+  return {
+    ...withoutEviction(state, eviction),
+    retirement: isReplaced ? left : retirement,
+    // An operator may have evicted a member whose replacement was requested by an earlier command.
+    orders: [orderId, isReplaced ? retirement.orderId : null].reduce(
+      (all, id) => withCommandResult(all, id, { status: 'done', detail, atMs: nowMs }),
+      orders,
+    ),
+  };
+};
+
+/**
+ * Resumes an eviction that is committed but unconfirmed: the invocation crashed between commit and action, or a later
+ * check found the victim healthy. The member is evaluated from the start. If it should no longer be evicted, the
+ * eviction ends.
+ */
+const resume = (tick: Tick, eviction: Eviction): Planned => {
+  const { state, nodes, observation } = tick;
+  const { instanceId } = eviction;
+  const instance = instanceIn(observation, instanceId);
+  const node = nodes.find((each) => each.instanceId === instanceId);
+  if (instance === undefined || node === undefined) return idlePlan(tick, state);
+  if (isLeaving(instance) && !isEvictable(node, observation.nowMs))
+    return idlePlan(
+      tick,
+      endEviction(state, observation, eviction, 'it is already leaving the group'),
+    );
+  if (isEvictable(node, observation.nowMs) && instance.kept === undefined) {
+    if (
+      (node.condition === 'Dead' || node.condition === 'Island') &&
+      isProtected(tick, eviction, node)
+    )
+      return awaitRejoin(tick, eviction, node);
+    const holds = refusalsOf(tick, { kind: 'kill', purpose: 'eviction', instanceId });
+    if (holds.length > 0) return blockedPlan(tick, state, holds);
+    const again = { ...eviction, ...diagnosisOf(node, eviction.failingSinceMs) };
+    return evict(tick, again, 'evict, resumed');
+  }
+  if (node.suspicion !== null && observation.nowMs < node.suspicion.ripeAtMs) {
+    return idlePlan(tick, state);
+  }
+  // A member that is being replaced gracefully stays deregistered, and its replacement continues.
+  if (state.retirement?.instanceId === instanceId)
+    return idlePlan(tick, withoutEviction(state, eviction));
+  return awaitRejoin(tick, eviction, node);
+};
+
+/** The victim's data or its restart is protected, which may last for minutes. */
+const isProtected = (tick: Tick, { begunBy }: Eviction, { instanceId, facts }: Member): boolean =>
+  begunBy !== 'order' &&
+  [...blocksDestruction(tick, instanceId), ...blocksDroppedMember(tick, facts)].length > 0;
+
+/** Ends the eviction. The member is registered again when it is healthy and in the cluster. */
+const awaitRejoin = (tick: Tick, eviction: Eviction, node: Member): Planned =>
+  idlePlan(tick, withSparedMember(tick, withoutEviction(tick.state, eviction), node));
+
+const contextOf = (tick: Tick, eviction: Eviction): EvictionContext => {
+  const { state, nodes, observation } = tick;
+  const { inventory, commands, nowMs } = observation;
+  const { instanceId } = eviction;
+  const instance = instanceIn(observation, instanceId) ?? null;
+  const node = nodes.find((each) => each.instanceId === instanceId);
+  const known = activeGroupState(state).nodes[instanceId];
+  // The instance was detached, or is temporarily omitted: AWS's lists can take minutes to agree with each other.
+  const isMissing =
+    inventory.ok &&
+    inventory.value.outside?.includes(instanceId) === true &&
+    nowMs < eviction.startedAtMs + tick.policy.ghostPatienceMs;
+  const commandId = commandInFlight(eviction);
+  const command = commands.find((each) => each.commandId === commandId) ?? null;
+  return {
+    policy: tick.policy,
+    listed: isListed(tick, eviction),
+    listedLast: peersIn(tick, instanceId).some(
+      ({ lastView }) => lastView?.includes(eviction.address) === true,
+    ),
+    instance,
+    isGone:
+      inventory.ok &&
+      (instance?.ec2State === 'terminated' ||
+        inventory.value.departed.includes(instanceId) ||
+        // The instance has been missing from so many inventories that it is a `Ghost`, or is no longer tracked.
+        (instance === null && !isMissing && (known === undefined || known.condition === 'Ghost'))),
+    command,
+    hostSilent: node?.hostSilent ?? false,
+    killSign: killSignOf(findingsOf(instanceId, observation.rounds), command),
+    probedAtMs: observation.startedAtMs,
+    peers: peersOf(tick, eviction),
+    fence: state.fences.find(({ fence }) => fence === eviction.fence) ?? null,
+    seats: activeGroupState(state).seats.length,
+    nowMs,
+  };
+};
+
+/** Whether any cluster member still lists the victim; `null` when there is no majority partition to ask. */
+const isListed = (tick: Tick, { instanceId, address }: Eviction): boolean | null => {
+  const { state, cluster, observation } = tick;
+  const { inventory } = observation;
+  if (inventory.ok && isReused(inventory.value, { instanceId, address })) return false;
+  const { expected, majority } = tick.facts.cluster;
+  const isWithoutCluster = expected.length === 0 && majority.length === 0;
+  if (isWithoutCluster && tick.facts.members.get(instanceId)?.hasJoined === false) return false;
+  // In a cluster of two, the remaining member has no quorum, but is the only one to ask.
+  const isLastOfTwo =
+    (activeGroupState(state).seats.length === 2 && cluster.core.length === 1) ||
+    tick.facts.members.get(instanceId)?.isOneOfTwo === true;
+  const isSplit = cluster.condition === 'Split';
+  // Stalled members still keep their member lists up to date.
+  const stalled = tick.nodes
+    .filter((node) => node.instanceId !== instanceId && node.suspicion?.evidence === 'stuck')
+    .flatMap((node) => activeGroupState(state).nodes[node.instanceId] ?? []);
+  const peers = [...peersIn(tick, instanceId), ...stalled];
+  const isAnswered =
+    stalled.length > 0 && peers.length >= quorumOf(activeGroupState(state).seats.length);
+  if (!clusterHasQuorum(cluster) && !isLastOfTwo && !isSplit && !isAnswered) return null;
+  return peers.some(({ view, lastView }) =>
+    [...(view ?? []), ...(lastView ?? [])].includes(address),
+  );
+};
+
+const peersIn = (tick: Tick, instanceId: InstanceId) =>
+  peerIds(tick, instanceId).flatMap((id) => activeGroupState(tick.state).nodes[id] ?? []);

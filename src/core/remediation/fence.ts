@@ -1,0 +1,418 @@
+/**
+ * Fencing, eviction step 3: the peers' hosts reject the victim's address. Its connections break and the cluster drops
+ * it, even if its own host runs no commands. For a live victim this is the point of no return: if the fence were
+ * lifted, it would run on as a one-member cluster, acknowledge writes, and merge later.
+ *
+ * Measured with three members of Hazelcast 5.7 and a heartbeat timeout of 300 s:
+ *
+ *   victim      fenced on             result
+ *   a member    the master            dropped after 0.4 s: by the master first, then by the others
+ *   a member    another member        no effect
+ *   the master  all others            dropped after 0.4 s
+ *   the master  one of two others     after 120 s that peer permanently removes the other, *healthy* peer. This also
+ *                                     happens if the fence is lifted after 5 s: the peer has begun to claim mastership
+ *
+ * A master is therefore fenced on all peers or on none. The fence starts only if every peer can run commands, is rolled
+ * back only while no peer has applied it, and is completed once one has (docs/adr/0006).
+ */
+import type { Act, ActionOutcome, Situation, Tick } from '../model/actions.ts';
+import type { CommandResult } from '../model/observed/commands.ts';
+import {
+  type Address,
+  type InstanceId,
+  type Target,
+  targetOf,
+} from '../model/observed/identity.ts';
+import type { Instance, Inventory } from '../model/observed/inventory.ts';
+import { activeGroupState, evictionsOf } from '../model/state.ts';
+import {
+  type Eviction,
+  evictionStepOf,
+  type Fence,
+  type FencedHost,
+} from '../model/stored/eviction.ts';
+import { mayBeSplit } from '../safety/facts/membership.ts';
+
+/** The members that could fence the victim, and which of them is the master. */
+export interface Peers {
+  /** The members of the cluster other than the victim, oldest first. */
+  readonly hosts: readonly InstanceId[];
+  /** The victim is the master: all of its peers list it first. */
+  readonly isMaster: boolean;
+  /** The peer that all peers list first. `null`: the master is not one of the peers, or they disagree. */
+  readonly master: InstanceId | null;
+  /** Peers whose host cannot run SSM commands, or whose instance is not tagged. */
+  readonly unreachable: readonly InstanceId[];
+  /** SSM has just reported the agent of every peer as online, so it will accept a command for each of them. */
+  readonly areAgentsOnline?: boolean;
+  /** Members that the peers list but that cannot apply a fence: unhealthy, not probed, or in another group. */
+  readonly unknownMembers: readonly Address[];
+}
+
+/** Why a fence cannot be started, or `null` if it can. */
+export const refusalForFence = (peers: Peers, seats: number): string | null => {
+  if (seats < FENCE_MEMBERS_MIN) return 'hosts refuse to fence a member of so small a cluster';
+  const { hosts, isMaster, master, unreachable, unknownMembers } = peers;
+  if (hosts.length === 0) return 'there is no peer to ask';
+  if (!isMaster && master === null) return 'its peers do not agree on their master';
+  if (isMaster && unknownMembers.length > 0) {
+    return `it is the master, and ${unknownMembers.join(', ')} would go on following it`;
+  }
+  const needed = requiredPeers(peers);
+  const without = needed.filter((id) => unreachable.includes(id));
+  return without.length === 0
+    ? null
+    : `${without.join(', ')} must fence it, but cannot run SSM commands`;
+};
+
+/** A host refuses to fence more than a minority of the members (infra/documents/fence-peer.sh). */
+const FENCE_MEMBERS_MIN = 3;
+
+/** The peers that must apply the fence for all members to drop the victim. */
+const requiredPeers = ({ hosts, isMaster, master }: Peers): readonly InstanceId[] =>
+  isMaster || master === null ? hosts : [master];
+
+interface FenceContext extends Pick<Situation, 'policy'> {
+  readonly instance: Pick<Instance, 'otherAddresses'> | null;
+  readonly peers: Peers;
+  readonly nowMs: number;
+  readonly isGone: boolean;
+}
+
+/**
+ * Creates the fence record. An ordinary member is fenced on the master first; a master is fenced on all peers at once.
+ *
+ * @param isGone the instance is gone, so no live member can be harmed and all peers are asked at once. Measured: a
+ * member that joins while the terminated member is still listed waits for a connection to it, and so do its requests,
+ * until its own host rejects the address.
+ */
+export const beginFence = (
+  { fence, instanceId, address }: Eviction,
+  { policy, peers, instance, nowMs, isGone }: FenceContext,
+): Fence => {
+  const needed = requiredPeers(peers);
+  const others = peers.hosts.filter(
+    (id) => !needed.includes(id) && !peers.unreachable.includes(id),
+  );
+  const asked = isGone ? [...needed, ...others] : needed;
+  const hosts = asked.map((id) => pendingHost(id, 'fence', nowMs));
+  const { isMaster } = peers;
+  const { otherAddresses } = instance ?? {};
+  const victim = { instanceId, address, ...(otherAddresses !== undefined && { otherAddresses }) };
+  return { fence, ...victim, isMaster, untilMs: nowMs + policy.fenceMs, hosts };
+};
+
+/**
+ * Splits the hosts into SSM commands. The required peers get a command of their own, because SSM rejects a whole
+ * command if it does not know one of its hosts.
+ *
+ * SSM delivers a command to one host first, and to more only after that host has acknowledged it. So the peers of a
+ * master get one command each, unless SSM might reject one of them: a shared command then keeps the fence from being
+ * half applied.
+ */
+export const commandBatchesOf = (
+  { hosts, isMaster }: Fence,
+  areAgentsOnline = false,
+): readonly (readonly InstanceId[])[] => {
+  const ids = hosts.map(({ instanceId }) => instanceId);
+  if (isMaster && areAgentsOnline && ids.length <= SEPARATE_COMMANDS_MAX) {
+    return ids.map((id) => [id]);
+  }
+  return isMaster ? inBatches(ids) : [ids.slice(0, 1), ...inBatches(ids.slice(1))];
+};
+
+/** SSM accepts only a few commands per second, so separate commands would be no faster for more hosts. */
+const SEPARATE_COMMANDS_MAX = 6;
+
+/** SSM's limit on the number of instances in one command. */
+const COMMAND_HOSTS_MAX = 50;
+
+const inBatches = (ids: readonly InstanceId[]): readonly (readonly InstanceId[])[] =>
+  Array.from({ length: Math.ceil(ids.length / COMMAND_HOSTS_MAX) }, (_, n) =>
+    ids.slice(n * COMMAND_HOSTS_MAX, (n + 1) * COMMAND_HOSTS_MAX),
+  );
+
+const pendingHost = (
+  instanceId: InstanceId,
+  wanted: FencedHost['wanted'],
+  askedAtMs: number,
+): FencedHost => ({ instanceId, wanted, status: 'asked', askedAtMs, commandId: null, detail: '' });
+
+/** Records each host's command result. */
+const withResults = (fence: Fence, results: readonly CommandResult[]): Fence => ({
+  ...fence,
+  hosts: fence.hosts.map((host) => {
+    const result = results.find(
+      ({ commandId, instanceId }) => commandId === host.commandId && instanceId === host.instanceId,
+    );
+    if (host.status !== 'asked' || result === undefined) return host;
+    if (result.status === 'succeeded') return { ...host, status: 'done', detail: result.detail };
+    return result.status === 'failed' ? { ...host, status: 'failed', detail: result.detail } : host;
+  }),
+});
+
+/** Records the outcome of an SSM call. If the outcome is unknown, the command is sent again later. */
+export const withOutcome = (
+  fence: Fence,
+  { kind, outcome, commandId, detail, fence: number, hosts }: ActionOutcome,
+): Fence => ({
+  ...fence,
+  hosts: fence.hosts.map((host) => {
+    const isMeant =
+      fence.fence === number && host.wanted === kind && hosts.includes(host.instanceId);
+    if (!isMeant || host.status !== 'asked') return host;
+    return outcome === 'failed' ? { ...host, status: 'failed', detail } : { ...host, commandId };
+  }),
+});
+
+/**
+ * Whether the required hosts have applied the fence: all (`holds`), some (`half`), none or being lifted (`failed`), or
+ * an answer is still pending (`open`).
+ */
+export const stateOfFence = ({ hosts, isMaster }: Fence): 'open' | 'holds' | 'half' | 'failed' => {
+  const needed = isMaster ? hosts : hosts.slice(0, 1);
+  if (needed.some(({ wanted }) => wanted === 'lift')) return 'failed';
+  if (needed.every(({ status }) => status === 'done')) return 'holds';
+  if (needed.some(({ status }) => status === 'asked')) return 'open';
+  return needed.some(({ status }) => status === 'done') ? 'half' : 'failed';
+};
+
+/**
+ * Whether only some peers have fenced the master. Such a peer has dropped the master and claims mastership. Lifting the
+ * fence would not stop that claim, so the other peers must follow.
+ */
+export const isPartialMasterFence = ({ isMaster, hosts }: Fence): boolean =>
+  isMaster &&
+  hosts.some(({ wanted, status }) => wanted === 'fence' && status === 'done') &&
+  hosts.some(({ wanted, status }) => wanted === 'fence' && status !== 'done');
+
+/** Once the master has applied the fence, the other peers are added, because any of them may become the master. */
+const extendedToPeers = (fence: Fence, peers: readonly InstanceId[]): Fence => {
+  if (fence.isMaster || stateOfFence(fence) !== 'holds') return fence;
+  const known = [fence.instanceId, ...fence.hosts.map(({ instanceId }) => instanceId)];
+  const more = peers.filter((id) => !known.includes(id));
+  return { ...fence, hosts: [...fence.hosts, ...more.map((id) => pendingHost(id, 'fence', 0))] };
+};
+
+/** Marks the fence for lifting on every host that may have applied it, but not where AWS never accepted the command. */
+export const rollBackFence = (fence: Fence): Fence => ({
+  ...fence,
+  hosts: fence.hosts
+    .filter(
+      ({ wanted, status, commandId }) =>
+        wanted === 'lift' || status !== 'failed' || commandId !== null,
+    )
+    .map((host) => (host.wanted === 'lift' ? host : pendingHost(host.instanceId, 'lift', 0))),
+});
+
+/** The retry interval for a host that has not answered. SSM dispatches a command and reports its result in 3 s. */
+const RETRY_UNANSWERED_MS = 5_000;
+/** The retry interval for an SSM call that was throttled or got no response. */
+const RETRY_LOST_CALL_MS = 1_000;
+/** A fence is renewed when this fraction of its lifetime is left, which leaves time for several attempts. */
+const RENEW_FRACTION = 0.5;
+/** An SSM command expires after this long, because a retry has been sent by then. */
+const COMMAND_EXPIRY_MS = 10_000;
+/** Hosts expire the firewall rule by their own clocks, which may be off by this much. */
+const EXPIRY_MARGIN_MS = 10_000;
+
+interface FenceUpdate {
+  readonly fences: readonly Fence[];
+  readonly acts: readonly Act[];
+}
+
+/**
+ * Maintains all fences, independently of the evictions: retries hosts that have not answered, renews a fence while its
+ * victim may be alive, and lifts it as soon as it is no longer needed. A safety rule can block a retry or a renewal,
+ * but never the lifting of a fence.
+ */
+export const maintainFences = (tick: Tick): FenceUpdate => {
+  const { fences } = tick.state;
+  const { inventory } = tick.observation;
+  if (!inventory.ok || fences.length === 0) return { fences, acts: [] };
+  const kept = fences.map((fence) => maintainFence(tick, fence, inventory.value));
+  return { fences: kept.flatMap((each) => each.fences), acts: kept.flatMap((each) => each.acts) };
+};
+
+/** Maintains one fence. The result has no fence once it has expired or is lifted everywhere. */
+const maintainFence = (tick: Tick, asked: Fence, inventory: Inventory): FenceUpdate => {
+  const { instances, departed, outside = [] } = inventory;
+  const { policy, state, observation } = tick;
+  const { commands, nowMs } = observation;
+  const present = instances
+    .filter(({ ec2State }) => ec2State !== 'terminated')
+    .map(({ instanceId }) => instanceId);
+  const isNeeded = evictionsOf(state).some((each) =>
+    isNeededFor(each, asked, [...present, ...outside]),
+  );
+  const before = withResults(asked, commands);
+  const isLifting = !isNeeded || before.hosts.some((host) => host.wanted === 'lift');
+  // An instance outside the group is not acted on (I11), so its fence is neither renewed nor extended.
+  const isFrozen = tick.holds.length > 0 || outside.includes(asked.instanceId);
+  const wide = isFrozen
+    ? before
+    : extendedToPeers(renewed(policy, before, nowMs), reachablePeers(tick, asked.instanceId));
+  const due = isLifting ? rollBackFence(before) : wide;
+  // A terminated host has no firewall rule any more. A host that is only missing from one inventory still has it.
+  const hosts = due.hosts.filter(
+    ({ instanceId: id }) =>
+      !departed.includes(id) &&
+      !instances.some(({ instanceId, ec2State }) => instanceId === id && ec2State === 'terminated'),
+  );
+  const open = hosts.filter(({ status }) => status !== 'done');
+  if (nowMs >= due.untilMs + EXPIRY_MARGIN_MS || (isLifting && open.length === 0)) {
+    return { fences: [], acts: [] };
+  }
+  // A host where the command failed is retried only if other hosts have already fenced the master.
+  const isWorthwhile = ({ status }: FencedHost): boolean =>
+    status === 'asked' || isPartialMasterFence(due);
+  const asking = open.filter(
+    (host) =>
+      present.includes(host.instanceId) &&
+      (isLifting || (isWorthwhile(host) && !isFrozen)) &&
+      isRetryDue(host, nowMs),
+  );
+  const fence = {
+    ...withoutReassignedAddresses(due, instances),
+    hosts: hosts.map((host) =>
+      asking.includes(host) ? pendingHost(host.instanceId, host.wanted, nowMs) : host,
+    ),
+  };
+  const ids = asking.map(({ instanceId }) => instanceId);
+  const seats = activeGroupState(state).seats.length;
+  // Each host gets its own lift command, because SSM rejects a whole command if one of its hosts is gone.
+  const acts = isLifting
+    ? ids.map((id) => liftAct(fence, id, nowMs, seats))
+    : inBatches(ids).map((few) => fenceAct(fence, few, nowMs, seats));
+  return { fences: [fence], acts };
+};
+
+/** The victim's addresses that now belong to another instance. A public address can be reassigned at any time. */
+export const reassignedAddresses = (
+  instanceId: InstanceId,
+  otherAddresses: readonly Address[] | undefined,
+  instances: readonly Instance[],
+): readonly Address[] => {
+  const taken = instances
+    .filter((each) => each.instanceId !== instanceId)
+    .flatMap((each) => [each.address, ...(each.otherAddresses ?? [])]);
+  return (otherAddresses ?? []).filter((each) => taken.includes(each));
+};
+
+const withoutReassignedAddresses = (fence: Fence, instances: readonly Instance[]): Fence => {
+  const taken = reassignedAddresses(fence.instanceId, fence.otherAddresses, instances);
+  return taken.length === 0
+    ? fence
+    : {
+        ...fence,
+        otherAddresses: fence.otherAddresses?.filter((each) => !taken.includes(each)) ?? [],
+      };
+};
+
+/** A fence is needed while its eviction continues, and the victim may be alive or is still listed by a member. */
+const isNeededFor = (
+  eviction: Eviction,
+  standing: Fence,
+  running: readonly InstanceId[],
+): boolean => {
+  const { fence, instanceId } = standing;
+  if (eviction.fence !== fence || eviction.confirmedAtMs === null) return false;
+  const rung = evictionStepOf(eviction, 'fence');
+  const isTried = rung !== undefined && rung.outcome !== 'failed' && rung.outcome !== 'skipped';
+  return (
+    (isTried || isPartialMasterFence(standing)) &&
+    (running.includes(instanceId) || eviction.evictedAtMs === null)
+  );
+};
+
+/**
+ * The other members of the cluster. In a split these are the healthy members of every partition, because the victim is
+ * what the partitions have in common.
+ */
+export const peerIds = (
+  { state, cluster }: Situation,
+  instanceId: InstanceId,
+): readonly InstanceId[] => {
+  const working = Object.entries(activeGroupState(state).nodes).flatMap(([id, { worksSinceMs }]) =>
+    worksSinceMs === null ? [] : [id],
+  );
+  const all = mayBeSplit(cluster) ? working : cluster.core;
+  return all.filter((id) => id !== instanceId);
+};
+
+/** The peers whose hosts can run SSM commands. */
+const reachablePeers = (tick: Tick, victim: InstanceId): readonly InstanceId[] =>
+  peerIds(tick, victim).filter((id) =>
+    tick.nodes.some(({ instanceId, hostSilent }) => instanceId === id && !hostSilent),
+  );
+
+const isRetryDue = ({ status, commandId, askedAtMs }: FencedHost, nowMs: number): boolean => {
+  const isLost = status === 'asked' && commandId === null;
+  return nowMs - askedAtMs >= (isLost ? RETRY_LOST_CALL_MS : RETRY_UNANSWERED_MS);
+};
+
+const renewed = ({ fenceMs }: Situation['policy'], fence: Fence, nowMs: number): Fence =>
+  fence.untilMs - nowMs > fenceMs * RENEW_FRACTION
+    ? fence
+    : {
+        ...fence,
+        untilMs: nowMs + fenceMs,
+        hosts: fence.hosts.map((host) =>
+          host.status === 'failed'
+            ? host
+            : { ...pendingHost(host.instanceId, 'fence', nowMs), askedAtMs: 0 },
+        ),
+      };
+
+export const fenceAct = (
+  fence: Fence,
+  hosts: readonly InstanceId[],
+  nowMs: number,
+  seats: number,
+): Act => ({
+  kind: 'fence',
+  target: targetOf(fence),
+  ...(fence.otherAddresses !== undefined && { otherAddresses: fence.otherAddresses }),
+  hosts,
+  fence: fence.fence,
+  notAfterMs: nowMs + COMMAND_EXPIRY_MS,
+  untilMs: fence.untilMs,
+  seats,
+});
+
+const liftAct = (fence: Fence, host: InstanceId, nowMs: number, seats: number): Act => ({
+  kind: 'lift',
+  target: targetOf(fence),
+  hosts: [host],
+  fence: fence.fence,
+  notAfterMs: nowMs + COMMAND_EXPIRY_MS,
+  seats,
+});
+
+/** The victim's peers, and which member they regard as the master. */
+export const peersOf = (tick: Situation, { instanceId, address }: Target): Peers => {
+  const { inventory } = tick.observation;
+  const known = activeGroupState(tick.state).nodes;
+  const hosts = peerIds(tick, instanceId);
+  const views = hosts.flatMap((id) => [known[id]?.view ?? []]);
+  const heads = new Set(views.flatMap(([head]) => head ?? []));
+  const [head] = heads;
+  const own = new Map(hosts.map((id) => [known[id]?.address ?? '', id] as const));
+  const leader = heads.size === 1 && head !== undefined ? head : null;
+  const isTagged = (id: InstanceId): boolean =>
+    inventory.ok && inventory.value.instances.some((each) => each.instanceId === id && each.tagged);
+  return {
+    hosts,
+    isMaster: leader === address,
+    master: own.get(leader ?? '') ?? null,
+    unreachable: hosts.filter(
+      (id) => !isTagged(id) || tick.nodes.some((node) => node.instanceId === id && node.hostSilent),
+    ),
+    areAgentsOnline: hosts.every(
+      (id) =>
+        inventory.ok &&
+        inventory.value.instances.some((each) => each.instanceId === id && each.agentOnline),
+    ),
+    unknownMembers: [...new Set(views.flat())].filter((each) => each !== address && !own.has(each)),
+  };
+};

@@ -1,0 +1,133 @@
+/**
+ * Finishing evictions are those that no longer block the next one. Once no member lists the victim, it harms nobody.
+ * Only its instance is left, which may drain for minutes (Auto Scaling waits for the deregistration delay, 300 s by
+ * default). Members that fail together each get their own eviction, one per tick, provided that a source other than our
+ * probers confirms the failure.
+ */
+
+import { isRefusal } from '../diagnosis/process.ts';
+import { findingsOf } from '../diagnosis/round.ts';
+import {
+  type Act,
+  blocksOf,
+  type MaintenanceActions,
+  type Plan,
+  type Planned,
+  type SafetyBlock,
+  type Tick,
+} from '../model/actions.ts';
+import { type Diagnosis, isEvictable } from '../model/diagnosis.ts';
+import {
+  asFinishing,
+  asInFlight,
+  finishingOf,
+  inFlightOf,
+  withEviction,
+  withoutEviction,
+} from '../model/evictions.ts';
+import { isSame } from '../model/observed/identity.ts';
+import type { State } from '../model/state.ts';
+import { type Eviction, evictionStepOf } from '../model/stored/eviction.ts';
+import { isBackingOff } from '../safety/back-off.ts';
+import { blocksKept } from '../safety/operator-intent.ts';
+import { isInStartupGrace } from './deregistered.ts';
+import { planEviction } from './eviction.ts';
+import { stateOfFence } from './fence.ts';
+
+/**
+ * Marks the eviction in flight as finishing if its victim is out of the cluster or protected, or if another member of
+ * the same incident is due for eviction.
+ */
+export const releaseInFlightSlot = (tick: Tick): Tick => {
+  const { state } = tick;
+  const { retirement } = state;
+  const inFlight = inFlightOf(state);
+  if (inFlight === null) return tick;
+  // An unconfirmed eviction takes nothing from the cluster. While its undo or its final check backs off, others may go first.
+  const isWaiting = inFlight.confirmedAtMs === null;
+  if (isWaiting && !isBackingOff(state, inFlight.instanceId, tick.observation.nowMs)) return tick;
+  // A graceful replacement counts as one operation, from launching the spare until no member lists the victim.
+  if (retirement !== null && !isPermanentlyOut(tick, inFlight)) return tick;
+  const { plan } = planEviction(tick, inFlight);
+  // Only the eviction in flight gets a final check.
+  if (requiresFinalCheck(plan)) return tick;
+  // A victim that its tag, the gate or a detach protects stays where it is, and must not block other evictions.
+  const isKept =
+    blocksKept(tick.observation.inventory, inFlight.instanceId).length > 0 ||
+    blocksOf(plan).some(protectsVictim);
+  // A victim that answers again while its kill is on the way suggests a pause that the other member may wake from too.
+  const hasRecovered = tick.nodes.find(isSame(inFlight))?.suspicion === null;
+  const isNext = isKillSent(inFlight) && !hasRecovered && isOtherMemberDue(tick, inFlight);
+  if (!isWaiting && !isKept && !isPermanentlyOut(tick, inFlight) && !isNext) return tick;
+  return { ...tick, state: withEviction(state, asFinishing(inFlight)) };
+};
+
+const requiresFinalCheck = (plan: Plan): boolean => plan.kind === 'act' && plan.lastLook;
+
+/**
+ * Whether no member lists the victim and it cannot come back: its host has killed it, or its peers have fenced it. If
+ * SSM never reports the kill, a closed port is accepted as evidence.
+ */
+const isPermanentlyOut = ({ state, observation }: Tick, eviction: Eviction): boolean => {
+  const fence = state.fences.find((each) => each.fence === eviction.fence);
+  const isClosed = findingsOf(eviction.instanceId, observation.rounds).some(isRefusal);
+  const isKilled = evictionStepOf(eviction, 'kill')?.outcome === 'done' || isClosed;
+  const isFenced = fence !== undefined && stateOfFence(fence) === 'holds';
+  return eviction.evictedAtMs !== null && (isKilled || isFenced);
+};
+
+/** The blocks of the gate, and the one for a detached victim. They can last indefinitely. */
+const protectsVictim = ({ rail, code }: SafetyBlock): boolean =>
+  rail === 'I13' || rail === 'I14' || rail === 'I15' || code === 'detached';
+
+const isKillSent = (eviction: Eviction): boolean =>
+  (evictionStepOf(eviction, 'kill')?.commandId ?? null) !== null;
+
+/**
+ * Whether another member is due for eviction, was failing before this eviction began, and is confirmed as unhealthy by
+ * a source other than our probers.
+ */
+const isOtherMemberDue = (tick: Tick, { instanceId, startedAtMs }: Eviction): boolean =>
+  tick.nodes.some(
+    (node) =>
+      node.instanceId !== instanceId &&
+      !isFinishing(tick, node) &&
+      !isInStartupGrace(tick, node) &&
+      isEvictable(node, tick.observation.nowMs) &&
+      (node.suspicion?.sinceMs ?? startedAtMs) < startedAtMs &&
+      node.facts.isConfirmed,
+  );
+
+export const isFinishing = (
+  { state }: Tick,
+  { instanceId }: Pick<Diagnosis, 'instanceId'>,
+): boolean => finishingOf(state).some((each) => each.instanceId === instanceId);
+
+/**
+ * Advances the finishing evictions, with the same steps and safety rules as the eviction in flight. An eviction that
+ * needs another final check becomes the one in flight as soon as there is no other.
+ */
+export const advanceFinishingEvictions = (
+  tick: Tick,
+  planned: State,
+): MaintenanceActions & Pick<Planned, 'state'> => {
+  const acts: Act[] = [];
+  const holds: SafetyBlock[] = [];
+  let reason = '';
+  let state = planned;
+  for (const eviction of finishingOf(planned)) {
+    const { plan, state: next } = planEviction({ ...tick, state }, eviction);
+    if (requiresFinalCheck(plan)) {
+      const isFree = inFlightOf(state) === null;
+      if (isFree) state = withEviction(withoutEviction(state, eviction), asInFlight(eviction));
+      continue;
+    }
+    holds.push(...blocksOf(plan).filter(protectsVictim));
+    state = next;
+    if (plan.kind === 'act') {
+      acts.push(...plan.acts);
+      reason = plan.reason;
+    }
+  }
+  return { state, acts, holds, reason };
+};

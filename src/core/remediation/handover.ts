@@ -1,0 +1,214 @@
+/**
+ * Hands the data over before an announced departure. With Hazelcast's default shutdown hook a member that stops hands nothing over, so
+ * members that AWS ends together take both copies of some sessions with them. Quorate stops them first, one at a time:
+ *
+ *   deregister -> (its requests have ended, backups reported in sync) -> stop -> (no member lists it) -> the next one
+ *
+ * The last one is left to AWS. reversible/registrations.ts deregisters a member, and registers it again if it stays after all.
+ */
+
+import { ASSUMED_BACKUPS, backupsOf } from '../diagnosis/backups.ts';
+import { findingsOf } from '../diagnosis/round.ts';
+import {
+  type Act,
+  type ActionOutcome,
+  actionPlan,
+  idlePlan,
+  type Member,
+  type Planned,
+  type Tick,
+} from '../model/actions.ts';
+import { instanceIn } from '../model/observation.ts';
+import { isSame, targetOf } from '../model/observed/identity.ts';
+import {
+  INVENTORY_MAX_AGE_MS,
+  type Instance,
+  type Inventory,
+} from '../model/observed/inventory.ts';
+import { departureOf, isDraining, isHeldByHook } from '../model/observed/lifecycle.ts';
+import { activeGroupState, type State, withGroupState } from '../model/state.ts';
+import type { Handover } from '../model/stored/departures.ts';
+import { refusalsOf } from '../safety/permit.ts';
+import { restartRecordOf } from './deregistered.ts';
+import { COMMAND_EXPIRY_MS, commandResult, stopAction } from './host-commands.ts';
+
+/** `blocked`: shadow mode, a pause, a missing tag or `keep`. */
+export type HandoverProblem =
+  | 'nobodyStays'
+  | 'hook'
+  | 'blocked'
+  | 'unreadable'
+  | 'late'
+  | 'stopFailed';
+
+/** Members that can report on their backups have done so after this long. */
+const ANSWER_MS = 8_000;
+/** A stop and the new backups of a small cluster take at least this long. */
+const TURN_MIN_MS = 8_000;
+
+interface Leaver {
+  readonly node: Member;
+  readonly instance: Instance;
+  readonly atMs: number;
+}
+
+/** The members with data whose departure is announced, the earliest first. */
+const leaversOf = (tick: Tick, inventory: Inventory, sinceMs: number): readonly Leaver[] =>
+  tick.nodes
+    .flatMap((node) => {
+      const instance = inventory.instances.find(isSame(node));
+      const departure =
+        instance && departureOf(instance, inventory, sinceMs - INVENTORY_MAX_AGE_MS);
+      return instance && departure && node.facts.isListed && node.facts.isResponsive
+        ? [{ node, instance, atMs: departure.atMs ?? Number.MAX_SAFE_INTEGER }]
+        : [];
+    })
+    .toSorted((a, b) => a.atMs - b.atMs || a.node.instanceId.localeCompare(b.node.instanceId));
+
+/** @returns `null` if no handover is needed, and then the record has to be dropped */
+export const planHandover = (tick: Tick): Planned | null => {
+  const { state, observation } = tick;
+  const { inventory, nowMs } = observation;
+  const known = state.handover;
+  if (!inventory.ok) return known === undefined ? null : idlePlan(tick, state);
+  if (known?.turn?.stop !== undefined) return followStop(tick, known, known.turn);
+  const announced = leaversOf(tick, inventory.value, known?.sinceMs ?? nowMs);
+  const leavers = announced.filter(({ instance }) => !isHeldByHook(instance));
+  // A team's hook may stop its member at any moment, and knows nothing of Quorate's stops. It will get the draining members too.
+  const isHooked = announced.some(({ instance }) => instance.lifecycle === 'Terminating:Wait');
+  const isOthers = isHooked && leavers.every(({ instance }) => isDraining(instance));
+  const isEmptied = inventory.value.desired === 0 || state.failover !== null;
+  if (leavers.length <= ASSUMED_BACKUPS || isOthers || isEmptied) return null;
+  const { problem: earlier, ...record } = {
+    sinceMs: nowMs,
+    ...known,
+    leavers: leavers.map(({ node }) => node.instanceId),
+    members: tick.nodes.filter(({ facts }) => facts.isListed).length,
+    ...(haveAnswered(tick) && { isReadable: true as const }),
+  };
+  const problem =
+    earlier === 'stopFailed' ? earlier : isHooked ? 'hook' : problemOf(tick, record, leavers);
+  const handover = { ...record, ...(problem !== null && { problem }) };
+  // Only what the members report from now on counts, and they are asked while `resync` is set.
+  const resync = { sinceMs: nowMs, safeRounds: 0 };
+  const asking = known === undefined ? withGroupState(state, state.active, { resync }) : state;
+  const next = { ...tick, state: { ...asking, handover } };
+  // Members that leave too soon lose no more if one of them is stopped first.
+  return problem === null || problem === 'late'
+    ? takeTurn(next, handover, leavers)
+    : idlePlan(tick, next.state);
+};
+
+export const withoutHandover = (state: State): State => {
+  const { handover: _, ...rest } = state;
+  return rest;
+};
+
+const haveAnswered = ({ cluster, observation }: Tick): boolean =>
+  cluster.core
+    .flatMap((id) => findingsOf(id, observation.rounds))
+    .some(({ copies }) => copies !== undefined && copies.isUntold !== true);
+
+const problemOf = (
+  tick: Tick,
+  { sinceMs, isReadable, members }: Handover,
+  leavers: readonly Leaver[],
+): HandoverProblem | null => {
+  const { nowMs } = tick.observation;
+  if (leavers.length >= members) return 'nobodyStays';
+  const isBlocked = ({ node }: Leaver): boolean =>
+    stopRefusals(tick, node).some(({ rail }) => rail === 'I5' || rail === 'I11');
+  if (leavers.filter(isBlocked).length > ASSUMED_BACKUPS) return 'blocked';
+  if (isReadable !== true && nowMs - sinceMs >= ANSWER_MS) return 'unreadable';
+  const isLate = leavers.some(({ atMs }, at) => at > 0 && atMs - nowMs < at * TURN_MIN_MS);
+  return isLate ? 'late' : null;
+};
+
+const stopRefusals = (tick: Tick, { instanceId }: Member): ReturnType<typeof refusalsOf> =>
+  refusalsOf(tick, { kind: 'stop', purpose: 'handover', instanceId, isCommanded: false });
+
+const takeTurn = (tick: Tick, handover: Handover, leavers: readonly Leaver[]): Planned => {
+  const { policy, state, observation } = tick;
+  const { nowMs } = observation;
+  const { resync } = activeGroupState(state);
+  const isInSync = resync === null && backupsOf(activeGroupState(state)).askingSinceMs === null;
+  const allowed = leavers.filter(({ node }) => stopRefusals(tick, node).length === 0);
+  const leaver =
+    allowed.find(({ node }) => node.instanceId === handover.turn?.instanceId) ?? allowed[0];
+  if (leaver === undefined || handover.isReadable !== true) return idlePlan(tick, state);
+  const { node, instance } = leaver;
+  const known = handover.turn?.instanceId === node.instanceId ? handover.turn : targetOf(node);
+  const turn: Turn = isDraining(instance) ? { outSinceMs: handover.sinceMs, ...known } : known;
+  const next = { ...state, handover: { ...handover, turn } };
+  const aside = state.aside.find(isSame(node));
+  if (turn.outSinceMs === undefined) {
+    const out =
+      aside?.isOut === true ? { ...handover, turn: { ...turn, outSinceMs: nowMs } } : next.handover;
+    const records =
+      aside === undefined ? [...state.aside, restartRecordOf(tick, node)] : state.aside;
+    return idlePlan(tick, { ...state, handover: out, aside: records });
+  }
+  // The open requests get a share of the time that is left, because the data matters more.
+  const leftMs = (leavers[ASSUMED_BACKUPS]?.atMs ?? Infinity) - turn.outSinceMs;
+  const drainMs = Math.min(policy.drainMs, leftMs / (leavers.length + 1));
+  if (nowMs < turn.outSinceMs + drainMs || !isInSync) return idlePlan(tick, next);
+  const stop = { fence: state.fence + 1, atMs: nowMs, commandId: null };
+  const stopping = {
+    ...state,
+    fence: stop.fence,
+    handover: { ...handover, turn: { ...turn, stop } },
+  };
+  return planned(tick, stopping, stopAction(tick, node, stop.fence));
+};
+
+type Turn = NonNullable<Handover['turn']>;
+
+/** A stop that fails is reported, and never followed by a kill or by another stop. */
+const followStop = (tick: Tick, known: Handover, turn: Turn): Planned => {
+  const { turn: _, ...handover } = known;
+  const { policy, state, nodes, observation } = tick;
+  const { nowMs } = observation;
+  const { fence = 0, atMs = 0, commandId = null } = turn.stop ?? {};
+  const node = nodes.find(isSame(turn));
+  const hasEnded = node === undefined || (!node.facts.isListed && !node.facts.isResponsive);
+  if (hasEnded) {
+    // A Spot instance is still in service, and its successor can start at once.
+    const isInService = instanceIn(observation, turn.instanceId)?.lifecycle === 'InService';
+    const { instanceId } = turn;
+    const refusals = refusalsOf(tick, { kind: 'replace', purpose: 'handover', instanceId });
+    const isDue = isInService && refusals.length === 0 && nowMs < atMs + policy.stopDeadlineMs;
+    return isDue
+      ? planned(tick, state, { kind: 'replace', target: targetOf(turn), shrink: false })
+      : idlePlan(tick, { ...state, handover });
+  }
+  const hasFailed =
+    commandResult(tick, commandId)?.status === 'failed' ||
+    nowMs >=
+      atMs + (commandId === null ? COMMAND_EXPIRY_MS : policy.stopDeadlineMs + COMMAND_EXPIRY_MS);
+  if (hasFailed)
+    return idlePlan(tick, { ...state, handover: { ...handover, problem: 'stopFailed' } });
+  return commandId === null && stopRefusals(tick, node).length === 0
+    ? planned(tick, state, stopAction(tick, node, fence))
+    : idlePlan(tick, state);
+};
+
+const planned = (tick: Tick, state: State, act: Act): Planned =>
+  actionPlan(tick, state, [act], 'hand the data over before AWS takes several members away');
+
+/** A member that shuts down gracefully fails its probes while it hands its partitions over. */
+export const isBeingStopped = (
+  { handover }: State,
+  node: Pick<Member, 'instanceId' | 'suspicion'>,
+): boolean =>
+  handover?.turn?.stop !== undefined &&
+  isSame(node)(handover.turn) &&
+  node.suspicion?.evidence === 'fault';
+
+export const withHandoverOutcome = (state: State, outcome: ActionOutcome): State => {
+  const { handover } = state;
+  const turn = handover?.turn;
+  if (handover === undefined || turn?.stop === undefined) return state;
+  if (outcome.kind !== 'stop' || !isSame(turn)(outcome)) return state;
+  const stop = { ...turn.stop, commandId: outcome.commandId };
+  return { ...state, handover: { ...handover, turn: { ...turn, stop } } };
+};

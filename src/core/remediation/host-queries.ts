@@ -1,0 +1,189 @@
+/**
+ * Decides when to query a host, through SSM, for the state of its member's service and for the JVM's own counters.
+ * Neither needs a response from the JVM.
+ *
+ *   while the member fails   so that a JVM that is out of memory is evicted at once, and a failed service is not awaited
+ *   every few minutes        for healthy members whose metrics do not report the heap after collections (forecast/memory.ts)
+ *
+ * diagnosis/host-reports.ts records the answers.
+ */
+
+import { EMPTY_MEMORY_HISTORY, isMetered } from '../diagnosis/forecast/memory.ts';
+import { HOST_ANSWER_MS, reportCountsFromMs } from '../diagnosis/host-reports.ts';
+import type { HostQuery, Member, Planned, Situation } from '../model/actions.ts';
+import type { Diagnosis } from '../model/diagnosis.ts';
+import { instanceIn, type Observation } from '../model/observation.ts';
+import { type InstanceId, isSame, targetOf } from '../model/observed/identity.ts';
+import { isLeaving } from '../model/observed/lifecycle.ts';
+import { isRestarting } from '../model/restarts.ts';
+import { activeGroupState, evictionsOf, hostOf, type State, withNode } from '../model/state.ts';
+import type { HostRecord } from '../model/stored/host-record.ts';
+import { ownershipProblems } from '../safety/ownership.ts';
+import { blocksDuringRestart } from '../safety/restart-grace.ts';
+import { blocksAnyAction } from '../safety/rules.ts';
+import { isAwaitedByRefresh } from './refresh-hold.ts';
+
+/** The shortest interval between two queries. A query is repeated because the JVM's memory may have filled since. */
+const QUERY_INTERVAL_MIN_MS = 4_000;
+/** A restart, or the boot that a refresh waits for, that has failed is found within this time. */
+const QUERY_INTERVAL_RESTART_MS = 8_000;
+/** The longest interval between two queries about a failing member. */
+const QUERY_INTERVAL_MAX_MS = 60_000;
+/** The longest interval if an operator has stopped the service, perhaps for the weekend. */
+const QUERY_INTERVAL_STOPPED_MS = 600_000;
+
+export const planHostQueries = (
+  situation: Situation,
+  planned: Planned,
+): { readonly state: State; readonly questions: readonly HostQuery[] } => {
+  const { nodes, observation } = situation;
+  const { nowMs } = observation;
+  const { asked: known = [], ...state } = planned.state;
+  const tick = { ...situation, state: planned.state };
+  const isBlocked = blocksAnyAction(situation).length > 0;
+  const counted = isBlocked ? [] : dueForMemorySample(situation, state);
+  const due = isBlocked ? [] : [...nodes.filter((node) => isDue(tick, node)), ...counted];
+  const asking = due.map((node): HostRecord => {
+    const before = known.find(isSame(node));
+    return { ...before, ...targetOf(node), askedAtMs: nowMs, commandId: null, isExhausted: false };
+  });
+  const left = known.filter((host) => isRecordNeeded(tick, host) && !asking.some(isSame(host)));
+  const asked = [...left, ...asking].map((host) => withKill(host, planned));
+  return {
+    state: asked.length === 0 ? state : { ...withSampleTimes(state, counted, nowMs), asked },
+    questions: asking.map((host) => ({ kind: 'ask', target: targetOf(host) })),
+  };
+};
+
+/** A host's record is kept while its member is known and is failing, has an outage, or has a command pending. */
+const isRecordNeeded = ({ state, nodes }: Situation, host: HostRecord): boolean =>
+  activeGroupState(state).nodes[host.instanceId] !== undefined &&
+  (host.commandId !== null ||
+    host.outage !== undefined ||
+    host.killDeadlineMs !== undefined ||
+    nodes.some((node) => isSame(host)(node) && isFailing(state, node)));
+
+/** The kill is recorded before it is sent, so that the stopped service is never attributed to an operator. */
+const withKill = (host: HostRecord, { plan }: Planned): HostRecord => {
+  const kill = (plan.kind === 'act' ? plan.acts : [])
+    .filter((act) => act.kind === 'kill')
+    .find(({ target }) => isSame(host)(target));
+  return host.outage === undefined || kill === undefined
+    ? host
+    : { ...host, killDeadlineMs: kill.notAfterMs, outage: { ...host.outage, wasKilled: true } };
+};
+
+const isDue = (tick: Situation, node: Member): boolean => {
+  if (!needsHostReport(tick, node)) return false;
+  const { nowMs } = tick.observation;
+  const host = hostOf(tick.state, node.instanceId);
+  if (host === undefined) return true;
+  const { outage, askedAtMs, commandId, isExhausted, report } = host;
+  const ageMs = nowMs - askedAtMs;
+  if (outage === undefined)
+    return commandId === null && !isExhausted && ageMs >= SAMPLE_INTERVAL_MS;
+  if (isExhausted && outage.port === 'open') return false;
+  if (commandId !== null && ageMs < HOST_ANSWER_MS) return false;
+  const countsFromMs = outage.mayRestart ? reportCountsFromMs(tick, outage) : outage.changedAtMs;
+  // A service that has failed is restarted within the tolerance, so that is worth one early query.
+  if (tick.policy.restart === true && outage.port === 'closed' && askedAtMs < outage.sinceMs)
+    return true;
+  if (outage.port === 'closed' && nowMs < countsFromMs) return false;
+  const isAwaited = isAwaitedByRefresh(tick.state, node.instanceId) && report?.service !== 'failed';
+  if (isAwaited || isRestarting(tick.state, node.instanceId))
+    return ageMs >= QUERY_INTERVAL_RESTART_MS;
+  if (askedAtMs < countsFromMs && nowMs >= countsFromMs) return true;
+  // Exponential backoff after the tolerance: the wait is as long as the member had been failing at the last query.
+  const isTolerated = nowMs < (node.suspicion?.ripeAtMs ?? 0);
+  const longestMs =
+    report?.service === 'inactive' ? QUERY_INTERVAL_STOPPED_MS : QUERY_INTERVAL_MAX_MS;
+  const waitMs = isTolerated ? 0 : Math.min(askedAtMs - outage.sinceMs, longestMs);
+  return ageMs >= Math.max(QUERY_INTERVAL_MIN_MS, waitMs);
+};
+
+/** Whether the member is failing and the host's answer could change the decision. */
+const needsHostReport = (tick: Situation, node: Member): boolean => {
+  const { state, observation } = tick;
+  if (!isFailing(state, node) || !mayQueryHost(observation, node.instanceId)) return false;
+  if (blocksDuringRestart(tick, node.facts).length > 0) return true;
+  if (isAwaitedByRefresh(state, node.instanceId)) return true;
+  const instance = instanceIn(observation, node.instanceId);
+  const isGone =
+    hostOf(state, node.instanceId)?.outage?.port === 'closed' &&
+    instance !== undefined &&
+    isLeaving(instance);
+  return (
+    activeGroupState(state).nodes[node.instanceId]?.hasWorked === true &&
+    !isGone &&
+    !evictionsOf(state).some(isSame(node))
+  );
+};
+
+/** The interval between memory samples. A leak that takes hours is forecast within half an hour. */
+const SAMPLE_INTERVAL_MS = 300_000;
+/** SSM accepts only a few commands per second. */
+const SAMPLES_PER_TICK_MAX = 5;
+
+/** The members without usable heap metrics that are due for a sample. None is sampled during an incident. */
+const dueForMemorySample = (
+  { observation, nodes }: Situation,
+  state: State,
+): readonly Diagnosis[] => {
+  const { nowMs } = observation;
+  const known = activeGroupState(state).nodes;
+  const isCalm =
+    nodes.every(({ suspicion }) => suspicion === null) &&
+    evictionsOf(state).length === 0 &&
+    state.failover === null;
+  if (!isCalm) return [];
+  return nodes
+    .filter(({ instanceId, condition }) => {
+      const { worksSinceMs = null, filling = EMPTY_MEMORY_HISTORY } = known[instanceId] ?? {};
+      const lastSampleS = filling.askedAtS ?? 0;
+      const isSampleDue =
+        nowMs - Math.max(worksSinceMs ?? nowMs, 1_000 * lastSampleS) >= SAMPLE_INTERVAL_MS;
+      return (
+        isSampleDue &&
+        (condition === 'Healthy' || condition === 'Impaired') &&
+        !isMetered(filling, 'heap', nowMs) &&
+        mayQueryHost(observation, instanceId)
+      );
+    })
+    .slice(0, SAMPLES_PER_TICK_MAX);
+};
+
+/** Records when the members' memory was last queried. */
+const withSampleTimes = (state: State, counted: readonly Diagnosis[], nowMs: number): State =>
+  counted.reduce((known, { instanceId }) => {
+    const before = activeGroupState(known).nodes[instanceId]?.filling ?? EMPTY_MEMORY_HISTORY;
+    const filling = { ...before, askedAtS: Math.round(nowMs / 1_000) };
+    return withNode(known, instanceId, { filling });
+  }, state);
+
+/**
+ * Failed requests count too. A member that runs out of memory may fail requests for seconds before it stops responding,
+ * and its host can have answered by then.
+ */
+const isFailing = (state: State, { instanceId, suspicion }: Diagnosis): boolean =>
+  suspicion !== null || activeGroupState(state).nodes[instanceId]?.unservedSinceMs != null;
+
+/** A query also runs a script on the host, so the ownership rules apply to it. */
+const mayQueryHost = (observation: Observation, instanceId: InstanceId): boolean =>
+  observation.inventory.ok &&
+  ownershipProblems(observation.inventory.value, instanceId).length === 0 &&
+  instanceIn(observation, instanceId)?.ec2State === 'running';
+
+/** Records the SSM command ids of the host queries. A query whose response was lost has no id, and is repeated. */
+export const withQueryCommandIds = (
+  { asked = [], ...state }: State,
+  outcomes: Readonly<Record<InstanceId, string | null>>,
+): State =>
+  asked.length === 0
+    ? state
+    : {
+        ...state,
+        asked: asked.map((host) => {
+          const commandId = outcomes[host.instanceId];
+          return commandId === undefined ? host : { ...host, commandId };
+        }),
+      };

@@ -1,0 +1,86 @@
+/**
+ * Decides when an instance refresh must wait. Auto Scaling terminates the next old instance once a new one has passed its health check
+ * and its warm-up, whether or not its member has joined the cluster. reversible/suspensions.ts suspends the refresh meanwhile.
+ */
+import type { Tick } from '../model/actions.ts';
+import { instanceIn } from '../model/observation.ts';
+import {
+  INVENTORY_MAX_AGE_MS,
+  type Instance,
+  type Inventory,
+} from '../model/observed/inventory.ts';
+import { isLeaving } from '../model/observed/lifecycle.ts';
+import { hostOf, type State } from '../model/state.ts';
+import type { RefreshHold } from '../model/stored/departures.ts';
+
+export const REFRESH_PROCESS = 'InstanceRefresh';
+
+export const isHolding = (hold: RefreshHold | undefined): hold is RefreshHold =>
+  hold?.status === 'asked' || hold?.status === 'held';
+
+/** Brings the record up to date. It stays until its suspension has ended, and for as long as a refresh that an operator resumed. */
+export const withRefreshHold = (tick: Tick): State => {
+  const { refreshHold: known, ...state } = tick.state;
+  const { inventory } = tick.observation;
+  if (!inventory.ok || tick.holds.length > 0) return tick.state;
+  const { refresh, otherActors } = inventory.value;
+  const isUnread =
+    refresh === undefined && otherActors.some(({ kind }) => kind === 'instanceRefresh');
+  if (isUnread) return tick.state;
+  const isSameRefresh = known?.refreshId === refresh?.id && known?.side === state.active;
+  const hold =
+    refresh === undefined || (known !== undefined && !isSameRefresh)
+      ? known && { ...known, status: 'over' }
+      : holdOf(tick, inventory.value, refresh, known);
+  const isDone = hold === undefined || (hold.status === 'over' && hold.processes.length === 0);
+  return isDone ? state : { ...state, refreshHold: hold };
+};
+
+const holdOf = (
+  tick: Tick,
+  { instances, suspended, desired, readAtMs }: Inventory,
+  { id, group, region, isAdvancing, startedAtMs, warmupMs }: NonNullable<Inventory['refresh']>,
+  known: RefreshHold | undefined,
+): RefreshHold | undefined => {
+  const { state, facts, observation } = tick;
+  const isSuspended = suspended.includes(REFRESH_PROCESS);
+  if (known?.status === 'resumed') return known;
+  if (known?.status === 'held' && !isSuspended) return { ...known, status: 'resumed' };
+  const staying = instances.filter((each) => !isLeaving(each));
+  const isListed = ({ instanceId }: Instance): boolean =>
+    facts.members.get(instanceId)?.isListed === true;
+  const waiting = staying.filter((each) => each.launchedAtMs >= startedAtMs && !isListed(each));
+  // A failed instance that Auto Scaling is replacing has not joined either.
+  const isNeeded = isHolding(known)
+    ? waiting.length > 0 || staying.filter(isListed).length < desired
+    : waiting.some(
+        ({ launchedAtMs }) => observation.nowMs >= launchedAtMs + warmupMs - INVENTORY_MAX_AGE_MS,
+      );
+  // Without a readable cluster no member is ever listed, and without an old instance nothing is left to protect.
+  const isUseful =
+    staying.some(({ launchedAtMs }) => launchedAtMs < startedAtMs) &&
+    (isHolding(known) || facts.cluster.majority.length > 0);
+  if (!isAdvancing || !isNeeded || !isUseful) return known && { ...known, status: 'over' };
+  const failed = waiting
+    .map(({ instanceId }) => instanceId)
+    .filter((each) => hasFailed(tick, each));
+  const isOurs =
+    isSuspended && (known?.processes.length ?? 0) > 0 && (known?.untilMs ?? 0) > readAtMs;
+  return {
+    ...(known ?? { refreshId: id, group, region, side: state.active, processes: [], untilMs: 0 }),
+    status: isOurs ? 'held' : 'asked',
+    failed: failed.length > 0 || !isHolding(known) ? failed : known.failed,
+  };
+};
+
+/** Its service has failed, or its startup grace is over. */
+const hasFailed = ({ state, nodes, observation }: Tick, instanceId: string): boolean =>
+  instanceIn(observation, instanceId)?.ec2State === 'running' &&
+  (hostOf(state, instanceId)?.report?.service === 'failed' ||
+    nodes.some(
+      (node) => node.instanceId === instanceId && ['Dead', 'Island'].includes(node.condition),
+    ));
+
+/** Whether a held refresh waits for this member, so that its host's report matters although it is still booting. */
+export const isAwaitedByRefresh = (state: State, instanceId: string): boolean =>
+  isHolding(state.refreshHold) && state.sides[state.active].nodes[instanceId]?.hasWorked === false;

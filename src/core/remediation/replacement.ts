@@ -1,0 +1,371 @@
+/**
+ * Graceful replacement of a member that is still healthy. The phases:
+ *
+ *   spare -> (spare has joined) -> safe -> (backups in sync) -> drain -> (drained) -> stop -> (unlisted) -> eviction step 4
+ *     | no spare in time, or the instance is gone
+ *     '--> undo: back in service, with the group at its previous size
+ *
+ * The instance is put in Standby, so Auto Scaling deregisters it and launches a spare in the same zone, and the desired
+ * capacity does not change. Raising the desired capacity would launch a spare in any zone, and Auto Scaling would later
+ * terminate a healthy member elsewhere to rebalance the zones (docs/adr/0007). None of this is urgent: unhealthy
+ * members are evicted first.
+ */
+
+import { mayBeLoad } from '../diagnosis/forecast/memory.ts';
+import {
+  type Act,
+  type ActionOutcome,
+  actionPlan,
+  blockedPlan,
+  idlePlan,
+  type Planned,
+  type SafetyBlock,
+  type Tick,
+} from '../model/actions.ts';
+import type { Diagnosis } from '../model/diagnosis.ts';
+import { instanceIn } from '../model/observation.ts';
+import { type InstanceId, isSame, targetOf } from '../model/observed/identity.ts';
+import {
+  type Instance,
+  type Inventory,
+  isDrained,
+  isInOwnStandby,
+} from '../model/observed/inventory.ts';
+import { isLeaving } from '../model/observed/lifecycle.ts';
+import { activeGroupState, type State, withCommandResult, withGroupState } from '../model/state.ts';
+import type { GracefulReplacement } from '../model/stored/eviction.ts';
+import { blocksReplacement, blocksSharedInstance } from '../safety/operator-intent.ts';
+import { blocksRemoval, refusalsOf } from '../safety/permit.ts';
+import { blocksQuorumLoss } from '../safety/quorum.ts';
+import { beginEviction, beginEvictionAfterStop } from './eviction.ts';
+import { isFinishing } from './finishing.ts';
+import { commandResult, stopAction } from './host-commands.ts';
+
+/** Continues the replacement in progress, or begins the next one if the cluster is healthy. */
+export const planReplacement = (tick: Tick): Planned => {
+  const { state, cluster, observation } = tick;
+  if (state.retirement !== null) return continueReplacement(tick, state.retirement);
+  const node = nextToReplace(tick);
+  const isTime =
+    observation.nowMs >= state.retireAfterMs &&
+    cluster.condition === 'Quorate' &&
+    state.evictions.length === 0;
+  if (node === null || !isTime) return idlePlan(tick, state);
+  const holds = blocksGracefulReplacement(tick, node.instanceId);
+  return holds.length > 0
+    ? blockedPlan(tick, state, holds)
+    : beginGracefulReplacement(tick, node, {
+        because: node.impairment ?? node.because,
+        orderId: null,
+      });
+};
+
+/** The member to replace next: the first that AWS will retire or that will run out of memory. */
+const nextToReplace = ({ state, nodes, observation }: Tick): Diagnosis | null => {
+  const short = nodes.filter(({ shortage }) => shortage !== undefined);
+  const isEach = short.some(({ shortage }) => shortage?.isShared === true);
+  const filling = isEach ? nodes.length : short.length;
+  const dueAtMs = ({ instanceId, shortage }: Diagnosis): number => {
+    const { impairments = [], kept } = instanceIn(observation, instanceId) ?? {};
+    // A member that is protected, or shares its instance with another member, goes last so that it delays no other.
+    if (kept !== undefined || blocksSharedInstance(state, instanceId).length > 0) {
+      return Number.MAX_SAFE_INTEGER;
+    }
+    return Math.min(
+      observation.nowMs + (shortage?.inMs ?? Infinity) - filling * LEAD_TIME_PER_MEMBER_MS,
+      ...impairments.map((each) => each.atMs ?? 0),
+    );
+  };
+  const mayBeUnderLoad = ({ instanceId, shortage }: Diagnosis): boolean => {
+    const member = activeGroupState(state).nodes[instanceId];
+    const isSharedHeap = shortage?.of === 'heap' && shortage.isShared === true;
+    return isSharedHeap && member !== undefined && mayBeLoad(member, observation.nowMs);
+  };
+  const [first] = nodes
+    .filter(({ condition, suspicion }) => condition === 'Impaired' && suspicion === null)
+    // An event that AWS has announced is certain, however far off. Memory use may still level off, so it waits until
+    // due.
+    .filter((node) => node.shortage === undefined || dueAtMs(node) <= observation.nowMs)
+    .filter((node) => !mayBeUnderLoad(node))
+    .sort((a, b) => dueAtMs(a) - dueAtMs(b));
+  return first ?? null;
+};
+
+/**
+ * The lead time for each member whose memory is filling, because they are replaced one at a time. The fleet's rate
+ * limit (I9) allows one replacement every 20 minutes.
+ */
+const LEAD_TIME_PER_MEMBER_MS = 1_800_000;
+
+/** The safety rules that currently block the graceful replacement of a member. */
+export const blocksGracefulReplacement = (
+  tick: Tick,
+  instanceId: InstanceId,
+  isOrdered = false,
+): readonly SafetyBlock[] => [
+  ...blocksRemoval(tick, instanceId, { isOrdered, hasSpare: true }),
+  ...blocksReplacement(tick, instanceId),
+  ...blocksSharedInstance(tick.state, instanceId),
+];
+
+export const beginGracefulReplacement = (
+  tick: Tick,
+  { instanceId, address }: Diagnosis,
+  { because, orderId }: Pick<GracefulReplacement, 'because' | 'orderId'>,
+): Planned => {
+  const { state, observation } = tick;
+  const { inventory, nowMs } = observation;
+  if (!inventory.ok) return idlePlan(tick, state);
+  const retirement: GracefulReplacement = {
+    fence: state.fence + 1,
+    instanceId,
+    address,
+    because,
+    orderId,
+    startedAtMs: nowMs,
+    desired: inventory.value.desired,
+    veterans: inventory.value.instances.map((each) => each.instanceId),
+    phase: 'spare',
+    phaseSinceMs: nowMs,
+    isAsked: false,
+    commandId: null,
+  };
+  const next = { ...state, fence: retirement.fence };
+  return planAction(tick, next, retirement, { kind: 'enterStandby', target: targetOf(retirement) });
+};
+
+const continueReplacement = (tick: Tick, retirement: GracefulReplacement): Planned => {
+  const { state, nodes, observation } = tick;
+  // The member has left the cluster. Its eviction waits for the instance to terminate, and then ends this replacement
+  // too.
+  if (isFinishing(tick, retirement) || !observation.inventory.ok) return idlePlan(tick, state);
+  const { holds } = tick;
+  if (holds.length > 0) return blockedPlan(tick, state, holds);
+  const instance = instanceIn(observation, retirement.instanceId);
+  // One inventory may omit the instance by mistake. The record is kept, because nothing else would put it back in
+  // service.
+  const known = activeGroupState(state).nodes[retirement.instanceId];
+  const isMissing = instance === undefined && known !== undefined && known.condition !== 'Ghost';
+  if (isMissing) return idlePlan(tick, state);
+  if (retirement.phase === 'undo') return rollBack(tick, retirement, observation.inventory.value);
+  if (instance?.ec2State !== 'running') return enterPhase(tick, retirement, 'undo');
+  // An operator has put the instance back in service, so it receives requests again.
+  const isTakenBack = ['safe', 'drain'].includes(retirement.phase) && !isInOwnStandby(instance);
+  const isStopping = retirement.phase === 'stop' && retirement.isAsked;
+  const isKept = instance.kept !== undefined && !isStopping;
+  if (isTakenBack || isKept) return enterPhase(tick, retirement, 'undo');
+  const node = nodes.find(isSame(retirement));
+  // The replacement waits while the member is suspect: it either recovers or is evicted.
+  const isSuspect = node !== undefined && node.suspicion !== null && retirement.phase !== 'stop';
+  if (isSuspect) return idlePlan(tick, state);
+  switch (retirement.phase) {
+    case 'spare':
+      return waitForSpare(tick, retirement, instance);
+    case 'safe':
+      return waitForBackups(tick, retirement);
+    case 'drain':
+      return drain(tick, retirement, instance);
+    case 'stop':
+      return stop(tick, retirement);
+  }
+};
+
+const waitForSpare = (tick: Tick, retirement: GracefulReplacement, instance: Instance): Planned => {
+  const { policy, state, observation } = tick;
+  const isOut = isInOwnStandby(instance);
+  if (isOut && hasSpareJoined(tick, retirement)) return beginBackupSync(tick, retirement);
+  if (observation.nowMs >= retirement.phaseSinceMs + policy.spareDeadlineMs)
+    return enterPhase(tick, retirement, 'undo');
+  return isOut || retirement.isAsked
+    ? idlePlan(tick, state)
+    : planAction(tick, state, retirement, { kind: 'enterStandby', target: targetOf(retirement) });
+};
+
+/** Whether a new member has joined, and the cluster has quorum without the member that is being replaced. */
+const hasSpareJoined = (
+  tick: Tick,
+  { instanceId: leaving, veterans }: GracefulReplacement,
+): boolean =>
+  activeGroupState(tick.state).seats.some(
+    ({ instanceId }) =>
+      instanceId !== null &&
+      !veterans.includes(instanceId) &&
+      tick.cluster.core.includes(instanceId),
+  ) &&
+  tick.nodes.some(
+    ({ instanceId, facts }) => instanceId === leaving && blocksQuorumLoss(tick, facts).length === 0,
+  );
+
+/** Enters the `safe` phase. The spare's backups must be in sync before the member is stopped. */
+const beginBackupSync = (tick: Tick, retirement: GracefulReplacement): Planned => {
+  const { state, observation } = tick;
+  const resync = { sinceMs: observation.nowMs, safeRounds: 0 };
+  return enterPhase(
+    { ...tick, state: withGroupState(state, state.active, { resync }) },
+    retirement,
+    'safe',
+  );
+};
+
+const waitForBackups = (tick: Tick, retirement: GracefulReplacement): Planned => {
+  const { policy, state, observation } = tick;
+  const isLate = observation.nowMs >= retirement.phaseSinceMs + policy.safetyDeadlineMs;
+  if (activeGroupState(state).resync === null || (isLate && policy.prefer === 'mitigation')) {
+    return enterPhase(tick, retirement, 'drain');
+  }
+  return idlePlan(tick, state);
+};
+
+const drain = (tick: Tick, retirement: GracefulReplacement, instance: Instance): Planned => {
+  const { policy, state, observation } = tick;
+  const isLate = observation.nowMs >= retirement.phaseSinceMs + policy.drainMs;
+  if (!isLate && !isDrained(instance)) return idlePlan(tick, state);
+  // The deadline of the phase `stop` must not run while the stop is refused.
+  const { instanceId, orderId } = retirement;
+  const isCommanded = orderId !== null;
+  const holds = refusalsOf(tick, { kind: 'stop', purpose: 'replacement', instanceId, isCommanded });
+  return holds.length > 0 ? blockedPlan(tick, state, holds) : enterPhase(tick, retirement, 'stop');
+};
+
+/**
+ * Stops the member gracefully. If that fails or times out, the member is killed. If it succeeds, the eviction only has
+ * to replace the instance.
+ */
+const stop = (tick: Tick, retirement: GracefulReplacement): Planned => {
+  const { policy, state, nodes, observation } = tick;
+  const { nowMs } = observation;
+  const node = nodes.find(isSame(retirement));
+  const result = commandResult(tick, retirement.commandId);
+  const isOut = node?.condition === 'Dead' || result?.status === 'succeeded';
+  const isOver =
+    result?.status === 'failed' ||
+    nowMs >= retirement.phaseSinceMs + policy.stopDeadlineMs + STOP_MARGIN_MS;
+  if (node !== undefined && (isOut || isOver)) {
+    const { orderId } = retirement;
+    const how = { begunBy: 'retirement', orderId } as const;
+    if (isOut) return beginEvictionAfterStop(tick, node, how);
+    const { instanceId } = node;
+    const holds = refusalsOf(tick, { kind: 'kill', purpose: 'replacement', instanceId });
+    return holds.length > 0 ? blockedPlan(tick, state, holds) : beginEviction(tick, node, how);
+  }
+  if (retirement.isAsked) return idlePlan(tick, state);
+  return planAction(tick, state, retirement, stopAction(tick, retirement, retirement.fence));
+};
+
+/** SSM dispatches a command and reports its result in 3 s; a busy host takes longer. */
+const STOP_MARGIN_MS = 10_000;
+
+const GIVEN_UP =
+  'given up: no spare took its place in time, or its instance has gone, is kept, or was put back in service';
+
+/** Rolls the replacement back, but only with an inventory that was read after the rollback began. */
+const rollBack = (tick: Tick, retirement: GracefulReplacement, inventory: Inventory): Planned => {
+  const { policy, state, observation } = tick;
+  const { nowMs } = observation;
+  if (inventory.readAtMs <= retirement.phaseSinceMs) return idlePlan(tick, state);
+  const instance = instanceIn(observation, retirement.instanceId);
+  if (instance !== undefined && isInOwnStandby(instance))
+    return returnToService(tick, retirement, instance);
+  if (retirement.isAsked && inventory.desired > retirement.desired) {
+    return restoreSize(tick, retirement, inventory);
+  }
+  const retireAfterMs = nowMs + policy.retireBackoffMs;
+  const end = { status: 'refused', detail: GIVEN_UP, atMs: nowMs } as const;
+  const orders = withCommandResult(state.orders, retirement.orderId, end);
+  return idlePlan(tick, { ...state, orders, retirement: null, retireAfterMs });
+};
+
+const returnToService = (
+  tick: Tick,
+  retirement: GracefulReplacement,
+  instance: Instance,
+): Planned => {
+  const { state, observation } = tick;
+  const target = targetOf(retirement);
+  // Auto Scaling does not check the health of instances in Standby, and would keep this one forever.
+  if (instance.ec2State !== 'running') {
+    return planAction(tick, state, retirement, { kind: 'replace', target, shrink: false });
+  }
+  // The spare has joined after all: it came late, or the call to exit Standby was rejected.
+  if (!retirement.isAsked && hasSpareJoined(tick, retirement))
+    return beginBackupSync(tick, retirement);
+  if (!isDrained(instance) || !observation.inventory.ok) return idlePlan(tick, state);
+  const { desired } = retirement.isAsked ? retirement : observation.inventory.value;
+  return planAction(
+    tick,
+    state,
+    { ...retirement, desired, isAsked: true },
+    { kind: 'exitStandby', target },
+  );
+};
+
+/**
+ * Restores the group's size. The spare is terminated by instance id: given only a lower desired capacity, Auto Scaling
+ * would choose the instance itself, and might choose a healthy member.
+ */
+const restoreSize = (
+  tick: Tick,
+  retirement: GracefulReplacement,
+  inventory: Inventory,
+): Planned => {
+  const { state, cluster } = tick;
+  const { desired, veterans } = retirement;
+  const others = inventory.instances.filter((each) => !isLeaving(each));
+  const [spare] = others
+    .filter(({ instanceId }) => !veterans.includes(instanceId))
+    .sort(
+      (a, b) =>
+        Number(cluster.core.includes(a.instanceId)) - Number(cluster.core.includes(b.instanceId)),
+    );
+  if (spare !== undefined && others.length > desired) {
+    const { instanceId } = spare;
+    const holds = refusalsOf(tick, { kind: 'replace', purpose: 'replacement', instanceId });
+    if (holds.length > 0) return blockedPlan(tick, state, holds);
+    return planAction(tick, state, retirement, {
+      kind: 'replace',
+      target: targetOf(spare),
+      shrink: true,
+    });
+  }
+  return planAction(tick, state, retirement, {
+    kind: 'resize',
+    target: targetOf(retirement),
+    desired,
+  });
+};
+
+const enterPhase = (
+  tick: Tick,
+  retirement: GracefulReplacement,
+  phase: GracefulReplacement['phase'],
+): Planned => {
+  const { state } = tick;
+  const phaseSinceMs = tick.observation.nowMs;
+  const next = { ...retirement, phase, phaseSinceMs, isAsked: false, commandId: null };
+  return idlePlan(tick, { ...state, retirement: next });
+};
+
+const planAction = (
+  tick: Tick,
+  state: State,
+  retirement: GracefulReplacement,
+  each: Act,
+): Planned => {
+  const reason = `replace ${retirement.instanceId} gracefully (${retirement.because})`;
+  return actionPlan(tick, { ...state, retirement }, [each], reason);
+};
+
+/** Records the outcome of a call. Every call of a graceful replacement is safe to repeat. */
+export const withReplacementOutcome = (
+  retirement: GracefulReplacement,
+  { kind, outcome, commandId }: ActionOutcome,
+): GracefulReplacement => {
+  if (kind === 'stop') {
+    const isAsked = outcome === 'done';
+    return { ...retirement, isAsked, commandId };
+  }
+  if (kind === 'enterStandby') return { ...retirement, isAsked: outcome === 'done' };
+  // The plan has already set `isAsked`, because the response may be lost. Only a definite rejection clears it.
+  const isRefused = outcome === 'failed' || outcome === 'deferred';
+  return kind === 'exitStandby' && isRefused ? { ...retirement, isAsked: false } : retirement;
+};

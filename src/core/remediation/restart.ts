@@ -1,0 +1,151 @@
+/**
+ * Restarts a member on its own host, which takes seconds where a new instance takes minutes.
+ *
+ *   on command:  drain -> stop -.
+ *   after a kill or a crash:    '-> start -> join -> rejoined
+ *                                     '-------'----> failed: the member is evicted, and its instance replaced
+ *
+ * The member stays deregistered until the cluster lists it (reversible/registrations.ts). Each command is safe to repeat.
+ */
+
+import { restartGraceOf } from '../diagnosis/host-reports.ts';
+import type { Act, MaintenanceActions, Planned, Tick } from '../model/actions.ts';
+import { isSame, targetOf } from '../model/observed/identity.ts';
+import { isUnfinished, withRestarts } from '../model/restarts.ts';
+import { activeGroupState, hostOf, type State, withCommandResult } from '../model/state.ts';
+import type { Restart } from '../model/stored/restart.ts';
+import { refusalsOf } from '../safety/permit.ts';
+import { COMMAND_EXPIRY_MS, commandResult, stopAction } from './host-commands.ts';
+import { isHostFit, mayFormOwnCluster } from './restart-begin.ts';
+
+/** A member that fails again within this time has its instance replaced. */
+const REMEMBERED_MS = 3_600_000;
+/** Covers the restart of a controller, and a minute in which SSM throttles. */
+const START_MS = 90_000;
+const DETAIL_MAX = 160;
+
+/** The stored field is a plain string, so that a later version can add phases. */
+type Phase = 'stop' | 'start' | 'join' | 'rejoined' | 'failed';
+
+interface Progress {
+  readonly restart: Restart;
+  readonly act?: Act;
+}
+
+export const planRestarts = (
+  given: Tick,
+  state: State,
+): MaintenanceActions & Pick<Planned, 'state'> => {
+  const tick = { ...given, state };
+  const { nowMs } = tick.observation;
+  const steps = (state.restarts ?? [])
+    .filter((each) => isUnfinished(each) || nowMs - each.phaseSinceMs < REMEMBERED_MS)
+    .map((each) => (isUnfinished(each) ? advance(tick, each) : { restart: each }));
+  const restarts = steps.map(({ restart }) => restart);
+  const orders = restarts
+    .filter((each) => !isUnfinished(each))
+    .reduce(
+      (all, { orderId, phase, detail = 'restarted, and a cluster member again' }) =>
+        withCommandResult(all, orderId, {
+          status: phase === 'failed' ? 'refused' : 'done',
+          detail,
+          atMs: nowMs,
+        }),
+      state.orders,
+    );
+  return {
+    state: withRestarts({ ...state, orders }, restarts),
+    acts: steps.flatMap(({ act }) => act ?? []),
+    reason: 'restart it on its host',
+  };
+};
+
+const advance = (tick: Tick, restart: Restart): Progress => {
+  const { state, holds, observation } = tick;
+  const { instanceId, phase } = restart;
+  if (!observation.inventory.ok) return { restart };
+  const member = tick.facts.members.get(instanceId);
+  // From here on it is diagnosed like any other member.
+  if (
+    member?.isListed === true &&
+    member.isResponsive &&
+    (phase === 'join' || isNewProcess(tick, restart))
+  )
+    return enter(tick, restart, 'rejoined');
+  if (state.evictions.some(isSame(restart))) return fail(tick, restart, 'it is being evicted');
+  if (
+    state.failover !== null &&
+    (phase === 'drain' || (phase === 'stop' && restart.commandId === null))
+  )
+    return fail(tick, restart, 'a failover has begun');
+  if (!isHostFit(tick, instanceId))
+    return fail(tick, restart, 'its instance is impaired or leaving');
+  const result = commandResult(tick, restart.commandId);
+  if (result?.status === 'failed') return fail(tick, restart, result.detail);
+  if (phase === 'join') return awaitJoin(tick, restart);
+  if (phase === 'start' && result?.status === 'succeeded') return enter(tick, restart, 'join');
+  // The time of a pause does not count against the phase.
+  if (holds.length > 0) return { restart: { ...restart, phaseSinceMs: observation.nowMs } };
+  if (phase === 'start') return start(tick, restart);
+  if (phase === 'stop' && result?.status === 'succeeded' && member?.isListed !== true)
+    return start(tick, enter(tick, restart, 'start').restart);
+  return phase === 'stop' ? stop(tick, restart) : drain(tick, restart);
+};
+
+/** The cluster may list the new process before SSM reports that it was started. */
+const isNewProcess = ({ state }: Tick, { instanceId, phase, phaseSinceMs }: Restart): boolean =>
+  phase === 'start' &&
+  (activeGroupState(state).nodes[instanceId]?.listedSinceMs ?? 0) > phaseSinceMs;
+
+const enter = ({ observation }: Tick, restart: Restart, phase: Phase): Progress => ({
+  restart: { ...restart, phase, phaseSinceMs: observation.nowMs, commandId: null },
+});
+
+const fail = (tick: Tick, restart: Restart, detail: string): Progress =>
+  enter(
+    tick,
+    { ...restart, detail: `the restart failed: ${detail}`.slice(0, DETAIL_MAX) },
+    'failed',
+  );
+
+const drain = (tick: Tick, restart: Restart): Progress =>
+  tick.observation.nowMs < restart.phaseSinceMs + tick.policy.drainMs
+    ? { restart }
+    : stop(tick, enter(tick, restart, 'stop').restart);
+
+const stop = (tick: Tick, restart: Restart): Progress => {
+  const { policy, observation } = tick;
+  const { instanceId, fence, commandId, phaseSinceMs } = restart;
+  if (observation.nowMs >= phaseSinceMs + policy.stopDeadlineMs + COMMAND_EXPIRY_MS)
+    return fail(tick, restart, 'the member did not stop in time');
+  if (commandId !== null) return { restart };
+  const isRunning = tick.facts.members.get(instanceId)?.isResponsive === true;
+  const [refusal] = refusalsOf(tick, { kind: 'stop', purpose: 'restart', instanceId });
+  if (refusal !== undefined)
+    return isRunning
+      ? fail(tick, restart, refusal.reason)
+      : start(tick, enter(tick, restart, 'start').restart);
+  return { restart, act: stopAction(tick, restart, fence) };
+};
+
+const start = (tick: Tick, restart: Restart): Progress => {
+  const { nowMs } = tick.observation;
+  const { fence, commandId, phaseSinceMs } = restart;
+  if (nowMs >= phaseSinceMs + START_MS) return fail(tick, restart, 'its host did not start it');
+  if (commandId !== null || mayFormOwnCluster(tick)) return { restart };
+  return {
+    restart,
+    act: { kind: 'start', target: targetOf(restart), fence, notAfterMs: nowMs + COMMAND_EXPIRY_MS },
+  };
+};
+
+const awaitJoin = (tick: Tick, restart: Restart): Progress => {
+  const { state, observation } = tick;
+  const { report } = hostOf(state, restart.instanceId) ?? {};
+  const isCurrent = report !== undefined && report.askedAtMs >= restart.phaseSinceMs;
+  if (isCurrent && (report.service === 'failed' || report.service === 'inactive'))
+    return fail(tick, restart, `its service is ${report.service} again`);
+  return observation.nowMs >= restart.phaseSinceMs + restartGraceOf(tick, restart)
+    ? fail(tick, restart, 'it did not rejoin within its startup grace')
+    : { restart };
+};

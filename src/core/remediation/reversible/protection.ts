@@ -1,0 +1,163 @@
+/**
+ * Decides when Auto Scaling's health checks would do harm in the active group. suspensions.ts suspends them for that long.
+ *
+ * With health check type ELB, Auto Scaling replaces what the load balancer finds unhealthy, and may replace a
+ * deregistered target. One unhealthy member or a shared dependency can fail that check on every member. So the checks
+ * are suspended from the second such round on. They stay suspended while Auto Scaling would destroy what the gate
+ * protects, or the application fails on several responsive members. If no responsive member is at risk and nothing was
+ * evicted for 5 min, remediation is left to Auto Scaling.
+ */
+
+import { hasTrafficLeft } from '../../group-by-tag.ts';
+import type { Tick } from '../../model/actions.ts';
+import type { Diagnosis } from '../../model/diagnosis.ts';
+import { isSame } from '../../model/observed/identity.ts';
+import type { Instance, Inventory } from '../../model/observed/inventory.ts';
+import { isLeaving } from '../../model/observed/lifecycle.ts';
+import { failingApplications } from '../../model/observed/probes.ts';
+import { isRestarting } from '../../model/restarts.ts';
+import { activeGroupState, evictionsOf, type State } from '../../model/state.ts';
+import type { HealthCheckSuspension } from '../../model/stored/reversible-changes.ts';
+import { blocksDestruction } from '../../safety/gate.ts';
+import { RECHECK_MS } from './resuming.ts';
+import { type Suspension, suspensionsOf } from './suspension-records.ts';
+
+/** A suspension ends only after this long without a failed round, because an unhealthy member may flap. */
+const QUIET_MS = 10_000;
+
+/** `HealthCheck` marks instances, and `ReplaceUnhealthy` replaces those that are marked. */
+export const HEALTH_CHECK_PROCESSES: readonly string[] = ['HealthCheck', 'ReplaceUnhealthy'];
+
+export interface Protection {
+  /** The record with this tick's times. */
+  readonly still: HealthCheckSuspension | null;
+  /** The processes that should be suspended now. */
+  readonly processes: readonly string[];
+  /** The record is dropped once its processes are resumed. */
+  readonly isOver?: true;
+}
+
+const NONE: Protection = { still: null, processes: [] };
+
+/** @param tick its state includes what this tick has planned so far */
+export const protectionOf = (tick: Tick): Protection => {
+  const { state, observation } = tick;
+  const { inventory, nowMs } = observation;
+  const { active: side } = state;
+  const still = state.still?.side === side || tick.holds.length > 0 ? state.still : null;
+  const unchanged = { still, processes: still?.processes ?? [] };
+  if (!inventory.ok) return unchanged;
+  if (still === null && inventory.value.isCheckedByBalancer !== true) return NONE;
+  const failing = failingMembers(tick, inventory.value);
+  const isProtecting = protectsMembers(tick, inventory.value, failing);
+  const fresh = { side, processes: [], untilMs: 0, ...still, badAtMs: nowMs, curingAtMs: nowMs };
+  // While Quorate is paused or blind, a suspension that protects nobody is left to its schedule.
+  if (tick.holds.length > 0)
+    return isProtecting && unchanged.processes.length > 0
+      ? { ...unchanged, still: fresh }
+      : { still, processes: [] };
+  // The changeover to the group that now receives the traffic waits for this suspension to end.
+  if (hasTrafficLeft(inventory) && state.failover === null) return NONE;
+  // The failures that a failover has dealt with are no reason to outlast it.
+  if (suspensionsOf(state).some(isHeldByFailover(state)))
+    return isProtecting ? { still: fresh, processes: HEALTH_CHECK_PROCESSES } : NONE;
+  const isBad = isProtecting || failing.length > 1 || mayBeRestarting(tick, inventory.value);
+  const isDraining = state.aside.some(({ isEarly, isOut }) => isEarly === true && !isOut);
+  if (still === null)
+    return isBad ? { still: fresh, processes: isDraining ? HEALTH_CHECK_PROCESSES : [] } : NONE;
+  const curingAtMs = isProtecting || isEvicting(tick) ? nowMs : (still.curingAtMs ?? nowMs);
+  const now = { ...still, curingAtMs, ...(isBad && { badAtMs: nowMs }) };
+  if (nowMs - now.badAtMs >= QUIET_MS) return { still: now, processes: [], isOver: true };
+  if (isLeftToAutoScaling(now)) return { still: now, processes: [] };
+  return { still: now, processes: isBad ? HEALTH_CHECK_PROCESSES : now.processes };
+};
+
+const isHeldByFailover =
+  ({ active }: State) =>
+  ({ owner, side, processes }: Suspension): boolean =>
+    owner === 'failover' && side === active && processes.includes('ReplaceUnhealthy');
+
+/** Requests fail on several members, none of which Quorate protects, and for minutes it has evicted nothing. */
+export const isLeftToAutoScaling = ({
+  badAtMs,
+  curingAtMs = badAtMs,
+}: HealthCheckSuspension): boolean => badAtMs - curingAtMs >= RECHECK_MS;
+
+/**
+ * Whether Auto Scaling would replace members that must stay.
+ * @param failing members that fail the application's check
+ */
+const protectsMembers = (
+  tick: Tick,
+  { instances }: Inventory,
+  failing: readonly Instance[],
+): boolean => {
+  const { state, nodes } = tick;
+  const staying = nodes.filter(
+    (node) =>
+      (node.isResponsive === true ||
+        activeGroupState(state).nodes[node.instanceId]?.hasWorked === true) &&
+      instances.some((each) => isSame(node)(each) && !isLeaving(each)),
+  );
+  // A drained member that hangs past its tolerance is left to Auto Scaling, like one that was never drained.
+  const isOverdue = ({ condition }: Diagnosis): boolean => condition === 'Zombie';
+  const isDeregistered = (node: Diagnosis): boolean =>
+    state.aside.some(
+      (each) =>
+        isSame(node)(each) &&
+        (isRestarting(state, node.instanceId) ||
+          ((each.isEarly === true ? !isOverdue(node) : each.deregistrations !== undefined) &&
+            each.service !== 'failed')),
+    );
+  const isThreatened = (node: Diagnosis): boolean =>
+    node.suspicion !== null || failing.some(isSame(node));
+  const responsive = staying.filter(
+    (node) => node.isResponsive === true && failing.some(isSame(node)),
+  );
+  // Load and long calls follow the data to the next member, and the remedy check would not see Auto Scaling's kill.
+  const isBusy = ({ instanceId, suspicion }: Diagnosis): boolean =>
+    suspicion?.evidence === 'stuck' ||
+    activeGroupState(state).nodes[instanceId]?.late !== undefined;
+  return (
+    responsive.length > 1 ||
+    responsive.some(isBusy) ||
+    staying.some(
+      (node) =>
+        isDeregistered(node) ||
+        (isThreatened(node) && blocksDestruction(tick, node.instanceId).length > 0),
+    )
+  );
+};
+
+/** Whether a member may be restarting. A check every 5 s makes its target unhealthy before its tolerance ends. */
+const mayBeRestarting = (
+  { state, nodes, observation: { nowMs } }: Tick,
+  { instances }: Inventory,
+): boolean =>
+  nodes.some(
+    (node) =>
+      node.suspicion?.evidence === 'fault' &&
+      nowMs < node.suspicion.ripeAtMs &&
+      activeGroupState(state).nodes[node.instanceId]?.hasWorked === true &&
+      instances.some((each) => isSame(node)(each) && !isLeaving(each)),
+  );
+
+/** A member is being evicted, or is within its tolerance and may be evicted soon. */
+const isEvicting = ({ state, nodes, observation: { nowMs } }: Tick): boolean =>
+  evictionsOf(state).some(({ evictedAtMs }) => evictedAtMs === null) ||
+  nodes.some(({ suspicion }) => suspicion !== null && nowMs < suspicion.ripeAtMs);
+
+/** Members that were healthy once and now fail Quorate's application check or the load balancer's health check. */
+const failingMembers = (
+  { state, observation: { rounds } }: Tick,
+  { instances }: Inventory,
+): readonly Instance[] => {
+  const failing = failingApplications(rounds);
+  const { nodes } = activeGroupState(state);
+  return instances.filter(
+    (each) =>
+      !isLeaving(each) &&
+      nodes[each.instanceId]?.hasWorked === true &&
+      (each.target === 'unhealthy' || failing.includes(each.instanceId)),
+  );
+};

@@ -1,0 +1,267 @@
+/**
+ * The one owner of deregistrations that may have to be undone. Each tick computes which members should get no requests and why
+ * (`claimOn`), and `planRegistrations` makes that so. No planner registers anything. An eviction deregisters its victim as its
+ * first step, and leaves a record here if it is cancelled.
+ *
+ * A member is recorded in `State.aside` before it is deregistered, and only a member that Quorate has deregistered is registered
+ * again. Nothing is changed while Quorate is blind or paused. At a traffic switch the records move into the failover, where a
+ * failback finds them.
+ */
+
+import { peerVerdict } from '../../diagnosis/peers.ts';
+import { findingsOf } from '../../diagnosis/round.ts';
+import type {
+  Act,
+  ActionOutcome,
+  MaintenanceActions,
+  Member,
+  Planned,
+  Tick,
+} from '../../model/actions.ts';
+import { clusterHasQuorum, type Diagnosis } from '../../model/diagnosis.ts';
+import { instanceIn, inventoryOf, isDeregistered } from '../../model/observation.ts';
+import { type InstanceId, isSame, type Target, targetOf } from '../../model/observed/identity.ts';
+import { isLeaving } from '../../model/observed/lifecycle.ts';
+import { isRestarting } from '../../model/restarts.ts';
+import { activeGroupState, evictionsOf, type State } from '../../model/state.ts';
+import { type Failover, PREPARING_PHASES } from '../../model/stored/failover.ts';
+import type { DeregisteredMember } from '../../model/stored/reversible-changes.ts';
+import { ownershipProblems } from '../../safety/ownership.ts';
+import { isOutsideCluster, restartRecordOf } from '../deregistered.ts';
+import { areOthersHealthy, isStableAgain, mayDrainEarly } from '../early-drain.ts';
+
+const REASONS = {
+  // The load balancer would send it requests until its health checks have failed, and again whenever it fails open.
+  killed: 'a failover has killed it',
+  suspect: 'it is failing, and the other members can take its requests',
+  restarting: 'it is being restarted',
+  leaving: 'it is stopped before AWS takes it away',
+  outside: 'it has left the cluster and may be restarting',
+} as const;
+
+/** Why the member should be deregistered now. `null`: nothing calls for that, though the member may not be back yet. */
+const claimOn = (
+  tick: Tick,
+  node: Member,
+  { isKilled, isEarly }: DeregisteredMember,
+): keyof typeof REASONS | null => {
+  if (isKilled === true && tick.state.failover !== null) return 'killed';
+  if (isRestarting(tick.state, node.instanceId) && tick.facts.cluster.canServe) return 'restarting';
+  if (tick.state.handover?.turn?.instanceId === node.instanceId) return 'leaving';
+  if (isEarly === true && mayDrainEarly(tick, node) && !awaitsSuspension(tick)) return 'suspect';
+  // Without quorum the load balancer's health check is needed as evidence, and deregistering would lose it.
+  return isOutsideCluster(tick, node) && tick.facts.cluster.canServe ? 'outside' : null;
+};
+
+/** With ELB health checks, Auto Scaling would replace a deregistered instance. protection.ts suspends them first. */
+const awaitsSuspension = ({ observation: { inventory } }: Tick): boolean =>
+  inventory.ok &&
+  inventory.value.isCheckedByBalancer === true &&
+  !inventory.value.suspended.includes('HealthCheck');
+
+/**
+ * A member that responds but has not joined has no sessions or stale ones, so it must not get requests. A broken path to one
+ * prober is no reason to keep out a member that the other prober or its peers find healthy.
+ */
+const isBack = (tick: Tick, node: Member): boolean => {
+  const { instanceId, suspicion, condition } = node;
+  const { rounds, nowMs } = tick.observation;
+  const isOnlyUnreachable =
+    condition === 'Unreachable' &&
+    nowMs >= (suspicion?.ripeAtMs ?? 0) &&
+    (findingsOf(instanceId, rounds).some(({ judgement }) => judgement.says === 'works') ||
+      peerVerdict(instanceId, rounds, tick.cluster.core) === 'reached');
+  return (
+    (suspicion === null || isOnlyUnreachable) && condition !== 'Starting' && !isUnlisted(tick, node)
+  );
+};
+
+/**
+ * There is a healthy cluster, and it does not list the member. Without quorum the listing must have lasted, because an
+ * island looks like the cluster whenever the others miss a probe.
+ */
+const isUnlisted = (
+  { policy, state, cluster, observation }: Tick,
+  { instanceId }: Diagnosis,
+): boolean => {
+  const sinceMs = activeGroupState(state).nodes[instanceId]?.listedSinceMs;
+  if (cluster.core.length === 0 || sinceMs === undefined) return false;
+  if (sinceMs === null) return true;
+  return !clusterHasQuorum(cluster) && observation.nowMs - sinceMs < policy.faultToleranceMs;
+};
+
+/** @param given its state is the one before planning */
+export const planRegistrations = (
+  given: Tick,
+  { plan, state }: Planned,
+): MaintenanceActions & Pick<Planned, 'state'> => {
+  const tick = { ...given, state };
+  const { failover } = state;
+  // A refusal that concerns a member must not cancel a failover's own actions.
+  const isBusy = failover !== null && plan.kind === 'act';
+  const updates = state.aside
+    .filter((record) => !isRecordObsolete(tick, record))
+    .map((record) => reconcile(tick, record, isBusy));
+  const isFailingBack =
+    tick.holds.length === 0 && PREPARING_PHASES.some((phase) => phase === failover?.phase);
+  const returning = failover !== null && isFailingBack ? registerForFailback(tick, failover) : [];
+  return {
+    state: { ...state, aside: updates.flatMap(({ record }) => record ?? []) },
+    acts: [...updates.flatMap(({ act }) => act ?? []), ...returning],
+    reason: updates.find(({ act }) => act)?.reason ?? 'its group gets the traffic back',
+  };
+};
+
+interface Update {
+  readonly record: DeregisteredMember | null;
+  readonly act?: Act;
+  readonly reason?: string;
+}
+
+const reconcile = (tick: Tick, record: DeregisteredMember, isBusy: boolean): Update => {
+  const target = targetOf(record);
+  const node = tick.nodes.find(isSame(record));
+  const isEvicted = evictionsOf(tick.state).some(isSame(record));
+  if (node === undefined || tick.holds.length > 0 || (isEvicted && record.isKilled !== true))
+    return { record };
+  const isBeingStopped =
+    isRestarting(tick.state, node.instanceId) ||
+    tick.state.handover?.turn?.instanceId === node.instanceId;
+  if (isBack(tick, node) && !isBeingStopped) {
+    const isOurs = record.wasOut !== true && (record.isOut || record.deregistrations !== undefined);
+    if (!isOurs) return { record: null };
+    return isBusy || isEvicted || isDamped(tick, node, record)
+      ? { record }
+      : { record, act: { kind: 'register', target }, reason: 'it has recovered' };
+  }
+  const claim = record.isOut ? null : claimOn(tick, node, record);
+  if (claim === null || (isBusy && claim !== 'killed')) return { record };
+  return {
+    record: { ...record, deregistrations: (record.deregistrations ?? 0) + 1 },
+    act: { kind: 'deregister', target },
+    reason: REASONS[claim],
+  };
+};
+
+/** A member that was drained early waits until it is stable, unless the others need it. */
+const isDamped = (
+  tick: Tick,
+  node: Member,
+  { isEarly, failingSinceMs }: DeregisteredMember,
+): boolean =>
+  isEarly === true && !isStableAgain(tick, node, failingSinceMs) && areOthersHealthy(tick, node);
+
+/**
+ * Whether the record can be dropped without registering the member again: it is being evicted, or its instance is
+ * leaving. An instance that is only missing from the inventory may come back.
+ */
+const isRecordObsolete = ({ state, observation }: Tick, aside: DeregisteredMember): boolean => {
+  const { inventory, nowMs } = observation;
+  const instance = instanceIn(observation, aside.instanceId);
+  return (
+    (evictionsOf(state).find(isSame(aside))?.confirmedAtMs ?? null) !== null ||
+    (instance !== undefined && isLeaving(instance)) ||
+    (inventory.ok && instance === undefined && nowMs - aside.untilMs > EC2_RETENTION_MS)
+  );
+};
+
+/** EC2 lists a terminated instance for about an hour, so an instance that has been missing for longer is gone. */
+const EC2_RETENTION_MS = 3_600_000;
+
+export const isDeregisteredByOthers = (
+  { state, observation }: Tick,
+  instanceId: InstanceId,
+): boolean => {
+  const record = state.aside.find(isSame({ instanceId }));
+  if (record?.deregistrations !== undefined) return record.wasOut === true;
+  return isDeregistered(observation, instanceId);
+};
+
+/** Records the members that a failover kills. */
+export const withKilledMembers = (tick: Tick, victims: readonly Member[]): Tick => {
+  const { state } = tick;
+  const records = victims.map((node) => ({
+    ...(state.aside.find(isSame(node)) ?? restartRecordOf(tick, node)),
+    isKilled: true,
+  }));
+  const others = state.aside.filter((each) => !victims.some(isSame(each)));
+  return { ...tick, state: { ...state, aside: [...others, ...records] } };
+};
+
+/** Records the victim of an eviction that is cancelled or ends in a restart, which may have been deregistered. */
+export const withSparedMember = (
+  tick: Tick,
+  state: State,
+  node: Member,
+  known: Partial<Pick<DeregisteredMember, 'isOut' | 'wasOut'>> = {},
+): State => ({
+  ...state,
+  aside: [
+    ...state.aside.filter((each) => !isSame(node)(each)),
+    { ...restartRecordOf(tick, node), deregistrations: 1, ...known },
+  ],
+});
+
+/** At the traffic switch, hands the old group's members that Quorate has deregistered over to the failover. */
+export const withDeregisteredMembers = (
+  { deregistered: _earlier, ...failover }: Failover,
+  { aside }: State,
+): Failover => {
+  const ours = aside.filter((each) => each.deregistrations !== undefined && each.wasOut !== true);
+  return ours.length === 0 ? failover : { ...failover, deregistered: ours.map(targetOf) };
+};
+
+/**
+ * In a failback, registers those members again. They may have restarted since, and the load balancer's health checks
+ * keep requests away from any that have not.
+ */
+export const registerForFailback = (
+  tick: Tick,
+  { to, deregistered = [] }: Failover,
+): readonly Act[] => {
+  const group = inventoryOf(tick, to);
+  if (!group.ok) return [];
+  return group.value.instances
+    .filter((each) => deregistered.some(isSame(each)) && each.ec2State === 'running')
+    .filter((each) => !isLeaving(each))
+    .filter(({ instanceId }) => ownershipProblems(group.value, instanceId).length === 0)
+    .map((each) => ({ kind: 'register', target: targetOf(each), side: to }));
+};
+
+/** Applies the outcomes of the register and deregister calls to the records. */
+export const withRegistrationOutcomes = (
+  state: State,
+  outcomes: readonly ActionOutcome[],
+): State => {
+  const { failover, aside } = state;
+  const isOut = (member: Target): boolean =>
+    !outcomes.filter(isSame(member)).some(isRegisterSettled);
+  return {
+    ...state,
+    aside: recordsAfter(aside, outcomes),
+    ...(failover?.deregistered && {
+      failover: { ...failover, deregistered: failover.deregistered.filter(isOut) },
+    }),
+  };
+};
+
+const recordsAfter = (
+  asides: readonly DeregisteredMember[],
+  outcomes: readonly ActionOutcome[],
+): readonly DeregisteredMember[] =>
+  asides.flatMap((aside) => {
+    const own = outcomes.filter(isSame(aside));
+    if (own.some(isRegisterSettled)) return [];
+    const isOut = aside.isOut || own.some((each) => each.kind === 'deregister' && isCertain(each));
+    // Only the first call shows who deregistered it: a retry may see the effect of a call whose response was lost.
+    const isFirst = !aside.isOut && aside.deregistrations === 1;
+    const wasOut = isFirst && own.some(({ wasUnregistered }) => wasUnregistered);
+    return [{ ...aside, isOut, ...(wasOut && { wasOut }) }];
+  });
+
+/** Whether a register call succeeded or failed permanently. A call that was lost or throttled is retried. */
+const isRegisterSettled = (outcome: ActionOutcome): boolean =>
+  outcome.kind === 'register' && isCertain(outcome);
+
+const isCertain = ({ outcome }: ActionOutcome): boolean =>
+  outcome !== 'deferred' && outcome !== 'unknown';

@@ -1,0 +1,62 @@
+/** Auto Scaling's processes are resumed only once they would replace no healthy member. */
+import type { GroupAction, Tick } from '../../model/actions.ts';
+import { inventoryOf } from '../../model/observation.ts';
+import { targetOf } from '../../model/observed/identity.ts';
+import type { Instance } from '../../model/observed/inventory.ts';
+import { isLeaving } from '../../model/observed/lifecycle.ts';
+import type { Suspension } from './suspension-records.ts';
+
+type Processes = Pick<Suspension, 'side' | 'processes'>;
+
+/** The healthy members that Auto Scaling would replace if its processes were resumed now. */
+export const membersAtRiskOnResume = (
+  tick: Tick,
+  { side, processes }: Processes,
+): { readonly marked: readonly Instance[]; readonly failing: readonly Instance[] } => {
+  const inventory = inventoryOf(tick, side);
+  if (!inventory.ok || !processes.includes('ReplaceUnhealthy')) return { marked: [], failing: [] };
+  const { instances, isCheckedByBalancer = false } = inventory.value;
+  const { nodes } = tick.state.sides[side];
+  const working = instances.filter((each) => {
+    const { worksSinceMs = null, failingSinceMs = null } = nodes[each.instanceId] ?? {};
+    // If a member's probe responses are unreadable, only the load balancer shows that it is healthy.
+    const isServing = failingSinceMs === null && each.target === 'healthy';
+    // An impairment reported by AWS is not the result of a slow boot.
+    const isUnimpaired = each.impairments.length === 0 && !isLeaving(each);
+    return isUnimpaired && (worksSinceMs !== null || isServing);
+  });
+  const isFailing = ({ target }: Instance): boolean =>
+    isCheckedByBalancer && target === 'unhealthy';
+  return {
+    marked: working.filter((each) => each.isMarkedUnhealthy === true && !isFailing(each)),
+    failing: working.filter(isFailing),
+  };
+};
+
+/**
+ * The load balancer finds a slowly booted member healthy after five successful checks, by default 30 s apart. A target
+ * that stays unhealthy for twice that time is left to Auto Scaling.
+ */
+export const RECHECK_MS = 300_000;
+
+/**
+ * The next actions towards resuming Auto Scaling's processes, which are resumed once they would replace no healthy
+ * member.
+ *
+ * @param sinceMs an inventory read at or before this time is too old to decide on
+ */
+export const actionsToResume = (
+  tick: Tick,
+  entry: Processes,
+  sinceMs: number,
+): readonly GroupAction[] => {
+  const { side, processes } = entry;
+  const inventory = inventoryOf(tick, side);
+  // Auto Scaling may have marked an instance since the inventory was read.
+  if (inventory.ok && inventory.value.readAtMs <= sinceMs) return [];
+  const { marked, failing } = membersAtRiskOnResume(tick, entry);
+  if (failing.length > 0 && tick.observation.nowMs - sinceMs < RECHECK_MS) return [];
+  return marked.length === 0
+    ? [{ kind: 'unsuspend', side, processes }]
+    : marked.map((each) => ({ kind: 'markHealthy', side, node: targetOf(each) }));
+};

@@ -1,0 +1,28 @@
+/** Whoever suspends a duty takes it over: without its health checks, Auto Scaling never notices that EC2 has ended an instance. */
+import type { MaintenanceActions, Tick } from '../model/actions.ts';
+import { targetOf } from '../model/observed/identity.ts';
+import { isUnnoticed } from '../model/observed/lifecycle.ts';
+import type { State } from '../model/state.ts';
+import { HEALTH_CHECK_PROCESSES } from './reversible/protection.ts';
+import { suspensionsOf } from './reversible/suspension-records.ts';
+
+export const planTakeover = (
+  { holds, observation: { inventory } }: Tick,
+  state: State,
+): MaintenanceActions => {
+  const isSuspended = suspensionsOf(state).some(
+    ({ side, processes }) =>
+      side === state.active && processes.some((each) => HEALTH_CHECK_PROCESSES.includes(each)),
+  );
+  // A group that a failover is leaving needs no new instances.
+  const isLeft = state.failover?.path === 'move' && state.failover.from === state.active;
+  const isDue = isSuspended && !isLeft && holds.length === 0;
+  const ended =
+    isDue && inventory.ok && inventory.value.groupTagged
+      ? inventory.value.instances.filter(isUnnoticed)
+      : [];
+  return {
+    acts: ended.map((each) => ({ kind: 'replace', target: targetOf(each), shrink: false })),
+    reason: "EC2 has ended it while Auto Scaling's health checks are suspended",
+  };
+};

@@ -1,0 +1,84 @@
+/** Whether a member whose process is gone is expected back, by what its host and its port show. */
+
+import { isNewProcess, reportCountsFromMs, restartGraceOf } from '../../diagnosis/host-reports.ts';
+import type { Diagnosed } from '../../model/actions.ts';
+import type { Diagnosis } from '../../model/diagnosis.ts';
+import { instanceIn } from '../../model/observation.ts';
+import { type InstanceId, isSame } from '../../model/observed/identity.ts';
+import { isLeaving } from '../../model/observed/lifecycle.ts';
+import { hasRestartFailedSince, isRestarting, unfinishedRestarts } from '../../model/restarts.ts';
+import { activeGroupState, hostOf } from '../../model/state.ts';
+import type { MemberState } from '../../model/stored/group.ts';
+import type { Outage } from '../../model/stored/host-record.ts';
+import type { MemberFacts } from './facts.ts';
+
+export const mayBeRunning = (
+  { state, observation }: Diagnosed,
+  instanceId: InstanceId,
+  { hasWorked }: MemberState,
+): boolean => {
+  const { outage, isExhausted } = hostOf(state, instanceId) ?? {};
+  const { ec2State, impairments = [] } = instanceIn(observation, instanceId) ?? {};
+  return (
+    hasWorked &&
+    ec2State === 'running' &&
+    impairments.every(({ kind }) => kind !== 'systemStatus') &&
+    isExhausted !== true &&
+    outage?.port !== 'closed'
+  );
+};
+
+export const absenceOf = (diagnosed: Diagnosed, node: Diagnosis): MemberFacts['absence'] => {
+  const { outage, report, isExhausted } = hostOf(diagnosed.state, node.instanceId) ?? {};
+  if (isRestarting(diagnosed.state, node.instanceId) && outage?.mayRestart === true)
+    return 'restarting';
+  if (outage?.mayRestart !== true || isExhausted === true || !canComeBack(diagnosed, node))
+    return null;
+  // The cluster waits for a member that it still lists, unless the host has already started another process.
+  const isRestarted = outage.port === 'closed' && isNewProcess(outage, report);
+  if (isStillListed(diagnosed, node, outage) && !isRestarted) return null;
+  // A restart that failed in this outage has stopped the service itself.
+  const isOurs =
+    outage.wasKilled || hasRestartFailedSince(diagnosed.state, node.instanceId, outage.sinceMs);
+  if (report?.service === 'inactive' && !isOurs) return 'stopped';
+  const isCurrent =
+    report !== undefined && report.askedAtMs >= reportCountsFromMs(diagnosed, outage);
+  if (isCurrent && (report.service === 'failed' || report.service === 'inactive')) return null;
+  return diagnosed.observation.nowMs < graceEndOf(diagnosed, node) ? 'restarting' : null;
+};
+
+/**
+ * A peer that returns from a pause or a network partition briefly lists members that the cluster has dropped. While the master fails,
+ * nobody can drop a member, so its listing says nothing about it.
+ */
+const isStillListed = (
+  { policy, state, observation }: Diagnosed,
+  { instanceId }: Diagnosis,
+  outage: Outage,
+): boolean => {
+  const sinceMs = activeGroupState(state).nodes[instanceId]?.listedSinceMs ?? null;
+  const { masterFailedAtMs = -Infinity } = outage;
+  if (sinceMs === null || observation.nowMs - masterFailedAtMs < policy.faultToleranceMs)
+    return false;
+  return sinceMs <= outage.sinceMs || observation.nowMs - sinceMs >= policy.faultToleranceMs;
+};
+
+export const graceEndOf = (
+  diagnosed: Diagnosed,
+  node: Pick<Diagnosis, 'instanceId' | 'suspicion'>,
+): number => {
+  const { state, observation } = diagnosed;
+  const restart = unfinishedRestarts(state).find(isSame(node));
+  const fromMs = restart?.phaseSinceMs ?? hostOf(state, node.instanceId)?.outage?.graceFromMs;
+  return (fromMs ?? node.suspicion?.sinceMs ?? observation.nowMs) + restartGraceOf(diagnosed, node);
+};
+
+/** The instance is running, is not being removed, and has no failed system status check. */
+const canComeBack = ({ observation }: Diagnosed, { instanceId }: Diagnosis): boolean => {
+  const instance = instanceIn(observation, instanceId);
+  return (
+    instance?.ec2State === 'running' &&
+    !isLeaving(instance) &&
+    instance.impairments.every(({ kind }) => kind !== 'systemStatus')
+  );
+};

@@ -1,0 +1,60 @@
+/** Whose data had a second copy when backups were last in sync, and which members of that time are left. */
+
+import { backupsOf, nodeAt } from '../../diagnosis/backups.ts';
+import type { Diagnosed } from '../../model/actions.ts';
+import { instanceIn } from '../../model/observation.ts';
+import type { InstanceId } from '../../model/observed/identity.ts';
+import { activeGroupState } from '../../model/state.ts';
+import type { MemberState } from '../../model/stored/group.ts';
+import type { BackupCover, Facts, SyncedMember } from './facts.ts';
+
+export const backupCoverOf = (
+  diagnosed: Diagnosed,
+  instanceId: InstanceId,
+  memory: MemberState,
+): BackupCover => {
+  const { members, covered } = backupsOf(activeGroupState(diagnosed.state));
+  if (hasNeverJoined(diagnosed, instanceId, memory)) return 'empty';
+  if (members.length === 0) return 'neverSynced';
+  const isMember = members.some(
+    ({ address, sinceMs }) => address === memory.address && sinceMs === memory.uuidSinceMs,
+  );
+  if (!isMember && !covered.includes(instanceId)) return 'unsynced';
+  // In a split of two, neither member is the island: each may have served users alone.
+  return isMember && members.length === 2 && memory.listedSinceMs === null ? 'apart' : 'synced';
+};
+
+/** The process started under observation, and the cluster has never listed it. It holds only its own writes. */
+const hasNeverJoined = (
+  { state, observation, cluster }: Diagnosed,
+  instanceId: InstanceId,
+  { listedSinceMs, coreUuid, uuid, uuidSinceMs }: MemberState,
+): boolean => {
+  if (cluster.core.length === 0 || listedSinceMs !== null || coreUuid === uuid) return false;
+  const startedAtMs =
+    coreUuid === null ? (instanceIn(observation, instanceId)?.launchedAtMs ?? 0) : uuidSinceMs;
+  return startedAtMs > backupsOf(activeGroupState(state)).watchedSinceMs;
+};
+
+export const syncedMembers = (
+  { state, cluster: { core } }: Diagnosed,
+  members: Facts['members'],
+): readonly SyncedMember[] => {
+  const side = activeGroupState(state);
+  return backupsOf(side).members.map(({ address, sinceMs }) => {
+    const known = nodeAt(side.nodes, address);
+    if (known === undefined) {
+      const isListed =
+        core.length > 0 && core.every((id) => side.nodes[id]?.lastView?.includes(address) === true);
+      const isIntact = sinceMs === 0 && isListed;
+      return { name: address, isSameProcess: isIntact, isIntact };
+    }
+    const [name, { uuidSinceMs }] = known;
+    const isSameProcess = uuidSinceMs === sinceMs;
+    return {
+      name,
+      isSameProcess,
+      isIntact: isSameProcess && members.get(name)?.isHealthy === true,
+    };
+  });
+};

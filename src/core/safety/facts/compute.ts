@@ -1,0 +1,117 @@
+/** Computes the facts of a tick (facts.ts) from the diagnosis, the observation and the hosts' reports. */
+
+import { backupsOf } from '../../diagnosis/backups.ts';
+import { severeLatencySuspicionOf } from '../../diagnosis/latency.ts';
+import { canServeWithoutMember, isRepairable } from '../../diagnosis/quorum-loss.ts';
+import { findingsOf } from '../../diagnosis/round.ts';
+import type { Diagnosed, Situation } from '../../model/actions.ts';
+import type { Diagnosis } from '../../model/diagnosis.ts';
+import { instanceIn } from '../../model/observation.ts';
+import type { InstanceId } from '../../model/observed/identity.ts';
+import { isLeaving } from '../../model/observed/lifecycle.ts';
+import { isEmptyAfterCrashes } from '../../model/restarts.ts';
+import { activeGroupState, hostOf } from '../../model/state.ts';
+import type { MemberState } from '../../model/stored/group.ts';
+import { absenceOf, graceEndOf, mayBeRunning } from './absence.ts';
+import { backupCoverOf, syncedMembers } from './backup-cover.ts';
+import { isCutOff, isIndependentlyConfirmed } from './confirmation.ts';
+import { hangsOutsideCluster, quorumThatDropped, runsOutsideCluster } from './dropped-member.ts';
+import type { MemberFacts } from './facts.ts';
+import { hasJoined, holdsUpSplit, isFailedLaunch, isGone, isOneOfTwo } from './membership.ts';
+
+export const withFacts = (diagnosed: Diagnosed): Situation => {
+  const { state, nodes, cluster, observation } = diagnosed;
+  const side = activeGroupState(state);
+  const diagnoses = new Map(nodes.map((node) => [node.instanceId, node]));
+  const members = new Map(
+    Object.entries(side.nodes).map(([id, memory]) => [
+      id,
+      memberFacts(diagnosed, id, memory, diagnoses.get(id)),
+    ]),
+  );
+  return {
+    ...diagnosed,
+    nodes: nodes.flatMap((node) => {
+      const facts = members.get(node.instanceId);
+      return facts === undefined ? [] : [{ ...node, facts }];
+    }),
+    facts: {
+      members,
+      cluster: {
+        condition: cluster.condition,
+        because: cluster.because,
+        majority: cluster.core,
+        expected: side.seats.map(({ instanceId }) => instanceId),
+        desired: observation.inventory.ok ? observation.inventory.value.desired : 0,
+        canServe: canServeWithoutMember(diagnosed),
+        isRepairable: isRepairable(diagnosed),
+        synced: syncedMembers(diagnosed, members),
+        covered: backupsOf(side).covered,
+      },
+    },
+  };
+};
+
+/** @param node absent while the inventory omits the instance */
+const memberFacts = (
+  diagnosed: Diagnosed,
+  instanceId: InstanceId,
+  memory: MemberState,
+  node: Diagnosis | undefined,
+): MemberFacts => {
+  const { policy, state, cluster, observation } = diagnosed;
+  const { nowMs, rounds } = observation;
+  const { condition, worksSinceMs } = memory;
+  const isInMajority = cluster.core.includes(instanceId);
+  const failingProbers = Object.keys(memory.streaks).length;
+  const instance = instanceIn(observation, instanceId);
+  const findings = findingsOf(instanceId, rounds);
+  const isRunning = mayBeRunning(diagnosed, instanceId, memory);
+  const suspicion = node?.suspicion ?? null;
+  const slot = activeGroupState(state).seats.find((each) => each.instanceId === instanceId);
+  return {
+    instanceId,
+    address: memory.address,
+    condition,
+    suspicion,
+    isResponsive: node?.isResponsive === true,
+    isHealthy: isInMajority && node?.suspicion === null,
+    // A member that one prober cannot reach may be in an isolated zone.
+    countsForQuorumAtMs:
+      isInMajority &&
+      failingProbers === 0 &&
+      worksSinceMs !== null &&
+      !isEmptyAfterCrashes(state, instanceId)
+        ? worksSinceMs + policy.faultToleranceMs
+        : null,
+    isUnstable: isInMajority && nowMs - (worksSinceMs ?? nowMs) < policy.stableAfterMs,
+    failingProbers,
+    isSilent:
+      suspicion?.evidence === 'silence' &&
+      isRunning &&
+      findings.some(
+        ({ judgement }) => judgement.says === 'fails' && judgement.evidence === 'silence',
+      ),
+    wasRechecked: memory.rechecks !== undefined,
+    isTooSlow: findings.length > 1 && severeLatencySuspicionOf(memory) !== null,
+    servesReads: findings.some(({ work }) => work === 'done'),
+    isCutOff: isCutOff(diagnosed, instanceId),
+    isConfirmed: node !== undefined && isIndependentlyConfirmed(diagnosed, node),
+    slot: slot?.seat ?? null,
+    isListed: memory.listedSinceMs !== null,
+    hasJoined: hasJoined(memory),
+    isFailedLaunch: slot === undefined && isFailedLaunch(diagnosed, instanceId, memory),
+    isGone: isGone(diagnosed, instanceId, memory),
+    isLeaving: instance !== undefined && isLeaving(instance),
+    isOneOfTwo: isOneOfTwo(diagnosed, instanceId),
+    holdsUpSplit: holdsUpSplit(diagnosed, instanceId),
+    hangsOutsideCluster: node !== undefined && hangsOutsideCluster(diagnosed, node),
+    runsOutsideCluster: node !== undefined && runsOutsideCluster(diagnosed, node),
+    droppedBy: quorumThatDropped(diagnosed, instanceId),
+    mayBeRunning: isRunning,
+    absence: node === undefined ? null : absenceOf(diagnosed, node),
+    graceEndMs: graceEndOf(diagnosed, { instanceId, suspicion }),
+    isStopping: hostOf(state, instanceId)?.report?.isStopping === true,
+    backups: backupCoverOf(diagnosed, instanceId, memory),
+  };
+};

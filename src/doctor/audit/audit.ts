@@ -1,0 +1,57 @@
+/** The whole audit of one fleet: read, judged, and told in one report. */
+import type { Verdict } from '../../views/verdict.ts';
+import { type Cost, type Finding, type Judgement, judge } from './evaluate.ts';
+import type { Facts } from './facts.ts';
+import type { Unread } from './part.ts';
+import { recommendationsOf, toleranceFindings } from './remedies.ts';
+import { settingsOf } from './settings.ts';
+
+export interface AuditReport extends Judgement {
+  readonly fleet: string;
+  readonly verdict: Verdict;
+  /** Options worth turning on. They do not change the verdict. */
+  readonly recommendations: readonly Finding[];
+  readonly unread: readonly Unread[];
+  /** Without the group nothing that was read is about this fleet, and findings and worst cases mean nothing. */
+  readonly isGroupRead: boolean;
+}
+
+export const auditOf = (facts: Facts): AuditReport => {
+  const { unread, ...settings } = settingsOf(facts);
+  const { cases, findings: others } = judge(settings);
+  const findings = [...toleranceFindings(facts), ...others];
+  const isGroupRead = facts.group.ok;
+  const withoutFindings = !isGroupRead || hasGaps(unread) ? 'unknown' : 'fine';
+  const verdict = isGroupRead && findings.length > 0 ? 'unhealthy' : withoutFindings;
+  return {
+    fleet: facts.fleet.name,
+    verdict,
+    cases,
+    findings,
+    recommendations: recommendationsOf(facts),
+    unread,
+    isGroupRead,
+  };
+};
+
+/** Whether something that exists could not be read. */
+export const hasGaps = (unread: readonly Unread[]): boolean =>
+  unread.some(({ isYetToCome }) => isYetToCome !== true);
+
+/** @param span writes ms */
+export const costWords = (
+  { seconds, until, sessions, effect, when }: Cost,
+  span: (ms: number) => string,
+): string => {
+  if (effect !== undefined) return `when ${when}, ${effect}`;
+  if (sessions !== undefined) return `${Math.round(sessions * 100)} % of the sessions when ${when}`;
+  const longer = seconds == null ? null : span(seconds * 1000);
+  if (until === 'whole') {
+    return longer === null
+      ? `no other member ever takes its place when ${when}`
+      : `${longer} more until another member works in its place when ${when}`;
+  }
+  return longer === null
+    ? `failed calls without end when ${when}`
+    : `${longer} more of failed calls when ${when}`;
+};

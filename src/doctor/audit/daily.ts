@@ -1,0 +1,49 @@
+/** The audit that runs once a day: people hear of what is new, and of nothing twice. */
+import * as v from 'valibot';
+import type { Advice } from '../../controller/ports.ts';
+import { seconds } from '../../core/seconds.ts';
+import { parseJson } from '../../text/parse-json.ts';
+import { type AuditReport, auditOf, costWords, hasGaps } from './audit.ts';
+import type { Finding } from './evaluate.ts';
+import type { Sources } from './facts.ts';
+import { readFacts } from './read.ts';
+
+/** Names of the findings that people know. */
+const Known = v.array(v.string());
+
+/** @param advise tells people. @returns what came of it, for the log. @throws QuorateError when nobody could be told */
+export const auditDaily = async (
+  sources: Sources,
+  advise: (advice: Advice) => Promise<void>,
+): Promise<string> => {
+  const { name } = sources.fleet;
+  const report = auditOf(await readFacts(sources));
+  if (!report.isGroupRead) return `${name}: the group could not be read`;
+  const { notes } = sources.store;
+  const known = await knownOf(sources);
+  const all = [...report.findings, ...report.recommendations];
+  const fresh = all.filter((finding) => !known.includes(finding.name));
+  if (fresh.length > 0) await advise(adviceOf(report, fresh));
+  // What could not be read today may stand as it was.
+  const kept = hasGaps(report.unread) ? known : [];
+  const names = new Set([...kept, ...all.map((finding) => finding.name)]);
+  await notes?.write(name, 'audit', JSON.stringify([...names]));
+  return `${name}: ${all.length} findings, ${fresh.length} of them new`;
+};
+
+const knownOf = async ({ store, fleet }: Sources): Promise<readonly string[]> => {
+  const known = v.safeParse(Known, parseJson((await store.notes?.read(fleet.name, 'audit')) ?? ''));
+  return known.success ? known.output : [];
+};
+
+const adviceOf = ({ fleet }: AuditReport, fresh: readonly Finding[]): Advice => {
+  const settings = fresh.length === 1 ? 'a setting costs' : `${fresh.length} settings cost`;
+  return {
+    subject: `${fleet}: ${settings} seconds or sessions`,
+    lines: fresh.map(wordsOf),
+    command: 'audit',
+  };
+};
+
+const wordsOf = ({ name, read, costs, remedy, flags }: Finding): string =>
+  `${name}: ${read}. Cost: ${costs.map((cost) => costWords(cost, seconds)).join('; ')}. You: ${remedy}${flags.length > 0 ? ` (${flags.join(' ')})` : ''}.`;

@@ -1,0 +1,167 @@
+/** From settings to findings: pure. A finding costs what the worst cases lose once its setting is right. */
+
+import { RULES, type Rule, withRemedy } from './findings.ts';
+import type { Names, Told } from './part.ts';
+import type { Chain } from './recovery-settings.ts';
+import { lossesOf } from './sessions.ts';
+import { FAULTS, type Fault, type WorstCase, withoutQuorate, worstCase } from './worst-cases.ts';
+
+export interface Cost {
+  /** How much longer it lasts; `null`: for ever. */
+  readonly seconds?: number | null;
+  /** Until users' calls succeed again, or until another member works in its place. */
+  readonly until?: 'relief' | 'whole';
+  /** Share of the sessions that is lost, from 0 to 1. */
+  readonly sessions?: number;
+  /** What goes wrong, where that is not measured in seconds or sessions. */
+  readonly effect?: string;
+  readonly when: string;
+}
+
+export interface Finding {
+  readonly name: string;
+  /** `high`: as things are; `medium`: whenever Quorate cannot act; `low`: some seconds. */
+  readonly severity: 'high' | 'medium' | 'low';
+  readonly read: string;
+  readonly costs: readonly Cost[];
+  readonly remedy: string;
+  /** Which do it, where a command can. */
+  readonly commands: readonly string[];
+  /** Of the JVM, which do it. */
+  readonly flags: readonly string[];
+  readonly source: string;
+}
+
+export interface Case extends WorstCase {
+  readonly fault: string;
+  /** Until relief while Quorate cannot act; `null`: never. */
+  readonly aloneS: number | null;
+}
+
+export interface Judgement {
+  readonly cases: readonly Case[];
+  /** The worst first: its remedy helps most. */
+  readonly findings: readonly Finding[];
+}
+
+const FAULT_NAMES = Object.keys(FAULTS).filter((name): name is Fault => name in FAULTS);
+/** Below that no change is worth its trouble. */
+const LEAST_S = 5;
+const MUCH_S = 30;
+const ALONE = ' while Quorate cannot act';
+
+export const judge = ({ chain, told, names }: Subject): Judgement => {
+  let best = chain;
+  for (const rule of RULES) best = withRemedy(rule, best);
+  return {
+    cases: FAULT_NAMES.map((fault) => ({
+      ...worstCase(chain, fault),
+      fault: FAULTS[fault],
+      aloneS: worstCase(withoutQuorate(chain), fault).relievedS,
+    })),
+    findings: RULES.flatMap((rule) => findingOf(rule, { chain, best, told, names })).toSorted(
+      (a, b) => weightOf(b) - weightOf(a),
+    ),
+  };
+};
+
+interface Subject {
+  readonly chain: Chain;
+  readonly told: Told;
+  readonly names: Names;
+}
+
+interface Context extends Subject {
+  /** With everything put right. */
+  readonly best: Chain;
+}
+
+const findingOf = (rule: Rule, { chain, best, told, names }: Context): readonly Finding[] => {
+  const { name, source, of, remedy, commands = () => [], flags = () => [] } = rule;
+  const read = told[of];
+  const remedied = withRemedy(rule, chain);
+  if (read === undefined || isSame(remedied[of], chain[of])) return [];
+  // Where two settings each keep users waiting, neither helps alone: so each is tried in a chain that is right otherwise, too.
+  const onlyThisWrong = { ...best, [of]: chain[of] };
+  const now = rule.effect
+    ? [rule.effect]
+    : worstOf([...costsOf(chain, remedied), ...costsOf(onlyThisWrong, best)]);
+  const alone = worstOf([
+    ...costsOf(withoutQuorate(chain), withoutQuorate(remedied)),
+    ...costsOf(withoutQuorate(onlyThisWrong), withoutQuorate(best)),
+  ]);
+  const costs = now.length > 0 ? now : alone.map((cost) => ({ ...cost, when: cost.when + ALONE }));
+  if (costs.length === 0) return [];
+  const isMuch = costs.some(
+    ({ seconds }: Cost) => seconds === undefined || isOver(seconds, MUCH_S),
+  );
+  return [
+    {
+      name,
+      severity: !isMuch ? 'low' : now.length > 0 ? 'high' : 'medium',
+      read,
+      costs,
+      remedy: typeof remedy === 'string' ? remedy : remedy(remedied, names),
+      commands: commands(remedied, names).map((command) => `${command} --region ${names.region}`),
+      flags: flags(names),
+      source,
+    },
+  ];
+};
+
+const isSame = (one: unknown, other: unknown): boolean =>
+  JSON.stringify(one) === JSON.stringify(other);
+
+const isOver = (seconds: number | null, leastS: number): boolean =>
+  seconds === null || seconds >= leastS;
+
+/** What the one chain costs more than the better one. */
+const costsOf = (chain: Chain, better: Chain): readonly Cost[] => {
+  const waits = FAULT_NAMES.flatMap((fault): readonly Cost[] => {
+    const [now, then] = [worstCase(chain, fault), worstCase(better, fault)];
+    return [
+      ...longer('relief', now.relievedS, then.relievedS, FAULTS[fault]),
+      ...longer('whole', now.wholeS, then.wholeS, FAULTS[fault]),
+    ];
+  });
+  const least = new Map(lossesOf(better).map(({ when, share }) => [when, share]));
+  const losses = lossesOf(chain)
+    .map(({ when, share }) => ({ sessions: share - (least.get(when) ?? 0), when }))
+    .filter(({ sessions }) => sessions > 0);
+  return [...waits, ...losses];
+};
+
+const longer = (
+  until: 'relief' | 'whole',
+  nowS: number | null,
+  thenS: number | null,
+  when: string,
+): readonly Cost[] => {
+  if (thenS === null) return [];
+  const seconds = nowS === null ? null : nowS - thenS;
+  return isOver(seconds, LEAST_S) ? [{ seconds, until, when }] : [];
+};
+
+/** The longest wait that ends, the first one that does not, and the largest loss. */
+const worstOf = (costs: readonly Cost[]): readonly Cost[] => {
+  const largest = (of: (cost: Cost) => number | null | undefined): readonly Cost[] =>
+    costs
+      .filter((cost) => typeof of(cost) === 'number')
+      .toSorted((a, b) => (of(b) ?? 0) - (of(a) ?? 0))
+      .slice(0, 1);
+  return [
+    ...costs.filter(({ seconds }) => seconds === null).slice(0, 1),
+    ...largest(({ seconds }) => seconds),
+    ...largest(({ sessions }) => sessions),
+  ];
+};
+
+const SEVERITIES = { high: 2, medium: 1, low: 0 } as const;
+
+/** Severity first, then what never ends, then sessions and seconds: a tenth of the sessions weighs as much as 100 s. */
+const weightOf = ({ severity, costs }: Finding): number =>
+  costs.reduce(
+    (sum, { seconds, sessions = 0 }) =>
+      sum + (seconds === null ? 10_000 : (seconds ?? 0)) + 1_000 * sessions,
+    SEVERITIES[severity] * 1_000_000,
+  );

@@ -1,0 +1,368 @@
+/**
+ * Everything that an audit can find, an entry each: the settings as they should be, and how a person gets there. What a finding costs is the
+ * difference between the worst case with the setting as it is and as it should be, so an entry says nothing about seconds.
+ */
+
+import { DEFAULT_POLICY, PROFILES } from '../../core/policy.ts';
+import { shellWord } from '../../text/shell-word.ts';
+import type { Names } from './part.ts';
+import type { Chain, Check } from './recovery-settings.ts';
+
+export interface Rule {
+  /** Its row in docs/audit.md. */
+  readonly name: string;
+  /** Whose value was read and is told. */
+  readonly of: keyof Chain;
+  /** What is right here; the same as it is where nothing is wrong. Without it: that it holds. */
+  readonly right?: (chain: Chain) => Partial<Chain>;
+  /** The cost of a setting that the worst cases do not model. */
+  readonly effect?: { readonly effect: string; readonly when: string };
+  readonly remedy: string | ((right: Chain, names: Names) => string);
+  /** Of the JVM. */
+  readonly flags?: (names: Names) => readonly string[];
+  /** Of the AWS CLI, ready to run. */
+  readonly commands?: (right: Chain, names: Names) => readonly string[];
+  readonly source: string;
+}
+
+export const withRemedy = ({ of, right }: Rule, chain: Chain): Chain => ({
+  ...chain,
+  ...(right === undefined ? { [of]: true } : right(chain)),
+});
+
+const HAZELCAST = 'https://docs.hazelcast.com/hazelcast/latest';
+const SCALING = 'https://docs.aws.amazon.com/autoscaling/ec2/userguide';
+const BALANCING = 'https://docs.aws.amazon.com/elasticloadbalancing/latest/application';
+
+/** Hazelcast's default since 3.9; it was 300 before. */
+const HEARTBEAT_S = 60;
+/** Room for a handover: Quorate sees a departure up to 15 s late, lets requests drain for up to 15 s, and needs a stop and a backup sync. */
+const DEREGISTRATION_S = 60;
+const HEALTHY = 'target_group_health.unhealthy_state_routing.minimum_healthy_targets';
+/** As docs/tuning.md recommends. */
+const CHECK: Check = { intervalS: 10, timeoutS: 5, failures: 3, successes: 2 };
+/** The longest that a profile tolerates. */
+const PATIENT = { ...DEFAULT_POLICY, ...PROFILES.careful };
+const slownessOf = ({ intervalS, failures, successes }: Check): number =>
+  intervalS * Math.max(failures, successes);
+const quicker = (check: Check): Check => ({
+  intervalS: Math.min(check.intervalS, CHECK.intervalS),
+  timeoutS: Math.min(check.timeoutS, CHECK.timeoutS),
+  failures: Math.min(check.failures, CHECK.failures),
+  successes: Math.min(check.successes, CHECK.successes),
+});
+
+/** A remedy covers every resource with the problem, or the next audit would report the same finding for another one. */
+const above = (limit: number, values: Readonly<Record<string, number>>): readonly string[] =>
+  Object.entries(values).flatMap(([name, value]) => (value > limit ? [name] : []));
+
+const setAttributes = (arn: string, ...attributes: readonly string[]): string =>
+  `aws elbv2 modify-target-group-attributes --target-group-arn ${arn} --attributes ${attributes.join(' ')}`;
+
+const scaling = (command: string, { group }: Names, options: string): string =>
+  `aws autoscaling ${command} --auto-scaling-group-name ${shellWord(group)} ${options}`;
+
+/** A property of Hazelcast's. Where its configuration has it, a flag changes nothing. */
+const property = (
+  name: string,
+  value: number | string,
+  caution = '',
+): Pick<Rule, 'remedy' | 'flags'> => ({
+  remedy: (_, { configured }) =>
+    (configured.includes(name)
+      ? `set ${name} to ${value} in Hazelcast's configuration on every member, and restart them one at a time`
+      : ONE_BY_ONE) + caution,
+  flags: ({ configured }) => (configured.includes(name) ? [] : [`-D${name}=${value}`]),
+});
+
+const ONE_BY_ONE =
+  'add this to the JVM flags, in the launch template or image too, and restart the members one at a time';
+
+export const RULES: readonly Rule[] = [
+  {
+    name: 'not deployed',
+    of: 'isDeployed',
+    remedy: 'deploy Quorate: docs/deploy.md',
+    source: 'docs/tuning.md, "Why not just tune Hazelcast?"',
+  },
+  {
+    name: 'shadow mode',
+    of: 'acts',
+    remedy: 'set mode: act in the fleets file and deploy, once you trust its decisions',
+    source: 'docs/runbook.md, I5',
+  },
+  {
+    name: 'no tag',
+    of: 'isTagged',
+    remedy:
+      'tag the group with quorate:fleet=NAME, propagated at launch, and the instances that are there already',
+    commands: (_, { fleet, group, untagged }) => [
+      `aws autoscaling create-or-update-tags --tags ${shellWord(`ResourceId=${group},ResourceType=auto-scaling-group,Key=quorate:fleet,Value=${fleet},PropagateAtLaunch=true`)}`,
+      ...(untagged.length === 0
+        ? []
+        : [
+            `aws ec2 create-tags --resources ${untagged.join(' ')} --tags Key=quorate:fleet,Value=${fleet}`,
+          ]),
+    ],
+    source: 'docs/runbook.md, I11',
+  },
+  {
+    name: 'not watched',
+    of: 'isWatching',
+    remedy:
+      "lift the pause (npx --no-install quorate resume), give the functions back their reserved concurrency, or see the runbook's alarm silent",
+    source: 'docs/runbook.md, silent',
+  },
+  {
+    name: 'long tolerance',
+    of: 'policy',
+    right: ({ policy }) => ({
+      policy: {
+        ...policy,
+        tickEveryMs: Math.min(policy.tickEveryMs, PATIENT.tickEveryMs),
+        silenceToleranceMs: Math.min(policy.silenceToleranceMs, PATIENT.silenceToleranceMs),
+        faultToleranceMs: Math.min(policy.faultToleranceMs, PATIENT.faultToleranceMs),
+      },
+    }),
+    remedy:
+      'take tickEvery, suspectTickEvery, blindGap and both tolerances out of the fleets file (profile: careful where pauses are long), and deploy',
+    source: 'docs/cost.md, "Low-cost mode"',
+  },
+  {
+    name: 'members cannot be read',
+    of: 'isReadable',
+    remedy:
+      "let Quorate in as a client (member.cluster in the fleets file is the members' cluster name), or enable rest-api in Hazelcast's configuration on every member. On 3.12, -Dhazelcast.http.healthcheck.enabled=true is enough. Older versions need hazelcast.rest.enabled=true, which also opens map writes without a password",
+    source: 'docs/deploy.md, "Hazelcast"',
+  },
+  {
+    name: 'no canary',
+    of: 'namesStuck',
+    remedy:
+      "set member.cluster in the fleets file to the members' cluster name, and leave the canary on",
+    source: 'docs/runbook.md, Stuck',
+  },
+  {
+    name: 'heart-beat time-out',
+    of: 'heartbeatS',
+    right: ({ heartbeatS }) => ({ heartbeatS: Math.min(heartbeatS, HEARTBEAT_S) }),
+    ...property(
+      'hazelcast.max.no.heartbeat.seconds',
+      HEARTBEAT_S,
+      '. A much shorter timeout risks split-brain: any pause that outlasts it splits the cluster',
+    ),
+    source: 'docs/tuning.md, "Recommended settings"',
+  },
+  {
+    name: 'no backups',
+    of: 'backups',
+    right: ({ backups }) => ({ backups: Math.max(backups, 1) }),
+    remedy: 'set backup-count to 1 for every map that users would miss',
+    source: `${HAZELCAST}/data-structures/backing-up-maps`,
+  },
+  {
+    name: 'copies in one zone',
+    of: 'spreadsCopies',
+    remedy:
+      'begin a new cluster whose members all have partition-group enabled, with group-type ZONE_AWARE (hazelcast-aws tells their zone) or CUSTOM (a group for each subnet): they refuse members that have it otherwise, so no restart one after the other brings it. npx --no-install quorate failover moves users there',
+    source: 'https://docs.hazelcast.com/hazelcast/5.7/clusters/partition-group-configuration',
+  },
+  {
+    name: 'merge policy',
+    of: 'mergesWrites',
+    remedy: 'set merge-policy to PutIfAbsentMergePolicy, which is the default',
+    source: `${HAZELCAST}/network-partitioning/split-brain-recovery`,
+  },
+  {
+    name: 'shutdown policy',
+    of: 'stopsGracefully',
+    ...property('hazelcast.shutdownhook.policy', 'GRACEFUL'),
+    source: 'https://docs.hazelcast.com/hazelcast/5.5-snapshot/maintain-cluster/shutdown',
+  },
+  {
+    name: 'split-brain protection',
+    of: 'protectedMembers',
+    right: ({ protectedMembers, members }) => ({
+      // A group without instances says nothing about the size of its cluster.
+      protectedMembers:
+        members === 0 || protectedMembers < members ? protectedMembers : members - 1,
+    }),
+    effect: {
+      effect: 'all operations on protected data fail until a replacement has joined',
+      when: 'one member is evicted or lost',
+    },
+    remedy: ({ members }) =>
+      members < 3
+        ? 'run at least three members with a minimum-cluster-size of 2, or disable the protection'
+        : `set minimum-cluster-size to ${Math.floor(members / 2) + 1}, a majority of the ${members} members, or run more members`,
+    source: `${HAZELCAST}/network-partitioning/split-brain-protection`,
+  },
+  {
+    name: 'no limit of Metaspace',
+    of: 'limitsMetaspace',
+    right: () => ({ limitsMetaspace: true, endsOutOfMemory: true }),
+    remedy: `${ONE_BY_ONE}; the limit should be twice what one uses after a day`,
+    flags: ({ metaspace, exit }) => [`-XX:MaxMetaspaceSize=${metaspace}`, exit],
+    source: 'docs/tuning.md, "Recommended settings"',
+  },
+  {
+    name: 'lives on without memory',
+    of: 'endsOutOfMemory',
+    right: () => ({ limitsMetaspace: true, endsOutOfMemory: true }),
+    remedy: `${ONE_BY_ONE}; with Restart=always in its unit, a member that exits comes back at once`,
+    flags: ({ exit }) => [exit],
+    source: 'docs/tuning.md, "Recommended settings"',
+  },
+  {
+    name: 'heap dump',
+    of: 'heapDumpS',
+    right: () => ({ heapDumpS: 0 }),
+    remedy: `${ONE_BY_ONE}: they wait for a member until its heap is written`,
+    flags: () => ['-XX:-HeapDumpOnOutOfMemoryError'],
+    source:
+      'https://aws.amazon.com/blogs/storage/migrate-your-amazon-ebs-volumes-from-gp2-to-gp3-and-save-up-to-20-on-costs/',
+  },
+  {
+    name: 'no SSM agent',
+    of: 'hasAgents',
+    remedy:
+      'have the SSM agent run on every instance, with a role that allows what AmazonSSMManagedInstanceCore allows',
+    source: 'docs/deploy.md, "Hosts"',
+  },
+  {
+    name: 'process not found',
+    of: 'showsProcess',
+    remedy:
+      "set member.port to the member's port, and member.service to its systemd unit if it has one; install ss (iproute2)",
+    source: 'docs/deploy.md, "Hosts"',
+  },
+  {
+    name: 'wrong unit',
+    of: 'hasUnit',
+    effect: {
+      effect:
+        'Quorate ignores that unit, and cannot keep the member down if another unit restarts it',
+      when: 'a member fails or is replaced',
+    },
+    remedy:
+      'name the unit of the member in member.service (systemctl status PID shows it), or remove the field if a container engine or a script runs the member',
+    source: 'docs/deploy.md, "Hosts"',
+  },
+  {
+    name: 'no way to refuse a peer',
+    of: 'canRefuse',
+    remedy: 'install iproute2 and nftables or iptables on every instance',
+    source: 'docs/deploy.md, "Hosts"',
+  },
+  {
+    name: 'check that asks the cluster',
+    of: 'asksCluster',
+    right: () => ({ asksCluster: false }),
+    remedy: (_, { ownPage }) =>
+      `have the target group ask what depends on this member alone, such as ${ownPage ?? '/hazelcast/rest/cluster (it may be off: first see that every member answers it with 200)'} or your own health page`,
+    commands: (_, { asking, ownPage }) =>
+      ownPage === null
+        ? []
+        : asking.map(
+            (arn) =>
+              `aws elbv2 modify-target-group --target-group-arn ${arn} --health-check-path ${ownPage}`,
+          ),
+    source: 'docs/tuning.md, "Recommended settings"',
+  },
+  {
+    name: 'slow check',
+    of: 'check',
+    right: ({ check }) => ({
+      check: slownessOf(check) > slownessOf(CHECK) ? quicker(check) : check,
+    }),
+    remedy: ({ check }) =>
+      `set the target group's health check to every ${check.intervalS} s, a timeout of ${check.timeoutS} s, unhealthy after ${check.failures} failures, healthy after ${check.successes} good answers`,
+    commands: ({ check }, { checked }) => [
+      `aws elbv2 modify-target-group --target-group-arn ${checked} --health-check-interval-seconds ${check.intervalS} --health-check-timeout-seconds ${check.timeoutS} --unhealthy-threshold-count ${check.failures} --healthy-threshold-count ${check.successes}`,
+    ],
+    source: `${BALANCING}/target-group-health-checks.html`,
+  },
+  {
+    name: 'deregistration delay',
+    of: 'deregistrationS',
+    right: ({ deregistrationS }) => ({
+      deregistrationS: Math.min(deregistrationS, DEREGISTRATION_S),
+    }),
+    remedy: `set deregistration_delay.timeout_seconds of the target group to ${DEREGISTRATION_S}, or to your longest request if that is longer`,
+    commands: ({ deregistrationS }, { draining }) =>
+      above(deregistrationS, draining).map((arn) =>
+        setAttributes(arn, `Key=deregistration_delay.timeout_seconds,Value=${deregistrationS}`),
+      ),
+    source: `${BALANCING}/edit-target-group-attributes.html`,
+  },
+  {
+    name: 'short deregistration delay',
+    of: 'deregistrationS',
+    // Members that shut down gracefully hand their data over by themselves, however many stop together.
+    right: ({ deregistrationS, stopsGracefully }) => ({
+      deregistrationS: stopsGracefully
+        ? deregistrationS
+        : Math.max(deregistrationS, DEREGISTRATION_S),
+    }),
+    effect: {
+      effect:
+        'Quorate has too little time to stop the members one at a time, and sessions are lost',
+      when: 'Auto Scaling terminates several instances at once',
+    },
+    remedy: `set deregistration_delay.timeout_seconds of the target group to at least ${DEREGISTRATION_S}, or set hazelcast.shutdownhook.policy to GRACEFUL`,
+    commands: ({ deregistrationS }, { draining }) =>
+      Object.keys(draining).map((arn) =>
+        setAttributes(arn, `Key=deregistration_delay.timeout_seconds,Value=${deregistrationS}`),
+      ),
+    source: `${BALANCING}/edit-target-group-attributes.html`,
+  },
+  {
+    name: 'fails open early',
+    of: 'healthyLeast',
+    right: () => ({ healthyLeast: 1 }),
+    remedy:
+      'set target_group_health.unhealthy_state_routing.minimum_healthy_targets.count to 1, and .percentage to off',
+    commands: ({ healthyLeast }, { opening }) =>
+      above(healthyLeast, opening).map((arn) =>
+        setAttributes(arn, `Key=${HEALTHY}.count,Value=1`, `Key=${HEALTHY}.percentage,Value=off`),
+      ),
+    source: `${BALANCING}/modify-target-group-health-settings.html`,
+  },
+  {
+    name: 'short grace period',
+    of: 'graceS',
+    right: ({ graceS, bootS }) => ({ graceS: Math.max(graceS, Math.ceil(2 * (bootS ?? 0))) }),
+    remedy: ({ graceS }) =>
+      `set the group's HealthCheckGracePeriod to ${graceS} s, twice a slow boot`,
+    commands: ({ graceS }, names) => [
+      scaling('update-auto-scaling-group', names, `--health-check-grace-period ${graceS}`),
+    ],
+    source: `${SCALING}/health-check-grace-period.html`,
+  },
+  {
+    name: 'suspended processes',
+    of: 'replaces',
+    remedy: 'resume them, once you know who suspended them and why',
+    commands: (_, names) => [
+      scaling('resume-processes', names, `--scaling-processes ${names.suspended.join(' ')}`),
+    ],
+    source: `${SCALING}/as-suspend-resume-processes.html`,
+  },
+  {
+    name: 'one zone',
+    of: 'zoneMembers',
+    right: ({ zoneMembers, members }) => ({
+      zoneMembers: zoneMembers === members && members > 1 ? Math.ceil(members / 3) : zoneMembers,
+    }),
+    remedy: 'give the group subnets in three zones',
+    source: 'https://docs.hazelcast.com/hazelcast/5.7/clusters/partition-group-configuration',
+  },
+  {
+    name: 'warm pool',
+    of: 'pooled',
+    right: () => ({ pooled: 0 }),
+    remedy:
+      'delete the warm pool, whose instances join the cluster and are stopped again. A pool is safe if the member starts only once its instance is in service, but the audit cannot check that',
+    source: `${SCALING}/warm-pool-instance-lifecycle.html`,
+  },
+];

@@ -1,0 +1,329 @@
+/** The settings of hosts, JVMs and members, as infra/documents/read-member.sh prints them. */
+import type { Fleet } from '../../config/fleet.ts';
+import type { InstanceId } from '../../core/model/observed/identity.ts';
+import type { HostFacts, MapFacts } from './facts.ts';
+import { flag, listed, type Names, NOTHING, type Part, together, type Unread } from './part.ts';
+
+const HEARTBEAT = 'hazelcast.max.no.heartbeat.seconds';
+/** Where no member sets it. 3.x has both, by its minor version. */
+const HEARTBEAT_S: Readonly<Record<Fleet['member']['version'], number | null>> = {
+  '2.x': 300,
+  '3.x': null,
+  '4.x': 60,
+  '5.x': 60,
+};
+
+/** @param isMute members let no client in */
+export const hostSettings = (hosts: readonly HostFacts[], fleet: Fleet, isMute: boolean): Part => {
+  const seen = hosts.filter(isRead);
+  const failed = hosts.filter(({ failure }) => failure !== null);
+  const stops = hosts.map(({ settings }) => secondsOf(settings['TimeoutStopUSec']));
+  const stopS = Math.max(0, ...stops.filter((each) => each !== null));
+  const bound = hosts.filter(({ settings }) => settings['refuses'] === 'no');
+  const unitless = hosts.filter((host) => unitProblemOf(host) !== null);
+  const [problem = ''] = unitless.map(unitProblemOf);
+  return together(
+    stopS > 0 ? { chain: { stopS }, told: {} } : NOTHING,
+    flag('showsProcess', failed, `${namesOf(failed)}: ${failed[0]?.failure ?? ''}`),
+    flag('canRefuse', bound, `neither nft, iptables nor ss -K works on ${namesOf(bound)}`),
+    flag('hasUnit', unitless, `${fleet.member.service} ${problem} on ${namesOf(unitless)}`),
+    jvmSettings(seen),
+    protection(seen),
+    heartbeat(seen, fleet),
+    memberSettings(seen.filter(isTold), fleet),
+    readability(seen.filter(isTold), fleet, isMute),
+    { ...NOTHING, names: { configured: seen.flatMap(({ configured }) => configured) } },
+  );
+};
+
+const namesOf = (hosts: readonly HostFacts[]): string =>
+  listed(hosts.map(({ instanceId }) => instanceId));
+
+const isRead = ({ failure, isCutShort }: HostFacts): boolean => failure === null && !isCutShort;
+
+/** A unit that does not own the member is a problem only if the member runs all the same. Without a unit, `LoadState` is absent. */
+const unitProblemOf = (host: HostFacts): string | null => {
+  const { LoadState, ActiveState, owner = 'unit' } = host.settings;
+  if (LoadState === 'not-found') return 'is unknown to systemd';
+  if (ActiveState === undefined || !isRead(host)) return null;
+  if (ActiveState === 'inactive' || ActiveState === 'failed')
+    return `is ${ActiveState} while the member runs`;
+  return owner === 'unit' ? null : 'is not the unit of the member alone';
+};
+
+/** Its configuration was read as a whole, so that what is not in it has its default. */
+const isTold = ({ settings }: HostFacts): boolean => settings['configuration'] !== undefined;
+
+// ---------------------------------------------------------------------------------------------------- the JVM
+
+/** A gp3 volume without more throughput than it comes with. */
+const DISK_BYTES_PER_S = 125 * 1024 ** 2;
+/** The JVM's default: a quarter of the memory. */
+const HEAP_PERCENT = 25;
+
+/** Options in files of their own are not followed. */
+const hasOptionsFile = ({ settings }: HostFacts): boolean => settings['options'] === 'elsewhere';
+
+const has = (host: HostFacts, ...names: readonly string[]): boolean =>
+  names.some((name) => (host.settings[name] ?? 'no') !== 'no');
+
+const EXIT_FLAGS = ['ExitOnOutOfMemoryError', 'CrashOnOutOfMemoryError'];
+
+const jvmSettings = (all: readonly HostFacts[]): Part => {
+  const hosts = all.filter((host) => !hasOptionsFile(host));
+  // PermGen, before Java 8, always has a limit. A later JVM does not heed the flag for it.
+  const isOld = ({ settings: { java, MaxPermSize } }: HostFacts): boolean =>
+    java === undefined ? MaxPermSize !== undefined : /^1\.[1-7]\b/.test(java);
+  const free = hosts.filter((host) => !isOld(host) && !has(host, 'MaxMetaspaceSize'));
+  const enduring = hosts.filter((host) => !has(host, ...EXIT_FLAGS, 'OnOutOfMemoryError'));
+  const dumps = hosts
+    .filter((host) => has(host, 'HeapDumpOnOutOfMemoryError'))
+    .map(({ settings }) => heapOf(settings) / DISK_BYTES_PER_S);
+  const heapDumpS = Math.round(Math.max(0, ...dumps));
+  return together(
+    { ...NOTHING, names: { ...limitOf(free), ...(hosts.some(knowsNoExit) && { exit: KILL }) } },
+    flag('limitsMetaspace', free, `no MaxMetaspaceSize on ${namesOf(free)}`),
+    flag('endsOutOfMemory', enduring, `no ExitOnOutOfMemoryError on ${namesOf(enduring)}`),
+    {
+      chain: { heapDumpS },
+      told: {
+        heapDumpS: `HeapDumpOnOutOfMemoryError: a full heap takes ${heapDumpS} s at 125 MiB/s`,
+      },
+    },
+  );
+};
+
+/** `ExitOnOutOfMemoryError` came with Java 8u92: an older JVM does not start with a flag that it does not know. */
+const knowsNoExit = ({ settings }: HostFacts): boolean =>
+  /^1\.([1-7]\b|8\.0(_(\d|[1-8]\d|9[01]))?$)/.test(settings['java'] ?? '');
+const KILL = "'-XX:OnOutOfMemoryError=kill -9 %p'";
+
+const STEP_BYTES = 64 * 1024 ** 2;
+const LEAST_BYTES = 512 * 1024 ** 2;
+
+/** Twice what is used, in whole steps; no less than is proposed unread, because members may have started just now. */
+const limitOf = (hosts: readonly HostFacts[]): Partial<Names> => {
+  const used = Math.max(0, ...hosts.map(({ settings }) => bytesOf(settings['metaspace']) ?? 0));
+  if (2 * used <= LEAST_BYTES) return {};
+  return { metaspace: `${(Math.ceil((2 * used) / STEP_BYTES) * STEP_BYTES) / 1024 ** 2}m` };
+};
+
+const heapOf = (settings: HostFacts['settings']): number => {
+  const set = bytesOf(settings['MaxHeapSize']);
+  const percent = Number(settings['MaxRAMPercentage'] ?? HEAP_PERCENT);
+  return set ?? ((bytesOf(settings['memory']) ?? 0) * percent) / 100;
+};
+
+const UNITS = { '': 1, k: 1024, m: 1024 ** 2, g: 1024 ** 3, t: 1024 ** 4 } as const;
+
+const bytesOf = (text = ''): number | null => {
+  const [, amount, unit = ''] = /^(\d+)([kmgt]?)$/.exec(text.toLowerCase()) ?? [];
+  const size = Object.entries(UNITS).find(([name]) => name === unit)?.[1];
+  return amount === undefined || size === undefined ? null : Number(amount) * size;
+};
+
+const SPANS = { h: 3_600, min: 60, s: 1, ms: 0.001 } as const;
+
+/** As systemd writes it: `1min 30s`. `null`: not told, or without end. */
+const secondsOf = (text = ''): number | null => {
+  const parts = [...text.matchAll(/(\d+)(h|min|ms|s)\b/g)];
+  const sum = parts.reduce((all, [, amount, unit]) => {
+    const size = Object.entries(SPANS).find(([name]) => name === unit)?.[1] ?? 0;
+    return all + Number(amount) * size;
+  }, 0);
+  return parts.length === 0 ? null : sum;
+};
+
+// ------------------------------------------------------------------------------------------------- the member
+
+const heartbeat = (hosts: readonly HostFacts[], { member }: Fleet): Part => {
+  const known = hosts.flatMap(({ instanceId, settings }) => {
+    const set = settings[HEARTBEAT];
+    if (set !== undefined && /^\d+$/.test(set)) return [{ instanceId, s: Number(set) }];
+    // 2.x does not tell what it has: its default is likelier than any other value.
+    const isKnown = settings['configuration'] !== undefined || member.version === '2.x';
+    const s = HEARTBEAT_S[member.version];
+    return isKnown && s !== null ? [{ instanceId, s }] : [];
+  });
+  const heartbeatS = Math.max(0, ...known.map(({ s }) => s));
+  const longest = known.filter(({ s }) => s === heartbeatS).map(({ instanceId }) => instanceId);
+  return heartbeatS === 0
+    ? NOTHING
+    : {
+        chain: { heartbeatS },
+        told: { heartbeatS: `${HEARTBEAT} is ${heartbeatS} on ${listed(longest)}` },
+      };
+};
+
+/** Groups that keep an entry's copies in different zones: Hazelcast's own, what plug-ins for discovery offer, and a team's own. */
+const BY_ZONE = ['ZONE_AWARE', 'PLACEMENT_AWARE', 'SPI', 'CUSTOM'];
+
+const memberSettings = (hosts: readonly HostFacts[], { sessions, member }: Fleet): Part => {
+  if (hosts.length === 0) return NOTHING;
+  // Hazelcast's own maps begin with two underscores.
+  const maps = hosts.flatMap((host) =>
+    sessions === null
+      ? host.maps.filter(({ name }) => !name.startsWith('__'))
+      : sessions.maps.flatMap((name) =>
+          isMapRead(host, name) ? (entryFor(name, host.maps) ?? []) : [],
+        ),
+  );
+  const backups = Math.min(...maps.map((map) => map.backups));
+  const least = mapsIn(maps.filter((map) => map.backups === backups));
+  const discarding = mapsIn(maps.filter(({ mergePolicy }) => mergePolicy === 'DiscardMergePolicy'));
+  const mixed = hosts.filter(({ settings }) => !BY_ZONE.includes(settings['zones'] ?? ''));
+  const hasty = hosts.filter(
+    ({ settings }) =>
+      // 2.x knows no such policy: a flag would only hide it.
+      member.version !== '2.x' &&
+      !hasOwnShutdown(settings) &&
+      settings['hazelcast.shutdownhook.policy']?.toUpperCase() !== 'GRACEFUL',
+  );
+  return together(
+    least.length === 0
+      ? NOTHING
+      : {
+          chain: { backups },
+          told: { backups: `backup-count is ${backups} for ${listed(least)}` },
+        },
+    flag(
+      'mergesWrites',
+      discarding,
+      `merge-policy is DiscardMergePolicy for ${listed(discarding)}`,
+    ),
+    flag('spreadsCopies', mixed, `partition-group is not ZONE_AWARE on ${namesOf(mixed)}`),
+    flag(
+      'stopsGracefully',
+      hasty,
+      `hazelcast.shutdownhook.policy is not GRACEFUL on ${namesOf(hasty)}`,
+    ),
+  );
+};
+
+/** Without Hazelcast's hook the policy has no effect: the application shuts the member down, as Vert.x does, or nothing does. */
+const hasOwnShutdown = (settings: HostFacts['settings']): boolean =>
+  settings['hazelcast.shutdownhook.enabled']?.toLowerCase() === 'false';
+
+/** While some entries are unread, only an entry of the map's own name is certain to be the one that counts. */
+const isMapRead = ({ hasUnreadMaps, maps }: HostFacts, map: string): boolean =>
+  !hasUnreadMaps || maps.some(({ name }) => name === map);
+
+const protection = (hosts: readonly HostFacts[]): Part => {
+  const [strictest] = hosts
+    .flatMap(({ protections }) => protections)
+    .toSorted((a, b) => (b.members ?? 0) - (a.members ?? 0));
+  if (strictest?.members == null) return NOTHING;
+  const { name, members } = strictest;
+  return {
+    chain: { protectedMembers: members },
+    told: { protectedMembers: `split-brain protection "${name}" needs ${members} members` },
+  };
+};
+
+/** As Hazelcast chooses: the entry of that name, else the longest one with a `*` that fits, else `default`. */
+const entryFor = (map: string, entries: readonly MapFacts[]): MapFacts | undefined => {
+  const fits = ({ name }: MapFacts): boolean => {
+    const at = name.indexOf('*');
+    return (
+      at >= 0 && map.startsWith(name.slice(0, at)) && map.slice(at).endsWith(name.slice(at + 1))
+    );
+  };
+  return (
+    entries.find(({ name }) => name === map) ??
+    entries.filter(fits).toSorted((a, b) => b.name.length - a.name.length)[0] ??
+    entries.find(({ name }) => name === 'default')
+  );
+};
+
+const mapsIn = (maps: readonly MapFacts[]): readonly string[] => [
+  ...new Set(maps.map(({ name }) => name)),
+];
+
+/** Members of 4.x and 5.x let Quorate in as a client. Others, and those that do not, are read by their REST API alone. */
+const readability = (hosts: readonly HostFacts[], { member }: Fleet, isMute: boolean): Part => {
+  const isClient = HAS_CLIENTS.includes(member.version) && member.canary !== null && !isMute;
+  const closed = isClient ? [] : hosts.filter((host) => isRestOff(host, member));
+  return flag('isReadable', closed, `rest-api is off on ${namesOf(closed)}`);
+};
+
+/** Before 4.0 a property switches it, too. In 3.x it is off unless something switches it on. */
+const isRestOff = (host: HostFacts, { version }: Fleet['member']): boolean => {
+  const { rest, 'hazelcast.rest.enabled': property } = host.settings;
+  if (HAS_CLIENTS.includes(version)) return rest === 'false';
+  const hasHealthCheck =
+    host.settings['hazelcast.http.healthcheck.enabled']?.toLowerCase() === 'true';
+  if (version === '3.x' && rest === undefined && hasHealthCheck) return false;
+  const set = (rest ?? property)?.toLowerCase();
+  return set === undefined ? version === '3.x' && !hasOptionsFile(host) : set === 'false';
+};
+
+const HAS_CLIENTS: readonly Fleet['member']['version'][] = ['4.x', '5.x'];
+
+const UNTOLD =
+  'members before 4.0, and those with a password, TLS or another cluster name, do not tell it, and there is no hazelcast.xml where they run';
+
+/** Hosts that gave no answer, and settings that stay unknown. */
+export const unreadHosts = (
+  hosts: readonly HostFacts[],
+  asked: readonly InstanceId[],
+  fleet: Fleet,
+): readonly Unread[] => {
+  const late = asked.filter((id) => hosts.every(({ instanceId }) => instanceId !== id));
+  const unread = (
+    what: string,
+    holds: (host: HostFacts) => boolean,
+    why: string,
+  ): readonly Unread[] => {
+    const some = hosts.filter((host) => isRead(host) && holds(host));
+    return some.length === 0 ? [] : [{ what: `${what} on ${namesOf(some)}`, why }];
+  };
+  const missed = Map.groupBy(
+    hosts.filter((host) => !isRead(host)),
+    ({ failure }) => failure ?? 'the host did not finish its answer',
+  );
+  return [
+    ...(late.length === 0 ? [] : [{ what: listed(late), why: 'no answer of the host' }]),
+    ...[...missed].map(([why, some]) => ({ what: `the JVM and member on ${namesOf(some)}`, why })),
+    ...unread("Hazelcast's configuration", (host) => !isTold(host), UNTOLD),
+    ...unread(
+      'the backups and merge policy of some maps',
+      (host) => fleet.sessions?.maps.some((name) => !isMapRead(host, name)) ?? host.hasUnreadMaps,
+      'SSM cut the output (ssm:GetCommandInvocation reads more of it), or the configuration file has imports or placeholders',
+    ),
+    ...unread(
+      'split-brain protection',
+      ({ protections }) => protections.some(({ members }) => members === null),
+      'a custom function or a placeholder decides: make sure that it tolerates the loss of one member',
+    ),
+    ...unread(
+      'graceful shutdown',
+      ({ settings }) => hasOwnShutdown(settings),
+      "Hazelcast's shutdown hook is disabled: make sure that the application calls HazelcastInstance.shutdown() on SIGTERM",
+    ),
+    ...unread(
+      'whether the JVM exits on OutOfMemoryError',
+      (host) => host.settings['OnOutOfMemoryError'] === 'other' && !has(host, ...EXIT_FLAGS),
+      'OnOutOfMemoryError runs a command of your own: add -XX:+ExitOnOutOfMemoryError, unless that command kills the JVM',
+    ),
+    ...unread(
+      `the unit ${fleet.member.service}`,
+      ({ settings }) => settings['LoadState'] === 'unknown',
+      'systemctl is missing or did not answer',
+    ),
+    ...unread(
+      'whether a peer can be fenced',
+      ({ settings }) => settings['refuses'] === '',
+      'there is neither nft nor iptables, and the kernel configuration cannot be read: install nftables',
+    ),
+    ...unread(
+      'the flags of the JVM',
+      hasOptionsFile,
+      'some stand in a file (@file, -XX:Flags, -XX:VMOptionsFile): see there that MaxMetaspaceSize and ExitOnOutOfMemoryError are set',
+    ),
+    ...unread(
+      'the heart-beat time-out',
+      (host) => isTold(host) && heartbeat([host], fleet) === NOTHING,
+      `its default is 300 s before 3.9 and 60 s since: set ${HEARTBEAT} to 60`,
+    ),
+  ];
+};

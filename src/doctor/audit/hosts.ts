@@ -1,0 +1,53 @@
+/** Asks hosts how their members are set up, by the document that only reads. */
+import type { CommandInvocation, SSMClient } from '@aws-sdk/client-ssm';
+import { AnswerUnusable } from '../../aws/inventory/group.ts';
+import { createOutputReader } from '../../aws/recording/command-output.ts';
+import { slicesOf } from '../../aws/sdk/call.ts';
+import { memberParameters } from '../../aws/ssm/member-parameters.ts';
+import { orderByHand, outputOf } from '../../aws/ssm/run-document.ts';
+import type { Fleet } from '../../config/fleet.ts';
+import type { InstanceId } from '../../core/model/observed/identity.ts';
+import type { HostFacts } from './facts.ts';
+import { isComplete, readHostText } from './host-text.ts';
+
+interface Asked {
+  readonly member: Fleet['member'];
+  readonly stage: string;
+}
+
+/** Most instances that one command may name. */
+const HOSTS_AT_ONCE = 50;
+
+/** @returns nothing of a host that has said nothing. @throws QuorateError */
+export const readHosts = async (
+  client: SSMClient,
+  ids: readonly InstanceId[],
+  { member, stage }: Asked,
+): Promise<readonly HostFacts[]> => {
+  if (ids.length === 0) throw new AnswerUnusable('no host has an SSM agent that answers');
+  const told = slicesOf(ids, HOSTS_AT_ONCE).map(
+    async (hosts) =>
+      await orderByHand(client, {
+        document: `quorate-${stage}-read-member`,
+        hosts,
+        comment: 'quorate audit',
+        parameters: { ...memberParameters(member), Cluster: member.cluster },
+      }),
+  );
+  const hosts: HostFacts[] = [];
+  // One host at a time, because SSM throttles GetCommandInvocation.
+  for (const each of (await Promise.all(told)).flat()) {
+    const output = await wholeOutputOf(client, each);
+    if (output !== '') hosts.push(readHostText(each.InstanceId ?? '', output));
+  }
+  return hosts;
+};
+
+/** SSM's list has the first 2,500 characters, about 40 maps. Where the first 24,000 cannot be had, the audit says that maps are unread. */
+const wholeOutputOf = async (client: SSMClient, invocation: CommandInvocation): Promise<string> => {
+  const { CommandId: commandId = '', InstanceId: instanceId = '', Status } = invocation;
+  const listed = outputOf(invocation);
+  if (Status !== 'Success' || isComplete(listed)) return listed;
+  const whole = await createOutputReader(client)({ commandId, instanceId });
+  return 'output' in whole && whole.output.length > listed.length ? whole.output : listed;
+};

@@ -1,0 +1,41 @@
+/** Which share of the sessions is lost, and when: those whose copies all stood on members that went together. */
+import type { Chain } from './recovery-settings.ts';
+import { isAtWork } from './worst-cases.ts';
+
+/** Of entries spread evenly over `members`, the share that has all of its copies on `gone` of them. */
+export const lostShare = (members: number, copies: number, gone: number): number => {
+  let share = 1;
+  for (let copy = 0; copy < copies; copy += 1) {
+    share *= Math.max(0, gone - copy) / Math.max(1, members - copy);
+  }
+  return share;
+};
+
+interface Loss {
+  readonly when: string;
+  readonly share: number;
+}
+
+export const lossesOf = (chain: Chain): readonly Loss[] => {
+  const { members, backups, zoneMembers, surplus, pooled } = chain;
+  const lost = (gone: number, all = members): number =>
+    lostShare(all, backups + 1, Math.min(gone, all));
+  const isSpread = chain.spreadsCopies && zoneMembers < members && backups > 0;
+  // The sick one, and a healthy one that Auto Scaling takes beside it. Quorate keeps it from that.
+  const isCulled =
+    chain.asksCluster && chain.believesBalancer && chain.replaces && !isAtWork(chain);
+  return [
+    { when: 'a member is lost', share: lost(1) },
+    { when: 'a zone is lost', share: isSpread ? 0 : lost(zoneMembers) },
+    {
+      when: 'Auto Scaling replaces healthy members along with an unhealthy one',
+      share: isCulled ? lost(2) : 0,
+    },
+    { when: 'the group is scaled in', share: chain.stopsGracefully ? 0 : lost(surplus) },
+    {
+      when: 'a split heals',
+      share: chain.mergesWrites ? 0 : Math.floor((members - 1) / 2) / members,
+    },
+    { when: 'the warm pool is stopped', share: pooled > 0 ? lost(pooled, members + pooled) : 0 },
+  ];
+};

@@ -1,0 +1,194 @@
+/** From what was read to the settings that count, each as the worst host or target group has it, with words for what was read. */
+import type { Reading } from '../../core/model/observed/fallible.ts';
+import { seconds } from '../../core/seconds.ts';
+import type { ControllerFacts, Facts, GroupFacts, HookFacts, TargetGroupFacts } from './facts.ts';
+import { hostSettings, unreadHosts } from './host-settings.ts';
+import {
+  flag,
+  listed,
+  type Names,
+  NOTHING,
+  type Part,
+  type Told,
+  together,
+  type Unread,
+} from './part.ts';
+import { type Chain, WELL_SET } from './recovery-settings.ts';
+
+export interface Settings {
+  readonly chain: Chain;
+  readonly told: Told;
+  readonly names: Names;
+  readonly unread: readonly Unread[];
+}
+
+export const settingsOf = (facts: Facts): Settings => {
+  const { fleet, group, tags, hooks, pooled, targetGroups, agents, hosts, controller } = facts;
+  const ids = group.ok ? group.value.instances.map(({ instanceId }) => instanceId) : [];
+  const parts: Part[] = [fleetSettings(facts)];
+  const unread: Unread[] = [];
+  const take = <T>(what: string, reading: Reading<T>, read: (value: T) => Part): void => {
+    if (reading.ok) parts.push(read(reading.value));
+    // What is found through the group is not listed again when the group itself is unread.
+    else if (group.ok || reading === controller) unread.push({ what, why: reading.error });
+  };
+  if (group.ok) parts.push(groupSettings(group.value, fleet.name));
+  else
+    unread.push({ what: 'the Auto Scaling group, and what is found through it', why: group.error });
+  take('the tags of its instances', tags, (bare) => {
+    if (bare.length === 0) return NOTHING;
+    const words = `no tag quorate:fleet=${fleet.name} on ${listed(bare)}`;
+    return { ...flag('isTagged', bare, words), names: { untagged: bare } };
+  });
+  take('its lifecycle hooks', hooks, hookSettings);
+  take('its warm pool', pooled, (count) => ({
+    chain: { pooled: count },
+    told: { pooled: `there is a warm pool of ${count}` },
+  }));
+  take('the target groups', targetGroups, (all) => checkSettings(all, ids.length));
+  take('the SSM agents', agents, (online) => {
+    const missing = ids.filter((id) => !online.includes(id));
+    return flag('hasAgents', missing, `no SSM agent answers on ${listed(missing)}`);
+  });
+  const isMute = controller.ok && controller.value.isMute;
+  take('hosts, JVMs and members', hosts, (all) => hostSettings(all, fleet, isMute));
+  take('Quorate itself', controller, controllerSettings);
+  if (hosts.ok) unread.push(...unreadHosts(hosts.value, ids, fleet));
+  const { chain, told, names } = together(...parts);
+  if (chain.believesBalancer === true && chain.isDeployed === true && chain.bootS === null) {
+    unread.push({
+      what: 'how long a member takes to start',
+      why: 'Quorate has seen none start yet. HealthCheckGracePeriod has to be longer, or none ever will',
+      isYetToCome: true,
+    });
+  }
+  return {
+    chain: { ...WELL_SET, ...chain },
+    told,
+    names: { ...NAMELESS, ...names, fleet: fleet.name, group: fleet.group, region: facts.region },
+    unread,
+  };
+};
+
+const NAMELESS: Omit<Names, 'fleet' | 'group' | 'region'> = {
+  untagged: [],
+  suspended: [],
+  configured: [],
+  // Most applications need less.
+  metaspace: '512m',
+  exit: '-XX:+ExitOnOutOfMemoryError',
+  checked: '',
+  draining: {},
+  opening: {},
+  asking: [],
+  ownPage: '/hazelcast/health/node-state',
+};
+
+const fleetSettings = ({ fleet: { policy, member }, controller }: Facts): Part => {
+  const mode = (controller.ok ? controller.value.mode : undefined) ?? policy.mode;
+  const drift = mode === policy.mode ? '' : ` as deployed, and ${policy.mode} in the fleets file`;
+  const acts = flag('acts', mode === 'act' ? [] : [mode], `mode is ${mode}${drift}`);
+  // Of 3.x no person can change that.
+  const hasNone = member.version === '3.x';
+  const asksPeers = !hasNone && member.version !== '2.x';
+  const isOff = member.canary === null && !hasNone;
+  return together(
+    {
+      chain: { policy, asksPeers, namesStuck: !hasNone },
+      told: {
+        policy: `a look every ${seconds(policy.tickEveryMs)}, silence is endured for ${seconds(policy.silenceToleranceMs)}, a wrong answer for ${seconds(policy.faultToleranceMs)}`,
+      },
+      // Members up to 3.9 answer 400 to `node-state`, and those up to 4.0 ask the cluster for it, too.
+      ...(member.version !== '5.x' && { names: { ownPage: null } }),
+    },
+    acts,
+    isOff ? flag('namesStuck', [member], 'member.canary is off') : NOTHING,
+  );
+};
+
+const controllerSettings = ({ isDeployed, idleFor, isMute, bootsS }: ControllerFacts): Part => {
+  const slow = bootsS.toSorted((a, b) => a - b)[Math.ceil(bootsS.length * SLOW) - 1] ?? null;
+  return together(
+    { chain: { bootS: slow }, told: {} },
+    flag('isDeployed', isDeployed ? [] : ['none'], 'there is no deployment of this stage'),
+    flag('isWatching', idleFor === null ? [] : [idleFor], idleFor ?? ''),
+    isMute ? flag('namesStuck', ['mute'], 'no canary gets a connection to any member') : NOTHING,
+  );
+};
+
+/** Nine of ten boots take no longer, as for the start-up grace (core/diagnosis/timers.ts). */
+const SLOW = 0.9;
+
+/** Without these no newcomer takes a member's place, or none gets users. */
+const NEEDED = ['Launch', 'Terminate', 'AddToLoadBalancer'];
+
+const groupSettings = (group: GroupFacts, name: string): Part => {
+  const { instances, tag, desired, min, checkTypes, graceS, suspended } = group;
+  const zones = Map.groupBy(instances, ({ zone }) => zone);
+  const sizes = [...zones.values()].map(({ length }) => length);
+  const isProtected = instances.every((each) => each.isProtected);
+  const missing = suspended.filter((each) => NEEDED.includes(each));
+  return together(
+    {
+      chain: {
+        members: instances.length,
+        zoneMembers: Math.max(0, ...sizes),
+        surplus: isProtected ? 0 : Math.max(0, desired - min),
+        believesBalancer: checkTypes.includes('ELB'),
+        graceS,
+      },
+      told: {
+        zoneMembers: `all members are in ${[...zones.keys()].join(', ')}`,
+        graceS: `HealthCheckGracePeriod is ${graceS} s`,
+      },
+      names: { suspended: missing },
+    },
+    flag('isTagged', tag === name ? [] : ['none'], `the group has no tag quorate:fleet=${name}`),
+    flag('replaces', missing, `${missing.join(' and ')} of the group is suspended`),
+  );
+};
+
+/** A hook counts in the worst cases, but is no finding: it may be waiting for a safe cluster, and a shorter timeout would lose data. */
+const hookSettings = (hooks: readonly HookFacts[]): Part => {
+  const timeouts = hooks
+    .filter(({ isTermination }) => isTermination)
+    .map(({ timeoutS }) => timeoutS);
+  return { chain: { hookS: Math.max(0, ...timeouts) }, told: {} };
+};
+
+/** Hazelcast's pages that wait for other members. */
+const CLUSTER_PAGES = /^\/hazelcast\/health(\/cluster-safe)?\/?$/;
+
+const checkSettings = (groups: readonly TargetGroupFacts[], members: number): Part => {
+  // The first one that fails makes the instance unhealthy.
+  const [first] = groups.toSorted((a, b) => lengthOf(a) - lengthOf(b));
+  if (first === undefined) return NOTHING;
+  const { intervalS, timeoutS, failures, successes } = first.check;
+  const asking = groups.filter(({ path }) => path !== null && CLUSTER_PAGES.test(path));
+  const [slowest = first] = groups.toSorted((a, b) => b.deregistrationS - a.deregistrationS);
+  const leastOf = ({ healthyCount, healthyPercent }: TargetGroupFacts): number =>
+    Math.max(healthyCount, Math.ceil((healthyPercent * members) / 100));
+  const [opening = first] = groups.toSorted((a, b) => leastOf(b) - leastOf(a));
+  return {
+    chain: {
+      check: first.check,
+      asksCluster: asking.length > 0,
+      deregistrationS: slowest.deregistrationS,
+      healthyLeast: leastOf(opening),
+    },
+    told: {
+      check: `${first.name} is checked every ${intervalS} s, time-out ${timeoutS} s, unhealthy after ${failures} failures, healthy after ${successes} good answers`,
+      asksCluster: `${asking[0]?.name ?? ''} is checked by GET ${asking[0]?.path ?? ''}`,
+      deregistrationS: `${slowest.name} drains for ${slowest.deregistrationS} s`,
+      healthyLeast: `${opening.name} fails open below ${leastOf(opening)} healthy targets`,
+    },
+    names: {
+      checked: first.arn,
+      draining: Object.fromEntries(groups.map((each) => [each.arn, each.deregistrationS])),
+      opening: Object.fromEntries(groups.map((each) => [each.arn, leastOf(each)])),
+      asking: asking.map(({ arn }) => arn),
+    },
+  };
+};
+
+const lengthOf = ({ check }: TargetGroupFacts): number => check.intervalS * check.failures;

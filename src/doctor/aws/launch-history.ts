@@ -1,0 +1,59 @@
+/** What stands between a launch and service, and how the last launch ended. Each function throws CallFailed. */
+import {
+  DescribeLifecycleHooksCommand,
+  DescribeScalingActivitiesCommand,
+} from '@aws-sdk/client-auto-scaling';
+import { call } from '../../aws/sdk/call.ts';
+import type { FleetParts } from '../../aws/sdk/clients.ts';
+import { quoted } from '../../text/printable.ts';
+
+type Clients = FleetParts['clients'];
+
+export interface LaunchHook {
+  readonly name: string;
+  readonly timeoutMs: number;
+  /** The instance is terminated at the timeout, instead of entering service. */
+  readonly abandons: boolean;
+}
+
+export const readLaunchHooks = async (
+  { retried }: Clients,
+  AutoScalingGroupName: string,
+  abortSignal: AbortSignal,
+): Promise<readonly LaunchHook[]> => {
+  const command = new DescribeLifecycleHooksCommand({ AutoScalingGroupName });
+  const answer = retried.autoScaling.send(command, { abortSignal });
+  const { LifecycleHooks = [] } = await call('autoscaling:DescribeLifecycleHooks', answer);
+  return LifecycleHooks.filter(
+    ({ LifecycleTransition }) => LifecycleTransition === 'autoscaling:EC2_INSTANCE_LAUNCHING',
+  ).map(({ LifecycleHookName = '', HeartbeatTimeout = 0, DefaultResult }) => ({
+    name: LifecycleHookName,
+    timeoutMs: HeartbeatTimeout * 1_000,
+    abandons: DefaultResult === 'ABANDON',
+  }));
+};
+
+/** Auto Scaling lists the newest first, and terminations lie between the launches. */
+const ACTIVITIES_MAX = 20;
+const ENDED: readonly string[] = ['Successful', 'Failed', 'Cancelled'];
+
+/** Auto Scaling's reason if the last launch that has ended failed; otherwise `null`. */
+export const readLaunchFailure = async (
+  { retried }: Clients,
+  AutoScalingGroupName: string,
+  abortSignal: AbortSignal,
+): Promise<string | null> => {
+  const input = { AutoScalingGroupName, MaxRecords: ACTIVITIES_MAX };
+  const answer = retried.autoScaling.send(new DescribeScalingActivitiesCommand(input), {
+    abortSignal,
+  });
+  const { Activities = [] } = await call('autoscaling:DescribeScalingActivities', answer);
+  // Only the description tells a launch from other activities.
+  const last = Activities.find(
+    ({ Description = '', StatusCode = '' }) =>
+      Description.startsWith('Launching') && ENDED.includes(StatusCode),
+  );
+  return last === undefined || last.StatusCode === 'Successful'
+    ? null
+    : quoted(last.StatusMessage ?? 'no reason given');
+};

@@ -1,0 +1,162 @@
+/** What a group would launch. AWS checks that a template's parts exist only when the group is changed or launches. */
+import {
+  DescribeLaunchConfigurationsCommand,
+  type LaunchTemplateSpecification,
+} from '@aws-sdk/client-auto-scaling';
+import {
+  DescribeImagesCommand,
+  DescribeInstanceTypesCommand,
+  DescribeKeyPairsCommand,
+  DescribeLaunchTemplateVersionsCommand,
+} from '@aws-sdk/client-ec2';
+import { CallFailed, call } from '../../aws/sdk/call.ts';
+import type { FleetParts } from '../../aws/sdk/clients.ts';
+import type { GroupSetup } from './group-setup.ts';
+
+type Clients = FleetParts['clients'];
+
+/** One launch template version or launch configuration of a group. */
+export interface Launch {
+  /** For people. */
+  readonly source: string;
+  /** `null`: it does not exist. */
+  readonly settings: LaunchSettings | null;
+}
+
+export interface LaunchSettings {
+  readonly image: string | undefined;
+  readonly instanceTypes: readonly string[];
+  readonly keyName: string | undefined;
+  /** Ids or names. Empty: the VPC's default group. */
+  readonly securityGroups: readonly string[];
+  /** The name of the instance profile. */
+  readonly profile: string | undefined;
+  readonly hasMetadata: boolean;
+  readonly isTerminationProtected: boolean;
+}
+
+/** @param profile a name or an ARN */
+export const profileNameOf = (profile: string | undefined): string | undefined =>
+  profile?.replace(/.*\//, '') || undefined;
+
+/** @throws CallFailed */
+export const readLaunches = async (
+  clients: Clients,
+  { launchTemplates, launchConfiguration }: GroupSetup,
+  abortSignal: AbortSignal,
+): Promise<readonly Launch[]> => {
+  if (launchConfiguration !== null) {
+    const settings = await readConfiguration(clients, launchConfiguration, abortSignal);
+    return [{ source: `launch configuration ${launchConfiguration}`, settings }];
+  }
+  const launches = launchTemplates.map(async ({ template, instanceTypes }) => {
+    const { LaunchTemplateName, LaunchTemplateId, Version = '$Default' } = template;
+    const own = (await unlessAbsent(readTemplate(clients, template, abortSignal))) ?? null;
+    return {
+      source: `version ${Version} of launch template ${LaunchTemplateName ?? LaunchTemplateId}`,
+      settings: own && { ...own, instanceTypes: instanceTypes ?? own.instanceTypes },
+    };
+  });
+  return await Promise.all(launches);
+};
+
+const readTemplate = async (
+  { retried }: Clients,
+  { LaunchTemplateId, LaunchTemplateName, Version = '$Default' }: LaunchTemplateSpecification,
+  abortSignal: AbortSignal,
+): Promise<LaunchSettings | undefined> => {
+  const command = new DescribeLaunchTemplateVersionsCommand({
+    ...(LaunchTemplateId === undefined ? { LaunchTemplateName } : { LaunchTemplateId }),
+    Versions: [Version],
+  });
+  const answer = retried.ec2.send(command, { abortSignal });
+  const { LaunchTemplateVersions } = await call('ec2:DescribeLaunchTemplateVersions', answer);
+  const data = LaunchTemplateVersions?.[0]?.LaunchTemplateData;
+  if (data === undefined) return undefined;
+  const primary = data.NetworkInterfaces?.find(({ DeviceIndex = 0 }) => DeviceIndex === 0);
+  return {
+    image: data.ImageId,
+    instanceTypes: data.InstanceType === undefined ? [] : [data.InstanceType],
+    keyName: data.KeyName,
+    securityGroups: [primary?.Groups, data.SecurityGroupIds, data.SecurityGroups].flatMap(
+      (groups) => groups ?? [],
+    ),
+    profile: profileNameOf(data.IamInstanceProfile?.Arn ?? data.IamInstanceProfile?.Name),
+    hasMetadata: data.MetadataOptions?.HttpEndpoint !== 'disabled',
+    isTerminationProtected: data.DisableApiTermination === true,
+  };
+};
+
+const readConfiguration = async (
+  { retried }: Clients,
+  name: string,
+  abortSignal: AbortSignal,
+): Promise<LaunchSettings | null> => {
+  const command = new DescribeLaunchConfigurationsCommand({ LaunchConfigurationNames: [name] });
+  const answer = retried.autoScaling.send(command, { abortSignal });
+  const [data] =
+    (await call('autoscaling:DescribeLaunchConfigurations', answer)).LaunchConfigurations ?? [];
+  if (data === undefined) return null;
+  return {
+    image: data.ImageId,
+    instanceTypes: data.InstanceType === undefined ? [] : [data.InstanceType],
+    keyName: data.KeyName,
+    securityGroups: data.SecurityGroups ?? [],
+    profile: profileNameOf(data.IamInstanceProfile),
+    hasMetadata: data.MetadataOptions?.HttpEndpoint !== 'disabled',
+    isTerminationProtected: false,
+  };
+};
+
+/** Why EC2 would refuse the launch; empty: no reason is known. @throws CallFailed */
+export const findLaunchRefusals = async (
+  clients: Clients,
+  settings: LaunchSettings,
+  signal: AbortSignal,
+): Promise<readonly string[]> =>
+  (
+    await Promise.all([
+      imageRefusals(clients, settings, signal),
+      keyRefusals(clients, settings, signal),
+    ])
+  ).flat();
+
+const imageRefusals = async (
+  { retried: { ec2 } }: Clients,
+  { image = '', instanceTypes }: LaunchSettings,
+  abortSignal: AbortSignal,
+): Promise<readonly string[]> => {
+  // The image may also come from an SSM parameter.
+  if (!image.startsWith('ami-')) return [];
+  const images = ec2.send(new DescribeImagesCommand({ ImageIds: [image] }), { abortSignal });
+  const [found] = (await unlessAbsent(call('ec2:DescribeImages', images)))?.Images ?? [];
+  if (found?.State !== 'available') return [`its image ${image} is not available`];
+  if (instanceTypes.length === 0) return [];
+  const Filters = [{ Name: 'instance-type', Values: [...instanceTypes] }];
+  const types = ec2.send(new DescribeInstanceTypesCommand({ Filters }), { abortSignal });
+  const { InstanceTypes = [] } = await call('ec2:DescribeInstanceTypes', types);
+  return InstanceTypes.filter(
+    ({ ProcessorInfo }) =>
+      ProcessorInfo?.SupportedArchitectures?.every((each) => each !== found.Architecture) === true,
+  ).map(({ InstanceType }) => `its ${found.Architecture} image does not run on ${InstanceType}`);
+};
+
+const keyRefusals = async (
+  { retried: { ec2 } }: Clients,
+  { keyName = '' }: LaunchSettings,
+  abortSignal: AbortSignal,
+): Promise<readonly string[]> => {
+  if (keyName === '') return [];
+  const answer = ec2.send(new DescribeKeyPairsCommand({ KeyNames: [keyName] }), { abortSignal });
+  const found = await unlessAbsent(call('ec2:DescribeKeyPairs', answer));
+  return found === undefined ? [`its key pair ${keyName} does not exist`] : [];
+};
+
+/** EC2's codes for a template, version, image or key pair that is gone, such as `InvalidAMIID.Unavailable`. */
+const ABSENT = /NotFound|\.Unavailable$/;
+
+const unlessAbsent = async <T>(answer: Promise<T>): Promise<T | undefined> =>
+  await answer.catch((error: unknown) => {
+    if (error instanceof CallFailed && ABSENT.test(error.failure.code)) return undefined;
+    throw error;
+  });

@@ -1,0 +1,173 @@
+/** For each type of resource: how to read it as it is now, which properties must be as deployed, and the commands that restore them. */
+import { DescribeAlarmsCommand } from '@aws-sdk/client-cloudwatch';
+import {
+  DescribeConnectionCommand,
+  DescribeRuleCommand,
+  ListTargetsByRuleCommand,
+} from '@aws-sdk/client-eventbridge';
+import { GetFunctionConfigurationCommand } from '@aws-sdk/client-lambda';
+import { GetScheduleCommand } from '@aws-sdk/client-scheduler';
+import { DescribeDocumentCommand } from '@aws-sdk/client-ssm';
+import { readConcurrency } from '../../aws/lambda/concurrency.ts';
+import { CallFailed, call } from '../../aws/sdk/call.ts';
+import type { FleetParts } from '../../aws/sdk/clients.ts';
+import { field } from '../../config/field.ts';
+import { parseJson } from '../../text/parse-json.ts';
+import type { Properties, StackResource } from './stack.ts';
+
+export interface LiveProperty {
+  readonly name: string;
+  readonly deployed: unknown;
+  readonly now: unknown;
+  /** The arguments of the AWS CLI that set the deployed value again. */
+  readonly restore?: readonly string[];
+}
+
+interface Reading {
+  readonly clients: FleetParts['clients'];
+  readonly abortSignal: AbortSignal;
+}
+
+/** @returns `null` if the resource does not exist */
+type Read = (resource: StackResource, reading: Reading) => Promise<readonly LiveProperty[] | null>;
+
+/** Properties that have the same name in the template and in the API. */
+const same = (deployed: Properties, now: object, ...names: string[]): readonly LiveProperty[] =>
+  names.map((name) => ({ name, deployed: deployed[name], now: field(now, name) }));
+
+const readFunction: Read = async ({ name, properties }, { clients, abortSignal }) => {
+  const { lambda } = clients.once;
+  const command = new GetFunctionConfigurationCommand({ FunctionName: name });
+  const now = await call('lambda:GetFunctionConfiguration', lambda.send(command, { abortSignal }));
+  const reserved = await readConcurrency(lambda, name, abortSignal);
+  const deployed = properties['ReservedConcurrentExecutions'];
+  const target = ['--function-name', name];
+  const setting = (key: 'MemorySize' | 'Timeout', flag: string): LiveProperty => ({
+    name: key,
+    deployed: properties[key],
+    now: now[key],
+    restore: ['lambda', 'update-function-configuration', ...target, flag, String(properties[key])],
+  });
+  return [
+    {
+      name: 'reserved concurrency',
+      deployed: deployed ?? 'none',
+      now: reserved ?? 'none',
+      restore:
+        typeof deployed === 'number'
+          ? [
+              'lambda',
+              'put-function-concurrency',
+              ...target,
+              '--reserved-concurrent-executions',
+              `${deployed}`,
+            ]
+          : ['lambda', 'delete-function-concurrency', ...target],
+    },
+    setting('MemorySize', '--memory-size'),
+    setting('Timeout', '--timeout'),
+    ...same(properties, now, 'Role', 'Handler', 'Environment'),
+  ];
+};
+
+const readRule: Read = async ({ name, properties }, { clients, abortSignal }) => {
+  const { events } = clients.retried;
+  // The physical id of a rule on another bus than the default one is `BUS|NAME`.
+  const Name = name.replace(/.*[|/]/, '');
+  const { EventBusName: bus, Targets: targets } = properties;
+  const EventBusName = typeof bus === 'string' ? bus : 'default';
+  const rule = new DescribeRuleCommand({ Name, EventBusName });
+  const now = await call('events:DescribeRule', events.send(rule, { abortSignal }));
+  const list = new ListTargetsByRuleCommand({ Rule: Name, EventBusName });
+  const { Targets } = await call('events:ListTargetsByRule', events.send(list, { abortSignal }));
+  const idsOf = (all: unknown): readonly unknown[] => [all].flat().map((one) => field(one, 'Id'));
+  return [
+    {
+      name: 'State',
+      deployed: properties['State'] ?? 'ENABLED',
+      now: now.State,
+      restore: ['events', 'enable-rule', '--name', Name, '--event-bus-name', EventBusName],
+    },
+    ...same(properties, { EventPattern: parseJson(now.EventPattern ?? '') }, 'EventPattern'),
+    { name: 'Targets', deployed: idsOf(targets), now: idsOf(Targets ?? []) },
+  ];
+};
+
+const readSchedule: Read = async ({ name, properties }, { clients, abortSignal }) => {
+  const answer = clients.once.scheduler.send(new GetScheduleCommand({ Name: name }), {
+    abortSignal,
+  });
+  const now = await call('scheduler:GetSchedule', answer);
+  // UpdateSchedule resets whatever it is not given.
+  const options = Object.entries({
+    name,
+    state: 'ENABLED',
+    description: properties['Description'],
+    'schedule-expression': properties['ScheduleExpression'],
+    'flexible-time-window': JSON.stringify(now.FlexibleTimeWindow),
+    target: JSON.stringify({ ...now.Target, Input: field(properties['Target'], 'Input') }),
+  }).flatMap(([option, value]) => [`--${option}`, String(value)]);
+  const restore = ['scheduler', 'update-schedule', ...options];
+  const input = { deployed: field(properties['Target'], 'Input'), now: now.Target?.Input };
+  return [...same(properties, now, 'State', 'ScheduleExpression'), { name: 'Input', ...input }].map(
+    (each) => ({ ...each, restore }),
+  );
+};
+
+const readAlarm: Read = async ({ name, properties }, { clients, abortSignal }) => {
+  const command = new DescribeAlarmsCommand({ AlarmNames: [name] });
+  const answer = clients.retried.cloudWatch.send(command, { abortSignal });
+  const [now] = (await call('cloudwatch:DescribeAlarms', answer)).MetricAlarms ?? [];
+  if (now === undefined) return null;
+  return [
+    {
+      name: 'ActionsEnabled',
+      deployed: properties['ActionsEnabled'] ?? true,
+      now: now.ActionsEnabled,
+      restore: ['cloudwatch', 'enable-alarm-actions', '--alarm-names', name],
+    },
+    // The rules for Slack and PagerDuty select alarms by their description.
+    ...same(properties, now, 'AlarmActions', 'AlarmDescription', 'MetricName', 'Threshold'),
+    ...same(properties, now, 'Period', 'EvaluationPeriods', 'TreatMissingData'),
+  ];
+};
+
+const readDocument: Read = async ({ name }, { clients, abortSignal }) => {
+  const command = new DescribeDocumentCommand({ Name: name });
+  const answer = clients.retried.ssm.send(command, { abortSignal });
+  const { Document } = await call('ssm:DescribeDocument', answer);
+  return [{ name: 'Status', deployed: 'Active', now: Document?.Status }];
+};
+
+/** The API destination is not read, because Slack's address is a secret. EventBridge deactivates it with its connection. */
+const readConnection: Read = async ({ name }, { clients, abortSignal }) => {
+  const command = new DescribeConnectionCommand({ Name: name });
+  const answer = clients.retried.events.send(command, { abortSignal });
+  const { ConnectionState } = await call('events:DescribeConnection', answer);
+  return [{ name: 'ConnectionState', deployed: 'AUTHORIZED', now: ConnectionState }];
+};
+
+/** infra/doctor-reads.cjs has the permissions for these. */
+export const RESOURCE_KINDS: Readonly<
+  Record<string, { readonly noun: string; readonly read: Read }>
+> = {
+  'AWS::Lambda::Function': { noun: 'function', read: readFunction },
+  'AWS::Events::Rule': { noun: 'rule', read: readRule },
+  'AWS::Scheduler::Schedule': { noun: 'schedule', read: readSchedule },
+  'AWS::CloudWatch::Alarm': { noun: 'alarm', read: readAlarm },
+  'AWS::SSM::Document': { noun: 'SSM document', read: readDocument },
+  'AWS::Events::Connection': { noun: 'connection', read: readConnection },
+};
+
+const ABSENT: readonly string[] = ['ResourceNotFoundException', 'InvalidDocument'];
+
+/** `null`: the resource does not exist. @throws CallFailed */
+export const readLive: Read = async (resource, reading) => {
+  try {
+    const kind = RESOURCE_KINDS[resource.type];
+    return kind === undefined ? [] : await kind.read(resource, reading);
+  } catch (error) {
+    if (error instanceof CallFailed && ABSENT.includes(error.failure.code)) return null;
+    throw error;
+  }
+};

@@ -1,0 +1,92 @@
+/** Asks IAM's policy simulator what the deployed roles may do. */
+import {
+  type ContextEntry,
+  type EvaluationResult,
+  IAMClient,
+  SimulatePrincipalPolicyCommand,
+} from '@aws-sdk/client-iam';
+import { FLEET_TAG } from '../../aws/inventory/group.ts';
+import { call } from '../../aws/sdk/call.ts';
+import type { FleetParts } from '../../aws/sdk/clients.ts';
+
+/** Actions on resources of one type. */
+export interface Need {
+  readonly actions: readonly string[];
+  readonly resources: readonly string[];
+  /** The only role that needs the actions. Absent: all acting roles do. */
+  readonly role?: string;
+}
+
+export interface Denial {
+  readonly role: string;
+  readonly action: string;
+  /** `omission`: no policy allows the action. */
+  readonly by: 'deny' | 'boundary' | 'organization' | 'omission';
+  /** The policies with a matching Deny statement. */
+  readonly policies: readonly string[];
+}
+
+interface Simulation {
+  readonly fleet: string;
+  readonly region: string;
+  readonly roles: readonly string[];
+}
+
+/** IAM throttles at a few calls a second, and no tick waits for this. */
+const ATTEMPTS = 5;
+
+/** The simulator reads no tags, so the fleet's tag is assumed; other checks verify it. @throws CallFailed */
+export const simulate = async (
+  clients: FleetParts['clients'],
+  { fleet, region, roles }: Simulation,
+  needs: readonly Need[],
+  abortSignal: AbortSignal,
+): Promise<readonly Denial[]> => {
+  const client = new IAMClient(clients.options(ATTEMPTS));
+  const ContextEntries = [
+    entry(`aws:ResourceTag/${FLEET_TAG}`, fleet),
+    entry(`ssm:resourceTag/${FLEET_TAG}`, fleet),
+    entry('aws:RequestedRegion', region),
+  ];
+  const denials: Denial[] = [];
+  for (const { actions, resources, role: only } of needs) {
+    if (resources.length === 0) continue;
+    const asked = (only === undefined ? roles : [only]).map(async (role) => {
+      const command = new SimulatePrincipalPolicyCommand({
+        PolicySourceArn: role,
+        ActionNames: [...actions],
+        ResourceArns: [...resources],
+        ContextEntries,
+      });
+      const answer = await call(
+        'iam:SimulatePrincipalPolicy',
+        client.send(command, { abortSignal }),
+      );
+      return (answer.EvaluationResults ?? []).flatMap((result) => denialIn(role, result));
+    });
+    denials.push(...(await Promise.all(asked)).flat());
+  }
+  return denials;
+};
+
+const entry = (name: string, value: string): ContextEntry => ({
+  ContextKeyName: name,
+  ContextKeyType: 'string',
+  ContextKeyValues: [value],
+});
+
+export const denialIn = (role: string, result: EvaluationResult): readonly Denial[] => {
+  const { EvalActionName: action = '', ResourceSpecificResults = [] } = result;
+  const decisions = [
+    result.EvalDecision,
+    ...ResourceSpecificResults.map((each) => each.EvalResourceDecision),
+  ];
+  if (decisions.every((decision) => decision === 'allowed')) return [];
+  const policies = (result.MatchedStatements ?? []).flatMap((each) => each.SourcePolicyId ?? []);
+  const denial = { role, action, policies };
+  if (result.OrganizationsDecisionDetail?.AllowedByOrganizations === false)
+    return [{ ...denial, by: 'organization' }];
+  if (result.PermissionsBoundaryDecisionDetail?.AllowedByPermissionsBoundary === false)
+    return [{ ...denial, by: 'boundary' }];
+  return [{ ...denial, by: decisions.includes('explicitDeny') ? 'deny' : 'omission' }];
+};

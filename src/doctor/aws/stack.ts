@@ -1,0 +1,74 @@
+/** The deployed stack's resources, as CloudFormation has them. Doctor takes its list from here, so a new resource needs no new check. */
+import {
+  CloudFormationClient,
+  GetTemplateCommand,
+  paginateListStackResources,
+} from '@aws-sdk/client-cloudformation';
+import * as v from 'valibot';
+import { AnswerUnusable } from '../../aws/inventory/group.ts';
+import { call, pagesOf } from '../../aws/sdk/call.ts';
+import type { FleetParts } from '../../aws/sdk/clients.ts';
+import { RETRIED_ATTEMPTS } from '../../aws/sdk/connections.ts';
+import { StackTemplate } from '../../deploy/stack-changes.ts';
+import { parseJson } from '../../text/parse-json.ts';
+
+export type Properties = Readonly<Record<string, unknown>>;
+
+export interface StackResource {
+  /** The logical id. */
+  readonly id: string;
+  readonly type: string;
+  /** The physical id. */
+  readonly name: string;
+  /** With each `Ref` resolved, and a pattern for the ARN of a role. What any other intrinsic function gives is unknown here, and `undefined`. */
+  readonly properties: Properties;
+  /** The only fleet that needs the resource. Absent: all do. */
+  readonly fleet?: string;
+}
+
+/** @throws CallFailed, AnswerUnusable */
+export const readStack = async (
+  { options }: FleetParts['clients'],
+  StackName: string,
+  abortSignal: AbortSignal,
+): Promise<readonly StackResource[]> => {
+  const client = new CloudFormationClient(options(RETRIED_ATTEMPTS));
+  const [{ TemplateBody = '' }, pages] = await Promise.all([
+    call(
+      'cloudformation:GetTemplate',
+      client.send(new GetTemplateCommand({ StackName }), { abortSignal }),
+    ),
+    pagesOf(
+      'cloudformation:ListStackResources',
+      paginateListStackResources({ client }, { StackName }, { abortSignal }),
+    ),
+  ]);
+  const summaries = pages.flatMap(({ StackResourceSummaries = [] }) => StackResourceSummaries);
+  if (summaries.some(({ ResourceStatus = '' }) => ResourceStatus.endsWith('_IN_PROGRESS')))
+    throw new AnswerUnusable('the stack is being updated: run doctor again afterwards');
+  const template = v.safeParse(StackTemplate, parseJson(TemplateBody));
+  if (!template.success)
+    throw new AnswerUnusable("the stack's template is not JSON: deploy it as it was packaged");
+  const names = new Map(summaries.map((each) => [each.LogicalResourceId, each.PhysicalResourceId]));
+  const resolve = (value: unknown): unknown => {
+    if (Array.isArray(value)) return value.map(resolve);
+    if (typeof value !== 'object' || value === null) return value;
+    if ('Ref' in value) return names.get(String(value.Ref));
+    const [id = ''] = 'Fn::GetAtt' in value ? [value['Fn::GetAtt']].flat().map(String) : [];
+    if (template.output.Resources[id]?.Type === 'AWS::IAM::Role')
+      return new RegExp(`/${names.get(id)}$`);
+    return Object.keys(value).some((key) => key.startsWith('Fn::')) ? undefined : resolveAll(value);
+  };
+  const resolveAll = (block: object): Properties =>
+    Object.fromEntries(Object.entries(block).map(([key, inner]) => [key, resolve(inner)]));
+  return Object.entries(template.output.Resources).map(([id, resource]) => {
+    const { fleet } = resource.Metadata;
+    return {
+      id,
+      type: resource.Type,
+      name: names.get(id) ?? id,
+      properties: resolveAll(resource.Properties),
+      ...(typeof fleet === 'string' && { fleet }),
+    };
+  });
+};

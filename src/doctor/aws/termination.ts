@@ -1,0 +1,46 @@
+/** Whether instances could be terminated, without terminating them. */
+import {
+  DescribeInstanceAttributeCommand,
+  type EC2Client,
+  TerminateInstancesCommand,
+} from '@aws-sdk/client-ec2';
+import { done, meant, mutate, type Result } from '../../aws/sdk/action-result.ts';
+import { call, slicesOf } from '../../aws/sdk/call.ts';
+import type { InstanceId, Target } from '../../core/model/observed/identity.ts';
+
+/** EC2 reports that a dry run would succeed with the error `DryRunOperation`. */
+export const terminateDryRun = async (
+  client: EC2Client,
+  targets: readonly Target[],
+  abortSignal: AbortSignal,
+): Promise<Result> => {
+  // One instance is enough: the policy does not tell tagged instances apart.
+  const InstanceIds = targets.slice(0, 1).map(({ instanceId }) => instanceId);
+  const command = new TerminateInstancesCommand({ DryRun: true, InstanceIds });
+  const result = await mutate('ec2:TerminateInstances', abortSignal, async () => {
+    await client.send(command, { abortSignal });
+    return done('allowed');
+  });
+  return meant(result, 'DryRunOperation', /./, 'allowed');
+};
+
+/** The controller shares EC2's request rate with this, so large fleets are read in slices. */
+const AT_ONCE = 10;
+
+/** The instances with termination protection. @throws CallFailed */
+export const findProtected = async (
+  client: EC2Client,
+  targets: readonly Target[],
+  abortSignal: AbortSignal,
+): Promise<readonly InstanceId[]> => {
+  const ifProtected = async ({ instanceId }: Target): Promise<readonly InstanceId[]> => {
+    const input = { InstanceId: instanceId, Attribute: 'disableApiTermination' } as const;
+    const answer = client.send(new DescribeInstanceAttributeCommand(input), { abortSignal });
+    const { DisableApiTermination } = await call('ec2:DescribeInstanceAttribute', answer);
+    return DisableApiTermination?.Value === true ? [instanceId] : [];
+  };
+  const found: InstanceId[] = [];
+  for (const slice of slicesOf(targets, AT_ONCE))
+    found.push(...(await Promise.all(slice.map(ifProtected))).flat());
+  return found;
+};

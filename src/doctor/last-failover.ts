@@ -1,0 +1,37 @@
+/** When traffic last moved to the other group. Only such a move proves that the standby boots and forms a cluster. */
+import type { Examination } from './context.ts';
+import { readRecord } from './record.ts';
+import { type Check, passed } from './report.ts';
+
+const DAY_MS = 86_400_000;
+/** The history costs one read for each day. The record carries the date on from run to run, so a few days are enough. */
+const HISTORY_MS = 3 * DAY_MS;
+
+const UNPROVEN = 'no move is recorded: only a planned failover proves that the standby boots';
+
+/** This is information beside the checks, and never fails. @throws StoreUnavailable */
+export const checkLastMove = async ({
+  fleet,
+  deps: { store, clock },
+  row,
+  signal,
+}: Examination): Promise<readonly Check[]> => {
+  const nowMs = clock.nowMs();
+  const [incidents = [], known] = await Promise.all([
+    store.history?.recall(fleet.name, nowMs - HISTORY_MS, nowMs, signal),
+    readRecord(store, fleet.name),
+  ]);
+  const times = [
+    ...(known?.lastMoveAtMs === undefined ? [] : [known.lastMoveAtMs]),
+    ...(row.state?.orders ?? [])
+      .filter(({ kind, status }) => kind === 'move' && status === 'done')
+      .map(({ atMs }) => atMs),
+    ...incidents
+      .filter(({ failover }) => failover?.path === 'move' && failover.end === 'done')
+      .map(({ sinceMs }) => sinceMs),
+  ];
+  if (times.length === 0) return [passed('last-move', UNPROVEN)];
+  const atMs = Math.max(...times);
+  const date = new Date(atMs).toISOString().slice(0, 10);
+  return [{ ...passed('last-move', `last move on ${date}`), atMs }];
+};

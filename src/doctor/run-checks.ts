@@ -1,0 +1,141 @@
+/** One run of doctor for one fleet: reads what all checks need, and runs the checks of all capabilities at the same time. */
+
+import { readingOf, within } from '../aws/sdk/call.ts';
+import { BY_TAG, fleetOn, noSuchSide, withFollowed } from '../config/fleet.ts';
+import type { Row } from '../controller/ports.ts';
+import { followedIn, followingOf } from '../core/group-by-tag.ts';
+import { activeGroupState, INITIAL_STATE } from '../core/model/state.ts';
+import { readGroupSetup } from './aws/group-setup.ts';
+import { readNetwork } from './aws/security-groups.ts';
+import { attempt, type Doctor, type Examination, membersOf, unread } from './context.ts';
+import { checkDetect } from './detect.ts';
+import { checkEvict } from './evict.ts';
+import { checkFailover } from './failover.ts';
+import { quoted } from './fixes.ts';
+import { incidentIn } from './incident.ts';
+import { checkNotify } from './notify.ts';
+import { checkReplace } from './replace.ts';
+import {
+  CAPABILITIES,
+  type CapabilityName,
+  type Check,
+  capabilityOf,
+  type DoctorReport,
+  failed,
+  notChecked,
+  verdictOf,
+} from './report.ts';
+import type { Trigger } from './request.ts';
+import { checkSessions } from './sessions.ts';
+import { checkStack } from './stack.ts';
+
+/** Every call ends by then, so that a person has the result within 30 s. */
+const DEADLINE_MS = 25_000;
+
+/** The adapters have the short deadlines of a tick. A capability that met one is checked again, if it has the time. */
+const REPEAT_UNTIL_MS = 13_000;
+
+type OfGroup = Exclude<CapabilityName, 'notify'>;
+
+const CHECKS: Readonly<Record<OfGroup, (examination: Examination) => Promise<readonly Check[]>>> = {
+  detect: checkDetect,
+  evict: checkEvict,
+  replace: checkReplace,
+  failover: checkFailover,
+  sessions: checkSessions,
+};
+
+/** @throws StoreUnavailable, StateUnreadable */
+export const examine = async (doctor: Doctor, trigger: Trigger): Promise<DoctorReport> => {
+  const { fleet, deps } = doctor;
+  const atMs = deps.clock.nowMs();
+  const signal = within(DEADLINE_MS);
+  const row = await deps.store.load(fleet.name, signal);
+  const incident = incidentIn(row.state, atMs);
+  let prepared: Promise<Examination | Check> | undefined;
+  const checksOf = async (name: CapabilityName): Promise<readonly Check[]> => {
+    if (name === 'notify') return await checkNotify(doctor, signal);
+    // The probers run during an incident anyway, and what they cannot reach may be its cause.
+    if (incident !== null && name !== 'detect') return [notChecked('incident', incident)];
+    prepared ??= prepare(doctor, { trigger, row, signal });
+    const examination = await prepared;
+    if (!('status' in examination)) return await CHECKS[name](examination);
+    prepared = undefined;
+    return [examination];
+  };
+  const patiently = async <C extends Check>(run: () => Promise<readonly C[]>) => {
+    const checks = await run();
+    const isOpen = checks.some(({ isTransient }) => isTransient === true);
+    return isOpen && deps.clock.nowMs() - atMs < REPEAT_UNTIL_MS ? await run() : checks;
+  };
+  const isDryRun = trigger === 'dry-run';
+  const names = isDryRun ? (['failover', 'sessions'] as const) : CAPABILITIES;
+  const [stack, ...own] = await Promise.all([
+    isDryRun ? [] : patiently(async () => await checkStack(doctor, signal)),
+    ...names.map(async (name) => await patiently(async () => await attempt(name, checksOf(name)))),
+  ]);
+  const capabilities = names.map((name, index) =>
+    capabilityOf(name, [
+      ...(own[index] ?? []),
+      ...stack.flatMap(({ capability, ...check }) => (capability === name ? [check] : [])),
+    ]),
+  );
+  return {
+    fleet: fleet.name,
+    atMs,
+    tookMs: deps.clock.nowMs() - atMs,
+    mode: fleet.policy.mode,
+    verdict: verdictOf(capabilities),
+    incident,
+    capabilities,
+  };
+};
+
+const GROUP_FIX = 'correct the group in the fleets file, then run npx --no-install quorate deploy';
+const TAG_FIX =
+  'finish the deployment, so that exactly one group has the tag and receives traffic; empty, delete or untag the others';
+
+/** @returns a check instead if the active group cannot be read */
+const prepare = async (
+  doctor: Doctor,
+  run: { readonly trigger: Trigger; readonly row: Row; readonly signal: AbortSignal },
+): Promise<Examination | Check> => {
+  const { fleet, deps, clients, settings } = doctor;
+  const { row, signal } = run;
+  const state = row.state ?? INITIAL_STATE;
+  const side = state.active;
+  const there = fleetOn(fleet, side);
+  if (there === null) return failed('group', noSuchSide(fleet, side), GROUP_FIX);
+  const known = Object.keys(activeGroupState(state).nodes);
+  const inventory = await deps.inventory.read(side, signal, known, followedIn(state));
+  if (!inventory.ok) {
+    return inventory.isGone === true
+      ? failed('group', inventory.error, fleet.group === BY_TAG ? TAG_FIX : GROUP_FIX)
+      : unread('group', inventory.error);
+  }
+  const { group: followed, doubt = null } = followingOf(inventory.value) ?? {};
+  if (doubt !== null) return failed('group', doubt, TAG_FIX);
+  const active = withFollowed(there, followed);
+  const group = await readingOf(readGroupSetup(clients, active, signal));
+  if (!group.ok) return unread('group', group.error);
+  if (followed !== undefined && group.value.targetGroups.length === 0) {
+    const detail = `group ${followed} has no target group, so Quorate can neither deregister a member nor see the traffic move`;
+    const fix = `let each deployment run: aws autoscaling attach-load-balancer-target-groups --auto-scaling-group-name ${quoted(followed)} --target-group-arns ARN`;
+    return failed('group', detail, fix);
+  }
+  const members = membersOf(inventory.value);
+  let network: ReturnType<typeof readNetwork> | undefined;
+  return {
+    ...doctor,
+    ...run,
+    side,
+    active,
+    inventory: inventory.value,
+    members,
+    group: group.value,
+    network: async () => {
+      network ??= readNetwork({ fleet, settings, clients }, members, signal);
+      return await network;
+    },
+  };
+};

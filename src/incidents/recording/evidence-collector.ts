@@ -1,0 +1,107 @@
+/** Fetches the output of kill commands in the background. The loop stops asking for it as soon as the member has left the cluster. */
+
+import type { Clock, TickRecord } from '../../controller/ports.ts';
+import { evictionsOf } from '../../core/model/state.ts';
+import { evictionStepOf } from '../../core/model/stored/eviction.ts';
+import { parseEvidence } from './evidence.ts';
+import type { Evidence } from './format.ts';
+
+export interface KillCommand {
+  readonly commandId: string;
+  readonly instanceId: string;
+}
+
+/** The standard output of a command that has ended, or why it is not available yet. Never rejects. */
+export type ReadOutput = (
+  command: KillCommand,
+) => Promise<{ readonly output: string } | { readonly waiting: string }>;
+
+export interface EvidenceCollector {
+  /** Notes the tick's kill commands, and asks once more for those that have not ended. Returns at once. */
+  follow(tick: TickRecord): void;
+  /** Waits a few seconds for commands that have not ended, and records the others as missing. */
+  finish(): Promise<void>;
+}
+
+/** SSM gives up delivery after 30 s, and the script runs for 30 s at most. */
+const PATIENCE_MS = 60_000;
+/** SSM reports a kill about 4 s after it was sent. The invocation has 20 s left when it stops watching. */
+const FINISH_MS = 6_000;
+const POLL_MS = 1_000;
+
+interface Pending extends KillCommand {
+  readonly atMs: number;
+  waiting: string;
+}
+
+export const createEvidenceCollector = (
+  clock: Clock,
+  readOutput: ReadOutput,
+  store: (line: Evidence) => void,
+): EvidenceCollector => {
+  const pending = new Map<string, Pending>();
+  const settled = new Set<string>();
+  let polling: Promise<unknown> | null = null;
+
+  const settle = (command: Pending, output: string | null): void => {
+    const { commandId, instanceId, atMs, waiting } = command;
+    if (!pending.delete(commandId)) return;
+    settled.add(commandId);
+    const evidence = output === null ? null : parseEvidence(output);
+    const missing = output === null ? waiting : 'the kill command gathered none';
+    store({
+      type: 'evidence',
+      atMs,
+      instanceId,
+      commandId,
+      evidence,
+      ...(!evidence && { missing }),
+    });
+  };
+  const ask = async (command: Pending): Promise<void> => {
+    const result = await readOutput(command);
+    if ('output' in result) settle(command, result.output);
+    else command.waiting = result.waiting;
+    if (clock.nowMs() - command.atMs > PATIENCE_MS) settle(command, null);
+  };
+  const poll = async (): Promise<void> => {
+    polling ??= Promise.allSettled([...pending.values()].map(ask));
+    await polling;
+    polling = null;
+  };
+
+  return {
+    follow: (tick) => {
+      if (pending.size > 0) void poll();
+      for (const command of killsIn(tick)) {
+        if (!settled.has(command.commandId) && !pending.has(command.commandId)) {
+          pending.set(command.commandId, { ...command, waiting: 'the host has not answered' });
+        }
+      }
+    },
+    finish: async () => {
+      const untilMs = clock.nowMs() + FINISH_MS;
+      while (pending.size > 0 && clock.nowMs() < untilMs) {
+        await poll();
+        if (pending.size > 0) await clock.sleep(POLL_MS);
+      }
+      for (const command of pending.values()) settle(command, null);
+      settled.clear();
+    },
+  };
+};
+
+/** Kills that this tick sent, and recent ones in the state: the invocation that sent those may have ended before the host answered. */
+const killsIn = ({ before, report }: TickRecord): readonly Omit<Pending, 'waiting'>[] => {
+  const outcomes = report.outcome?.kind === 'acted' ? report.outcome.outcomes : [];
+  const inherited = evictionsOf(before).flatMap((eviction) => {
+    const kill = evictionStepOf(eviction, 'kill');
+    return kill === undefined ? [] : [{ ...kill, instanceId: eviction.instanceId }];
+  });
+  return [...outcomes.filter(({ kind }) => kind === 'kill'), ...inherited].flatMap(
+    ({ commandId, instanceId, startedAtMs: atMs }) =>
+      commandId === null || instanceId === null || report.atMs - atMs > PATIENCE_MS
+        ? []
+        : [{ commandId, instanceId, atMs }],
+  );
+};

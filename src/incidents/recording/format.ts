@@ -1,0 +1,165 @@
+/**
+ * The recording format: gzipped JSON lines. A segment starts with a header, and any concatenation of segments is a recording.
+ *
+ * Readers ignore line types and fields that they do not know, and every name (condition, action, safety rule) is an open list.
+ * `FORMAT_VERSION` changes only when an older reader would misread a line.
+ */
+import * as v from 'valibot';
+import { Incident } from '../../core/model/stored/history.ts';
+import { HostEvidence } from './evidence.ts';
+
+export const FORMAT_NAME = 'quorate-recording';
+export const FORMAT_VERSION = 1;
+
+/** Milliseconds since the epoch, within the range that `Date` can format. */
+const Time = v.pipe(v.number(), v.minValue(0), v.maxValue(8.64e15));
+const Count = v.pipe(v.number(), v.finite(), v.minValue(0));
+/** Input or output of the decision code, stored as it was. Replay interprets it. */
+const Verbatim = v.custom<Readonly<Record<string, unknown>>>(
+  (value) => typeof value === 'object' && value !== null && !Array.isArray(value),
+);
+
+const RecordedIncident: v.GenericSchema<unknown, Incident> = v.pipe(
+  Incident,
+  v.check((incident) =>
+    [incident, ...incident.members].every(({ sinceMs }) => v.is(Time, sinceMs)),
+  ),
+);
+
+export const Header = v.object({
+  type: v.literal('header'),
+  format: v.literal(FORMAT_NAME),
+  version: v.number(),
+  fleet: v.string(),
+  /** The version of Quorate that wrote the segment. */
+  quorate: v.optional(v.string()),
+  /** The policy of the ticks that follow. */
+  policy: v.optional(Verbatim),
+});
+export type Header = v.InferOutput<typeof Header>;
+
+const Member = v.object({
+  instanceId: v.string(),
+  address: v.string(),
+  /** `blue` or `green`. */
+  group: v.string(),
+  condition: v.string(),
+  because: v.string(),
+  /** The member fails probes, whether or not its tolerance has run out. */
+  isSuspect: v.boolean(),
+});
+
+const Block = v.object({
+  rail: v.string(),
+  instanceId: v.nullable(v.string()),
+  reason: v.string(),
+});
+export type Block = v.InferOutput<typeof Block>;
+
+const Outcome = v.object({
+  kind: v.string(),
+  reason: v.optional(v.string()),
+  rail: v.optional(v.string()),
+  outcomes: v.optional(
+    v.array(
+      v.object({
+        kind: v.string(),
+        instanceId: v.nullable(v.string()),
+        startedAtMs: Time,
+        outcome: v.string(),
+        detail: v.string(),
+      }),
+    ),
+  ),
+});
+
+/** What the recording version concluded. Reports show this, so that they never depend on the installed decision code. */
+const Verdict = v.object({
+  cluster: v.string(),
+  because: v.string(),
+  activeGroup: v.string(),
+  members: v.array(Member),
+  /** Instances whose application check failed for every prober. */
+  failingChecks: v.array(v.string()),
+  blocks: v.array(Block),
+  sentence: v.string(),
+  failoverPhase: v.optional(v.string()),
+  incident: v.optional(RecordedIncident),
+  /** The notification that the tick sent. */
+  notification: v.optional(v.object({ moment: v.string(), topic: v.string() })),
+});
+export type Verdict = v.InferOutput<typeof Verdict>;
+
+export const Tick = v.object({
+  type: v.literal('tick'),
+  atMs: Time,
+  /** The time of the previous tick according to the state; 0 when there was none. Reveals ticks that were not recorded. */
+  previousAtMs: Time,
+  nextAtMs: Time,
+  /** Top-level state fields that the loop changed since the previous tick's `step`. Absent in the first tick of an invocation. */
+  changed: v.optional(v.array(v.string())),
+  state: Verbatim,
+  observation: Verbatim,
+  plan: Verbatim,
+  outcome: v.nullable(Outcome),
+  verdict: Verdict,
+});
+export type Tick = v.InferOutput<typeof Tick>;
+
+export const Evidence = v.object({
+  type: v.literal('evidence'),
+  /** The time at which the kill command was sent. */
+  atMs: Time,
+  instanceId: v.string(),
+  commandId: v.string(),
+  evidence: v.nullable(HostEvidence),
+  /** Why `evidence` is null. */
+  missing: v.optional(v.string()),
+});
+export type Evidence = v.InferOutput<typeof Evidence>;
+
+/** What the report is about. `quorate report --format recording` and the lab write it; the last one counts. */
+export const Scope = v.object({
+  type: v.literal('scope'),
+  fromMs: Time,
+  toMs: Time,
+  /** The incident as the history has it, which may be newer than the last recorded tick. */
+  incident: v.optional(RecordedIncident),
+  /** Where the recording comes from, when that is not a production fleet. */
+  origin: v.optional(v.string()),
+  /** The deployment that the recording was read from. */
+  account: v.optional(v.string()),
+  region: v.optional(v.string()),
+});
+export type Scope = v.InferOutput<typeof Scope>;
+
+/** Real user requests. Only the lab can measure them. */
+export const Requests = v.object({
+  type: v.literal('requests'),
+  seconds: v.array(v.object({ atMs: Time, total: Count, failed: Count })),
+  sessions: v.optional(v.object({ open: Count, lost: Count })),
+});
+export type Requests = v.InferOutput<typeof Requests>;
+
+/** The load balancer's counts from ticks after the period of a report, because CloudWatch is minutes late. */
+export const Counts = v.object({
+  type: v.literal('counts'),
+  minutes: v.array(
+    v.object({ fromMs: Time, requests: Count, errors: Count, responseMs: v.nullable(Count) }),
+  ),
+});
+export type Counts = v.InferOutput<typeof Counts>;
+
+export const Line = v.variant('type', [Header, Tick, Evidence, Scope, Requests, Counts]);
+export type Line = v.InferOutput<typeof Line>;
+
+export const textOf = (line: Line): string => `${JSON.stringify(line)}\n`;
+
+/** Safety rules that block something in a plan of any version: every listed object that names a rule. */
+export const blocksIn = (plan: object): Block[] =>
+  Object.values(plan)
+    .flatMap((field: unknown): readonly unknown[] => (Array.isArray(field) ? field : []))
+    .flatMap((item) => {
+      const parsed = v.safeParse(Block, item);
+      return parsed.success ? [parsed.output] : [];
+    });

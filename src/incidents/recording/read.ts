@@ -1,0 +1,131 @@
+/** Reads a recording line by line in bounded memory. Damage costs the lines it touches, never the whole recording. */
+import { pipeline, Readable } from 'node:stream';
+import { StringDecoder } from 'node:string_decoder';
+import { constants, createGunzip } from 'node:zlib';
+import * as v from 'valibot';
+import { QuorateError } from '../../controller/errors.ts';
+import { parseJson } from '../../text/parse-json.ts';
+import { FORMAT_NAME, FORMAT_VERSION, Line } from './format.ts';
+
+/** The input is no recording, is of a newer format, or is too large. The message is one line with the remedy. */
+export class RecordingRefused extends QuorateError {
+  override readonly name = 'RecordingRefused';
+}
+
+/** Nearly three hours of an incident with 20 members, or half an hour with 50. */
+export const UNPACKED_MAX_BYTES = 1024 ** 3;
+/** A tick of 50 members has 0.5 MB. */
+const LINE_MAX_BYTES = 16 * 1024 ** 2;
+
+/** Marks the place of lines that were cut off or corrupt. */
+export interface Damage {
+  readonly type: 'damage';
+}
+export type Entry = Line | Damage;
+
+/** Files or segments, each gzipped or plain. */
+export type Source = AsyncIterable<Uint8Array> | Iterable<Uint8Array>;
+
+const KNOWN_TYPES: readonly unknown[] = Line.options.map(({ entries }) => entries.type.literal);
+const Envelope = v.object({
+  type: v.string(),
+  format: v.optional(v.unknown()),
+  version: v.optional(v.unknown()),
+});
+
+interface ReadOptions {
+  readonly maxBytes?: number;
+  /** Leaves out what only a replay needs. */
+  readonly isForReport?: boolean;
+}
+
+/**
+ * Every member lists every other one, in the observation and in the state. With 20 members these lists are most of a tick, and removing
+ * them is faster than parsing them. The pattern cannot start inside a JSON string, where quotes are escaped.
+ */
+const MEMBER_LISTS =
+  /([{,]"(?:members|view|lastView)":)\[(?:(?:\{"address":"[\w.-]*","uuid":"[\w-]*"\}|"[\w.-]*"),?)+\]/g;
+
+const withoutLists = (text: string): string => text.replace(MEMBER_LISTS, '$1null');
+
+/** @throws RecordingRefused, and what the source throws. */
+export async function* readRecording(
+  source: Source,
+  { maxBytes = UNPACKED_MAX_BYTES, isForReport = false }: ReadOptions = {},
+): AsyncGenerator<Entry> {
+  let unpackedBytes = 0;
+  const count = (bytes: number): void => {
+    unpackedBytes += bytes;
+    if (unpackedBytes <= maxBytes) return;
+    throw new RecordingRefused(
+      `the recording is larger than ${Math.round(maxBytes / 1024 ** 2)} MiB unpacked: choose a shorter period with --from and --to`,
+    );
+  };
+  let hasHeader = false;
+  for await (const bytes of source) {
+    for await (const text of linesOf(bytes, count)) {
+      const entry = text === null ? DAMAGE : entryOf(isForReport ? withoutLists(text) : text);
+      hasHeader ||= entry?.type === 'header';
+      // The rest of a file or segment cannot be interpreted without a header.
+      if (!hasHeader) break;
+      if (entry !== null) yield entry;
+    }
+  }
+  if (!hasHeader) {
+    throw new RecordingRefused(
+      'this is not a Quorate recording: npx --no-install quorate report --format recording writes one',
+    );
+  }
+}
+
+const DAMAGE: Damage = { type: 'damage' };
+
+/** @returns `null` for a line of a type that a later version added. */
+const entryOf = (text: string): Entry | null => {
+  const json = parseJson(text);
+  if (!v.is(Envelope, json)) return DAMAGE;
+  if (json.format === FORMAT_NAME && Number(json.version) > FORMAT_VERSION) {
+    throw new RecordingRefused(
+      `the recording has format ${Number(json.version)}, and this version reads format ${FORMAT_VERSION}: upgrade Quorate`,
+    );
+  }
+  if (!KNOWN_TYPES.includes(json.type)) return null;
+  const parsed = v.safeParse(Line, json);
+  return parsed.success ? parsed.output : DAMAGE;
+};
+
+/** Yields `null` where the compressed data is corrupt, and ends there. */
+async function* linesOf(
+  bytes: Uint8Array,
+  count: (bytes: number) => void,
+): AsyncGenerator<string | null> {
+  const decoder = new StringDecoder('utf8');
+  let rest = '';
+  try {
+    for await (const chunk of unpacked(bytes)) {
+      count(chunk.length);
+      const [first = '', ...others] = decoder.write(chunk).split('\n');
+      const lines = [rest + first, ...others];
+      rest = lines.pop() ?? '';
+      for (const line of lines) if (line !== '') yield line;
+      if (rest.length > LINE_MAX_BYTES) {
+        throw new RecordingRefused(
+          `the recording has a line of more than ${LINE_MAX_BYTES / 1024 ** 2} MiB unpacked: Quorate did not write it`,
+        );
+      }
+    }
+    if (rest !== '') yield rest;
+  } catch (error) {
+    if (error instanceof RecordingRefused) throw error;
+    yield null;
+  }
+}
+
+const unpacked = (bytes: Uint8Array): AsyncIterable<Uint8Array> => {
+  const input = Readable.from([bytes]);
+  if (bytes[0] !== 0x1f || bytes[1] !== 0x8b) return input;
+  // With `Z_SYNC_FLUSH` a truncated file yields what it holds; its last line then fails to parse.
+  const gunzip = createGunzip({ finishFlush: constants.Z_SYNC_FLUSH, chunkSize: 256 * 1024 });
+  // The consumer of `gunzip` receives the error.
+  return pipeline(input, gunzip, () => undefined);
+};

@@ -1,0 +1,145 @@
+/**
+ * The flight recorder: buffers the ticks of one fleet and stores them in segments.
+ *
+ * A Lambda watcher lives for a minute and cannot know whether an incident follows, so it stores every tick: one segment per
+ * invocation while the fleet is calm. A long-lived process keeps calm ticks in memory and stores them only as an incident's lead-up.
+ */
+import { randomUUID } from 'node:crypto';
+import { promisify } from 'node:util';
+import { gzip } from 'node:zlib';
+import manifest from '../../../package.json' with { type: 'json' };
+import type { Clock, Recorder } from '../../controller/ports.ts';
+import type { State } from '../../core/model/state.ts';
+import type { Policy } from '../../core/policy.ts';
+import { createEvidenceCollector, type ReadOutput } from './evidence-collector.ts';
+import { FORMAT_NAME, FORMAT_VERSION, type Header, type Tick, textOf } from './format.ts';
+import { type SegmentWriter, segmentName } from './segments.ts';
+import { tickLine } from './tick-line.ts';
+import { createUploader, type Segment } from './uploader.ts';
+
+export interface RecorderParts {
+  readonly fleet: string;
+  readonly clock: Clock;
+  readonly writer: SegmentWriter;
+  /** `lead-up`: calm ticks are stored only when trouble follows them. */
+  readonly calmTicks: 'all' | 'lead-up';
+  /** Absent: no host evidence is collected. */
+  readonly readOutput?: ReadOutput;
+  readonly warn: (message: string) => void;
+}
+
+/** Longer than the minute of an invocation, so that a calm fleet costs one write per invocation. */
+const CALM_SEGMENT_MS = 75_000;
+/** The most that a crash during an incident loses. */
+const TROUBLED_SEGMENT_MS = 15_000;
+/** A calm segment stays in memory this long: the minute of lead-up, and the longest tolerance before an incident opens. */
+const LEAD_UP_MS = 120_000;
+/** Buffered text is compressed at this size, so that a fleet of 50 (0.5 MB a tick) fits the watcher's memory. */
+const COMPRESS_AT_CHARS = 1_000_000;
+/** The default level 6 takes about twice the CPU. */
+const GZIP_LEVEL = 3;
+/** The longest that an invocation waits for storage after it has released the lease. */
+const FINISH_MS = 5_000;
+
+const compress = promisify(gzip);
+
+export const headerOf = (fleet: string, policy?: Policy): Header => ({
+  type: 'header',
+  format: FORMAT_NAME,
+  version: FORMAT_VERSION,
+  fleet,
+  quorate: manifest.version,
+  policy: policy && { ...policy },
+});
+
+interface OpenSegment {
+  readonly fromMs: number;
+  toMs: number;
+  isTroubled: boolean;
+  /** Troubled, or part of the quiet minutes at the end of an incident. */
+  isWanted: boolean;
+  text: string;
+  readonly parts: Promise<Uint8Array>[];
+}
+
+export const createRecorder = (parts: RecorderParts): Recorder => {
+  const { fleet, clock, readOutput } = parts;
+  const warn = (error: unknown): void =>
+    parts.warn(`recording failed: ${error instanceof Error ? error.message : String(error)}`);
+  const uploader = createUploader(parts.writer, warn);
+  const buffer = createBuffer(parts, (segment) => uploader.add(segment));
+  const collector =
+    readOutput &&
+    createEvidenceCollector(clock, readOutput, (line) => {
+      const period = { fromMs: line.atMs, toMs: line.atMs };
+      const text = textOf(headerOf(fleet)) + textOf(line);
+      uploader.add({ name: segmentName(fleet, period, uniqueId()), parts: [compress(text)] });
+    });
+  let previous: State | null = null;
+  return {
+    record: (tick) => {
+      try {
+        buffer.add(tickLine(tick, previous), tick.policy);
+        previous = tick.stepped.state;
+        collector?.follow(tick);
+      } catch (error) {
+        warn(error);
+      }
+    },
+    finish: async () => {
+      previous = null;
+      buffer.close();
+      await collector?.finish();
+      const done = new AbortController();
+      await Promise.race([uploader.idle(), clock.sleep(FINISH_MS, done.signal)]);
+      done.abort();
+    },
+  };
+};
+
+const uniqueId = (): string => randomUUID().slice(0, 8);
+
+const isTroubled = ({ verdict: { incident, members } }: Tick): boolean =>
+  incident?.quietSinceMs === null || members.some(({ isSuspect }) => isSuspect);
+
+/** A notification or a recovery ends the segment, so that a report written right afterwards is complete. */
+const isMilestone = ({ atMs, verdict: { incident, notification } }: Tick): boolean =>
+  notification !== undefined || incident?.quietSinceMs === atMs;
+
+const createBuffer = (
+  { fleet, calmTicks }: RecorderParts,
+  store: (segment: Segment) => void,
+): { add(line: Tick, policy: Policy): void; close(): void } => {
+  let open: OpenSegment | null = null;
+  let held: readonly (Segment & { readonly toMs: number })[] = [];
+  const compressText = (segment: OpenSegment): void => {
+    if (segment.text !== '') segment.parts.push(compress(segment.text, { level: GZIP_LEVEL }));
+    segment.text = '';
+  };
+  const close = (): void => {
+    if (open === null) return;
+    compressText(open);
+    const { fromMs, toMs, parts, isWanted } = open;
+    const segment = { name: segmentName(fleet, open, uniqueId()), parts, toMs };
+    held = [...held.filter((each) => each.toMs >= fromMs - LEAD_UP_MS), segment];
+    open = null;
+    if (calmTicks === 'lead-up' && !isWanted) return;
+    for (const each of held) store(each);
+    held = [];
+  };
+  return {
+    close,
+    add: (line, policy) => {
+      const { atMs } = line;
+      const text = open === null ? textOf(headerOf(fleet, policy)) : '';
+      open ??= { fromMs: atMs, toMs: atMs, isTroubled: false, isWanted: false, text, parts: [] };
+      open.toMs = atMs;
+      open.isTroubled ||= isTroubled(line);
+      open.isWanted ||= open.isTroubled || line.verdict.incident !== undefined;
+      open.text += textOf(line);
+      const lengthMs = open.isTroubled ? TROUBLED_SEGMENT_MS : CALM_SEGMENT_MS;
+      if (isMilestone(line) || atMs - open.fromMs >= lengthMs) close();
+      else if (open.text.length >= COMPRESS_AT_CHARS) compressText(open);
+    },
+  };
+};

@@ -1,0 +1,194 @@
+/** Runs a recording through the installed decision code, up to the first decision that differs. */
+
+import { isDeepStrictEqual } from 'node:util';
+import * as v from 'valibot';
+import type { ProfileName } from '../../config/profiles.ts';
+import { evictionsFrom } from '../../core/model/evictions.ts';
+import type { Observation } from '../../core/model/observation.ts';
+import { type State, StoredFleetState } from '../../core/model/state.ts';
+import { Eviction } from '../../core/model/stored/eviction.ts';
+import { GroupState } from '../../core/model/stored/group.ts';
+import {
+  DEFAULT_POLICY,
+  DEREGISTER_AFTER_MS,
+  FAST,
+  type Policy,
+  PROFILES,
+} from '../../core/policy.ts';
+import { type StepResult, step } from '../../core/step.ts';
+import { type Block, blocksIn, type Header, type Tick } from './format.ts';
+import { gapBetween } from './gaps.ts';
+import type { Entry } from './read.ts';
+
+export interface Decision {
+  readonly actions: readonly { readonly kind: string; readonly target: string | null }[];
+  readonly blocks: readonly Block[];
+}
+
+export interface Difference {
+  readonly atMs: number;
+  readonly recorded: Decision;
+  readonly replayed: Decision;
+  /** The recorded tick in one sentence. */
+  readonly situation: string;
+  /** When the recording took the first replayed action later on; `null` when it never did, or the replay takes no action. */
+  readonly recordedLaterAtMs: number | null;
+}
+
+export interface Replay {
+  readonly fleet: string;
+  /** The version of Quorate that made the recording. */
+  readonly recordedBy: string | null;
+  readonly ticks: number;
+  /** Ticks before the first difference that gave the recorded decision. */
+  readonly identical: number;
+  /** Ticks before the first difference whose input the installed version cannot read. */
+  readonly unreadable: number;
+  /** Places where ticks are missing or damaged. The replay resumes from the recorded state after each. */
+  readonly gaps: number;
+  readonly difference: Difference | null;
+}
+
+/** The same schemas as for a stored row, so fields that an older version did not write get their defaults. */
+const RecordedState = v.looseObject({
+  ...StoredFleetState.entries,
+  sides: v.object({ blue: GroupState, green: GroupState }),
+  evictions: v.array(Eviction),
+});
+
+/** @param profile to try in place of the recorded one. @throws RecordingRefused */
+export const replay = async (
+  entries: AsyncIterable<Entry>,
+  profile?: ProfileName,
+): Promise<Replay> => {
+  const counts = { ticks: 0, identical: 0, unreadable: 0, gaps: 0 };
+  let header: Header | null = null;
+  let last: Tick | null = null;
+  let carried: State | null = null;
+  let difference: Difference | null = null;
+  for await (const entry of entries) {
+    if (entry.type === 'header' && (entry.policy !== undefined || header === null)) header = entry;
+    if (entry.type === 'damage') counts.gaps += 1;
+    if (entry.type !== 'tick') continue;
+    counts.ticks += 1;
+    if (last !== null && gapBetween(last, entry) !== null) {
+      counts.gaps += 1;
+      carried = null;
+    }
+    last = entry;
+    if (difference !== null) {
+      difference = withLaterAction(difference, entry);
+      continue;
+    }
+    const policy = { ...DEFAULT_POLICY, ...header?.policy };
+    const stepped = stepOver(profile ? withProfile(policy, profile) : policy, entry, carried);
+    carried = stepped?.state ?? null;
+    if (stepped === null) counts.unreadable += 1;
+    else if (isSameDecision(entry.plan, stepped.plan)) counts.identical += 1;
+    else difference = differenceAt(entry, stepped);
+  }
+  return { fleet: header?.fleet ?? '', recordedBy: header?.quorate ?? null, ...counts, difference };
+};
+
+/** Only `fast` adds a remedy. Otherwise an early drain would hide what the tolerances change in a recording without one. */
+const withProfile = (recorded: Policy, profile: ProfileName): Policy => {
+  if (profile === 'fast') return { ...recorded, ...PROFILES.balanced, ...FAST };
+  const { witnessedToleranceMs, deregisterAfterMs, ...rest } = recorded;
+  const policy = { ...rest, ...PROFILES[profile] };
+  if (deregisterAfterMs === undefined || profile === 'careful') return policy;
+  const wasFast = witnessedToleranceMs !== undefined;
+  return { ...policy, deregisterAfterMs: wasFast ? DEREGISTER_AFTER_MS : deregisterAfterMs };
+};
+
+/** @returns `null` when the installed version cannot read the tick. */
+const stepOver = (policy: Policy, tick: Tick, carried: State | null): StepResult | null => {
+  try {
+    // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- An observation has no schema; a malformed one throws in `step`.
+    const observation = tick.observation as unknown as Observation;
+    return step(policy, stateBefore(tick, carried), observation);
+  } catch {
+    return null;
+  }
+};
+
+/**
+ * The replay carries its own state from tick to tick, so that timers run under the tried policy and a newer version keeps the fields
+ * that it added. Only what the loop changed between two ticks (results of actions, notifications) comes from the recording.
+ */
+const stateBefore = (tick: Tick, carried: State | null): State => {
+  const { state, changed } = withEvictions(tick);
+  if (carried === null || changed === undefined) return v.parse(RecordedState, state);
+  const fields = [
+    ...Object.entries(carried).filter(([name]) => !changed.includes(name)),
+    ...Object.entries(state).filter(([name]) => changed.includes(name)),
+  ];
+  return v.parse(RecordedState, Object.fromEntries(fields));
+};
+
+const SplitEvictions = v.object({ inFlight: v.nullable(Eviction), finishing: v.array(Eviction) });
+
+/** Older recordings have the evictions in two fields, as the stored row does. */
+const withEvictions = (tick: Tick): Tick => {
+  if ('evictions' in tick.state) return tick;
+  const evictions = evictionsFrom(v.parse(SplitEvictions, tick.state));
+  const changed = tick.changed?.map((name) =>
+    name in SplitEvictions.entries ? 'evictions' : name,
+  );
+  return { ...tick, state: { ...tick.state, evictions }, ...(changed && { changed }) };
+};
+
+const Actions = v.fallback(
+  v.array(
+    v.looseObject({
+      kind: v.string(),
+      target: v.optional(v.looseObject({ instanceId: v.string() })),
+      side: v.optional(v.string()),
+    }),
+  ),
+  [],
+);
+
+const actionsOf = (plan: object): v.InferOutput<typeof Actions> =>
+  v.parse(Actions, 'acts' in plan ? plan.acts : []);
+
+const decisionOf = (plan: object): Decision => ({
+  actions: actionsOf(plan).map(({ kind, target, side }) => ({
+    kind,
+    target: target?.instanceId ?? side ?? null,
+  })),
+  blocks: blocksIn(plan),
+});
+
+/** Wording, the time of the next tick, and action fields that only one of the two versions knows are not part of a decision. */
+const isSameDecision = (recorded: object, replayed: object): boolean => {
+  const rulesOf = (plan: object): ReadonlySet<string> =>
+    new Set(blocksIn(plan).map(({ rail, instanceId }) => `${rail} ${instanceId}`));
+  const [was, is] = [actionsOf(recorded), actionsOf(JSON.parse(JSON.stringify(replayed)))];
+  return (
+    isDeepStrictEqual(rulesOf(recorded), rulesOf(replayed)) &&
+    was.length === is.length &&
+    was.every((action, index) =>
+      Object.entries(is[index] ?? {}).every(
+        ([name, value]) => !(name in action) || isDeepStrictEqual(action[name], value),
+      ),
+    )
+  );
+};
+
+const differenceAt = (tick: Tick, { plan }: StepResult): Difference => ({
+  atMs: tick.atMs,
+  recorded: decisionOf(tick.plan),
+  replayed: decisionOf(plan),
+  situation: tick.verdict.sentence,
+  recordedLaterAtMs: null,
+});
+
+const withLaterAction = (difference: Difference, tick: Tick): Difference => {
+  const [wanted] = difference.replayed.actions;
+  const isWanted = (action: unknown): boolean => isDeepStrictEqual(action, wanted);
+  const isFirst =
+    difference.recordedLaterAtMs === null && !difference.recorded.actions.some(isWanted);
+  return isFirst && decisionOf(tick.plan).actions.some(isWanted)
+    ? { ...difference, recordedLaterAtMs: tick.atMs }
+    : difference;
+};

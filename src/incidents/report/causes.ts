@@ -1,0 +1,210 @@
+/** The probable cause of each affected member's failure. A cause is named only with a measurement behind it; otherwise it is unknown. */
+import type { Affected } from '../../core/model/stored/history.ts';
+import { conditionOf } from '../../text/affected-members.ts';
+import type { HostEvidence, Pool } from '../recording/evidence.ts';
+import type { Cause, Member, MemoryUse, Timeline } from './model.ts';
+import { count, duration, plural, poolUse } from './units.ts';
+
+type Finding = Omit<Cause, 'instanceIds'>;
+
+interface Facts {
+  readonly affected: Affected;
+  readonly member: Member | undefined;
+  readonly host: HostEvidence | null;
+  /** Why there is no host evidence. */
+  readonly missing: string;
+}
+
+/** The thresholds of infra/documents/counters.sh: a JVM whose committed Metaspace or old generation is this full collects all the time. */
+const EXHAUSTED = 0.9;
+/** Metrics report used Metaspace, and fragmentation exhausts it at about 83 % (diagnosis/forecast/memory.ts). */
+const METRIC_EXHAUSTED = { metaspace: 80, heap: 90 } as const;
+/** A memory reading that is older than this at the time of the failure says nothing about it. Metrics are read once a minute. */
+const READING_AGE_MS = 70_000;
+
+export const causesOf = (timeline: Timeline): readonly Cause[] => {
+  const found = (timeline.incident?.members ?? []).map((affected) => {
+    const { instanceId } = affected;
+    const records = timeline.evidence.filter((each) => each.instanceId === instanceId);
+    const wasKilled = timeline.events.some(
+      (event) => event.name === 'kill' && event.instanceId === instanceId,
+    );
+    const fallback = wasKilled ? 'it is not in the recording' : 'the recording shows no kill';
+    const facts: Facts = {
+      affected,
+      member: timeline.members.find((each) => each.instanceId === instanceId),
+      host: records.find(({ evidence }) => evidence !== null)?.evidence ?? null,
+      missing: records.at(-1)?.missing ?? fallback,
+    };
+    return { instanceId, finding: findingOf(facts) };
+  });
+  // Members that failed in the same way share an entry, which shows the evidence of the first.
+  return [...Map.groupBy(found, ({ finding }) => `${finding.title} ${finding.frame}`).values()]
+    .flatMap((group) =>
+      group.slice(0, 1).map(({ finding }) => ({
+        ...finding,
+        instanceIds: group.map(({ instanceId }) => instanceId),
+      })),
+    )
+    .toSorted((a, b) => Number(a.kind === 'unknown') - Number(b.kind === 'unknown'));
+};
+
+/** The most direct evidence comes first: a stopped process explains every other symptom. */
+const findingOf = (facts: Facts): Finding =>
+  rehearsal(facts) ??
+  stoppedProcess(facts) ??
+  exhaustedMetaspace(facts) ??
+  stuckThreads(facts) ??
+  exhaustedHeap(facts) ??
+  impairedInstance(facts) ??
+  operatorRequest(facts) ??
+  fullByMetrics(facts) ??
+  unknown(facts);
+
+const rehearsal = ({ affected }: Facts): Finding | null =>
+  affected.isRehearsal === true
+    ? {
+        kind: 'operator',
+        title: 'A rehearsal',
+        evidence: ['quorate rehearse suspended the process'],
+      }
+    : null;
+
+const stoppedProcess = ({ host }: Facts): Finding | null =>
+  host?.processState?.toUpperCase() === 'T'
+    ? {
+        kind: 'process-stopped',
+        title: 'The process was suspended',
+        evidence: [`Process state ${host.processState}: stopped by a signal or a debugger`],
+      }
+    : null;
+
+const isExhausted = (pool: Pool | undefined): pool is Pool =>
+  pool !== undefined && pool.maxBytes !== null && pool.usedBytes >= EXHAUSTED * pool.maxBytes;
+
+const memoryEvidence = (pool: string, host: HostEvidence): readonly string[] => {
+  const { fullCollections = 0, fullCollectionMs, lastCollectionCause } = host;
+  return [
+    `${pool}, ${plural(fullCollections, 'full collection')}`,
+    ...(fullCollectionMs === undefined
+      ? []
+      : [`Full collections took ${duration(fullCollectionMs)} since the JVM started`]),
+    ...(lastCollectionCause === undefined ? [] : [`Last GC cause: ${lastCollectionCause}`]),
+  ];
+};
+
+/** A pool can be nearly full in a healthy JVM, so the JVM must also have been collecting because of it. */
+const exhaustedMetaspace = ({ host }: Facts): Finding | null => {
+  if (host === null || !isExhausted(host.metaspace)) return null;
+  if (!/Metadata|Permanent|Last ditch/.test(host.lastCollectionCause ?? '')) return null;
+  if ((host.fullCollections ?? 0) < COLLECTIONS_MIN) return null;
+  const evidence = memoryEvidence(`Metaspace ${poolUse(host.metaspace)}`, host);
+  return { kind: 'metaspace', title: 'The JVM ran out of Metaspace', evidence };
+};
+
+/** A JVM with the serial or parallel collector runs up to four full collections while its Metaspace grows at startup. */
+const COLLECTIONS_MIN = 5;
+
+/** A full old generation is normal just before a collection, so repeated full collections must have failed to empty it. */
+const exhaustedHeap = ({ host }: Facts): Finding | null => {
+  if (host === null || !isExhausted(host.oldGeneration)) return null;
+  if ((host.fullCollections ?? 0) < COLLECTIONS_MIN) return null;
+  const evidence = memoryEvidence(`Old generation ${poolUse(host.oldGeneration)}`, host);
+  return { kind: 'heap', title: 'The JVM ran out of heap', evidence };
+};
+
+/** A partition thread without work waits for its queue. */
+const IDLE_FRAME = /^com\.hazelcast\..*(Queue\w*\.take|ClusterService\.run)\b/;
+const JDK_FRAME = /^(java|javax|jdk|sun|com\.sun)\./;
+
+/** The innermost frame outside the JDK, which is where the code chose to wait or to loop. */
+const ownFrame = (frames: readonly string[]): string | undefined =>
+  frames.find((frame) => !JDK_FRAME.test(frame)) ?? frames[0];
+
+export const isIdle = (frames: readonly string[]): boolean =>
+  IDLE_FRAME.test(ownFrame(frames) ?? '');
+
+/** One dump cannot tell a busy thread from a stuck one, so the canary must have found the member stuck, or the JVM a deadlock. */
+const stuckThreads = ({ host, affected, member, missing }: Facts): Finding | null => {
+  const wasStuck = [affected, ...(member?.statuses ?? [])].some((s) => s.condition === 'Stuck');
+  const deadlocks = host?.deadlocks ?? 0;
+  const stacks = host?.stacks ?? [];
+  const stack = stacks.find(({ frames }) => !isIdle(frames));
+  const frame = stack && ownFrame(stack.frames);
+  if (!wasStuck && (deadlocks === 0 || frame === undefined)) return null;
+  const about = { kind: 'stuck-threads', title: 'Partition threads were stuck' } as const;
+  if (stack === undefined || frame === undefined) {
+    const why = host === null ? missing : noFrameReason(host);
+    return { ...about, evidence: [`The member ${affected.because}`, `Frame unknown: ${why}`] };
+  }
+  const total = stacks.reduce((sum, { threads }) => sum + threads, 0);
+  const evidence = [
+    `${count(stack.threads)} of ${plural(total, 'partition thread')} ${stack.state} in the same frame`,
+    ...(deadlocks > 0 ? [`The JVM found ${plural(deadlocks, 'deadlock')}`] : []),
+  ];
+  return { ...about, evidence, frame };
+};
+
+const noFrameReason = ({ deadlocks }: HostEvidence): string =>
+  deadlocks === undefined
+    ? 'the JVM gave no thread dump before the kill'
+    : 'the thread dump shows no busy partition thread';
+
+const impairedInstance = ({ member, affected }: Facts): Finding | null => {
+  if (member !== undefined && member.impairments.length > 0) {
+    const evidence = member.impairments.map((each) => `EC2 reported ${each}`);
+    return { kind: 'instance', title: 'EC2 reported a problem with the instance', evidence };
+  }
+  return affected.condition === 'Ghost'
+    ? {
+        kind: 'instance',
+        title: 'The instance ended without leaving the cluster',
+        evidence: [`Ghost: ${affected.because}`],
+      }
+    : null;
+};
+
+const operatorRequest = ({ affected: { askedBy, condition } }: Facts): Finding | null =>
+  askedBy !== undefined && ['Healthy', 'Retiring'].includes(condition)
+    ? { kind: 'operator', title: 'An operator requested it', evidence: [`Requested by ${askedBy}`] }
+    : null;
+
+/** The member's last metrics around the time of its failure. */
+const lastReading = ({ member, affected: { sinceMs } }: Facts): MemoryUse | undefined =>
+  member?.memory.findLast(
+    ({ fromMs, toMs }) => fromMs <= sinceMs + READING_AGE_MS && toMs >= sinceMs - READING_AGE_MS,
+  );
+
+/** Without host evidence (shadow mode, a blocked eviction) metrics are the only measurement of the member's memory. */
+const fullByMetrics = (facts: Facts): Finding | null => {
+  const { host, missing } = facts;
+  const reading = lastReading(facts);
+  if (host !== null || reading === undefined) return null;
+  const kind = (['metaspace', 'heap'] as const).find(
+    (pool) => (reading[pool] ?? 0) >= METRIC_EXHAUSTED[pool],
+  );
+  if (kind === undefined) return null;
+  const pool = kind === 'heap' ? 'Heap after GC' : 'Metaspace';
+  const evidence = [
+    `${pool} was ${reading[kind]} % full in the member's last metrics`,
+    `Not confirmed by host evidence: ${missing}`,
+  ];
+  return { kind, title: `${pool} was nearly full`, evidence };
+};
+
+const unknown = (facts: Facts): Finding => {
+  const { affected, host, missing } = facts;
+  const { metaspace = null, heap = null } = lastReading(facts) ?? {};
+  const pools = [
+    ...(metaspace === null ? [] : [`Metaspace ${metaspace} %`]),
+    ...(heap === null ? [] : [`heap after GC ${heap} %`]),
+  ];
+  const evidence = [
+    `${conditionOf(affected)}: ${affected.because}`,
+    host === null
+      ? `No host evidence: ${missing}`
+      : 'The host evidence shows neither exhausted memory nor stuck threads',
+    ...(pools.length === 0 ? [] : [`Last metrics: ${pools.join(', ')}`]),
+  ];
+  return { kind: 'unknown', title: 'Unknown', evidence };
+};

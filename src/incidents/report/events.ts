@@ -1,0 +1,169 @@
+/** The events of one tick: what changed since the previous tick, and what Quorate did. */
+import * as v from 'valibot';
+import { describeBlock, ruleName } from '../../core/safety/names.ts';
+import type { Block, Tick, Verdict } from '../recording/format.ts';
+import type { TimelineEvent } from './model.ts';
+import { sentence } from './units.ts';
+
+/** A kill that the host decides on. Only the host's confirmation is a `kill`. */
+export const KILL_IF_SILENT = 'killIfSilent';
+
+/** Kinds that are missing here are shown by their name. */
+const ACTIONS = new Map([
+  ['deregister', 'Deregister from the load balancer'],
+  ['register', 'Register with the load balancer'],
+  ['kill', 'Kill the member process'],
+  [KILL_IF_SILENT, 'Ask the host to kill the member if it stays silent'],
+  ['start', 'Start the member on its host'],
+  ['fence', 'Fence the member on its peers'],
+  ['lift', 'Lift the fence'],
+  ['stop', 'Stop the member gracefully'],
+  ['enterStandby', 'Move the instance to standby'],
+  ['exitStandby', 'Return the instance from standby'],
+  ['resize', 'Restore the desired capacity'],
+  ['replace', 'Replace the instance'],
+  ['terminate', 'Force-terminate the instance'],
+  ['scale', 'Scale the group'],
+  ['suspend', 'Suspend Auto Scaling processes'],
+  ['unsuspend', 'Resume Auto Scaling processes'],
+  ['markHealthy', 'Mark the instance healthy'],
+  ['preview', 'Route test requests to the standby group'],
+  ['endPreview', 'Remove the test route'],
+  ['switch', 'Switch traffic'],
+  ['carry', 'Start session replication'],
+  ['endCarry', 'Stop session replication'],
+  ['dismiss', 'Terminate a standby instance'],
+  ['restore', 'Restore the session snapshot'],
+  ['keep', 'Take a session snapshot'],
+  ['ask', 'Query the host'],
+]);
+
+const NOTIFICATIONS = new Map([
+  ['begun', 'Sent a notification.'],
+  ['person', 'Sent a page.'],
+  ['reminder', 'Sent a reminder.'],
+  ['over', 'Sent the closing notification.'],
+]);
+
+export const eventsOf = (tick: Tick, previous: Verdict | null): readonly TimelineEvent[] => {
+  const { atMs, verdict } = tick;
+  const { cluster, because, failoverPhase, notification } = verdict;
+  const events: TimelineEvent[] = memberEvents(tick, previous);
+  const add = (type: TimelineEvent['type'], name: string, text: string): void => {
+    events.push({ atMs, type, name, instanceId: null, text });
+  };
+  if (cluster !== (previous?.cluster ?? 'Quorate')) {
+    add('cluster', cluster, sentence(`Cluster is ${cluster}: ${because}`));
+  }
+  if (failoverPhase !== previous?.failoverPhase) {
+    const text = failoverPhase ? `Failover enters phase ${failoverPhase}.` : 'Failover has ended.';
+    add('failover', failoverPhase ?? 'ended', text);
+  }
+  for (const block of verdict.blocks) {
+    const isKnown = previous?.blocks.some((each) => isSameBlock(each, block)) ?? false;
+    if (!isKnown) events.push(blockEvent(atMs, block));
+  }
+  if (notification !== undefined) {
+    const { moment } = notification;
+    add('notification', moment, NOTIFICATIONS.get(moment) ?? `Sent a notification (${moment}).`);
+  }
+  return [...events, ...witnessEvents(tick), ...outcomeEvents(tick)];
+};
+
+/** An action that lost the lease at a handover is repeated by the next tick, so it explains no delay. */
+export const isRuleBlock = ({ type, name }: TimelineEvent): boolean =>
+  type === 'block' && name !== 'lease';
+
+const isSameBlock = (a: Block, b: Block): boolean =>
+  a.rail === b.rail && a.instanceId === b.instanceId;
+
+const blockEvent = (atMs: number, { rail, instanceId, reason }: Block): TimelineEvent => ({
+  atMs,
+  type: 'block',
+  name: rail,
+  instanceId,
+  text: sentence(`Blocked by ${describeBlock({ rail, reason })}`),
+});
+
+/** A member that fails probes within its tolerance is still `Healthy` to the controller. Reports call it suspect. */
+export const labelOf = (status: { condition: string; isSuspect: boolean }): string =>
+  status.isSuspect && status.condition === 'Healthy' ? 'Suspect' : status.condition;
+
+const memberEvents = ({ atMs, verdict }: Tick, previous: Verdict | null): TimelineEvent[] => {
+  const known = new Map(previous?.members.map((each) => [each.instanceId, labelOf(each)]));
+  const changed = verdict.members.filter(
+    (member) => labelOf(member) !== (known.get(member.instanceId) ?? 'Healthy'),
+  );
+  return [...Map.groupBy(changed, labelOf)].flatMap(([name, members]): TimelineEvent[] => {
+    const event = { atMs, type: 'member', name } as const;
+    return members.length > SEPARATE_EVENTS_MAX
+      ? [{ ...event, instanceId: null, text: `${members.length} members are ${name}.` }]
+      : members.map(({ instanceId, because }) => {
+          return { ...event, instanceId, text: sentence(`${name}: ${because}`) };
+        });
+  });
+};
+
+/** When more members change in the same way in one tick, they share an event. Their lanes still show each. */
+const SEPARATE_EVENTS_MAX = 3;
+
+const outcomeEvents = ({ atMs, plan, outcome }: Tick): readonly TimelineEvent[] => {
+  // A tick that loses the lease at a handover has an outcome too, although it had planned nothing.
+  if (outcome === null || plan['kind'] !== 'act') return [];
+  if (outcome.outcomes === undefined) {
+    const { rail = 'final check', reason = outcome.kind } = outcome;
+    const text = sentence(`Action cancelled by ${ruleName(rail)}: ${reason}`);
+    return [{ atMs, type: 'block', name: rail, instanceId: null, text }];
+  }
+  const isConditional = [plan['acts']].flat().some((act) => v.is(ConditionalKill, act));
+  return outcome.outcomes.map(({ kind, instanceId, startedAtMs, outcome: result, detail }) => {
+    const name = kind === 'kill' && isConditional ? KILL_IF_SILENT : kind;
+    const text = sentence(
+      `${ACTIONS.get(name) ?? name}: ${result}${detail === '' ? '' : ` (${detail})`}`,
+    );
+    return {
+      atMs: Math.max(atMs, startedAtMs),
+      type: 'action',
+      name,
+      instanceId,
+      outcome: result,
+      text,
+    };
+  });
+};
+
+const ConditionalKill = v.object({ ifSilentAtMs: v.number() });
+const Asked = v.object({ instanceId: v.string(), commandId: v.string() });
+const Answer = v.object({
+  commandId: v.string(),
+  status: v.picklist(['succeeded', 'failed']),
+  detail: v.string(),
+});
+
+/** The host's answer to a kill that it decides on. */
+const witnessEvents = ({ atMs, state, observation }: Tick): readonly TimelineEvent[] => {
+  const asked = state['witnessedKill'];
+  if (!v.is(Asked, asked)) return [];
+  const { instanceId, commandId } = asked;
+  return [observation['commands']].flat().flatMap((answer): readonly TimelineEvent[] => {
+    if (!v.is(Answer, answer) || answer.commandId !== commandId) return [];
+    const event = { atMs, type: 'action', instanceId } as const;
+    return answer.status === 'succeeded'
+      ? [
+          {
+            ...event,
+            name: 'kill',
+            outcome: 'done',
+            text: 'The host reports that it killed the silent member.',
+          },
+        ]
+      : [
+          {
+            ...event,
+            name: KILL_IF_SILENT,
+            outcome: 'skipped',
+            text: sentence(`The host did not confirm a kill: ${answer.detail}`),
+          },
+        ];
+  });
+};

@@ -1,0 +1,68 @@
+/** The data that assets/report/page.js needs to show a selected moment. Texts repeat from tick to tick, so each is stored once. */
+import { describeBlock } from '../../../core/safety/names.ts';
+import { printable } from '../../../text/printable.ts';
+import type { IncidentReport } from '../model.ts';
+import { Markup } from './markup.ts';
+import { laneLabelOf, toneOf } from './tones.ts';
+
+export const pageDataOf = (report: IncidentReport): Markup => {
+  const texts = new Map<string, number>();
+  const id = (text: string): number => {
+    if (!texts.has(text)) texts.set(text, texts.size);
+    return texts.get(text) ?? 0;
+  };
+  const { fromMs, toMs, summary, events } = report;
+  const moments = report.moments.filter((moment) => moment.toMs > fromMs && moment.fromMs <= toMs);
+  const data = {
+    fromMs,
+    toMs,
+    startedAtMs: summary.startedAtMs,
+    selectedAtMs: firstTurningPoint(report),
+    gaps: report.gaps,
+    moments: moments.map(({ cluster, sentence, blocks, ...moment }) => [
+      moment.fromMs,
+      moment.toMs,
+      id(cluster),
+      id(toneOf(cluster)),
+      clausesOf(sentence).map(id),
+      blocks.map((block) => id(`Blocked by ${describeBlock(block)}`)),
+    ]),
+    events: events.map(({ atMs, type, instanceId, text }) => [
+      atMs,
+      id(type),
+      id(instanceId === null ? text : `${instanceId}: ${text}`),
+    ]),
+    members: report.members.map(({ instanceId, address, statuses }) => [
+      id(instanceId),
+      id(address),
+      // Times are relative here, because there is an entry for every change of every member.
+      statuses.map((status) => [
+        status.fromMs - fromMs,
+        status.toMs - fromMs,
+        ...[laneLabelOf(status), toneOf(laneLabelOf(status)), status.because, status.aws].map(id),
+        ...status.probers.flatMap(({ prober, verdict, answers }) => [
+          id(prober),
+          id(verdict),
+          answers.split(' · ').map(id),
+        ]),
+      ]),
+    ]),
+  };
+  const json = JSON.stringify({ ...data, texts: [...texts.keys()].map((text) => printable(text)) });
+  // Without `<`, no text can end the script element that holds the data.
+  return new Markup(json.replaceAll('<', '\\u003c'));
+};
+
+/** Layout only: recording format 1 stores one sentence. The results of the actions, which end it, are listed separately. */
+const clausesOf = (sentence: string): readonly string[] =>
+  sentence.replace(/(: \w+ (done|failed|deferred|unknown|skipped)\b.*|\.)$/, '').split('; ');
+
+/** The page opens on the first action against a member, or else on the first block, or else on the start of the incident. */
+const firstTurningPoint = ({ events, summary: { startedAtMs } }: IncidentReport): number => {
+  const during = events.filter(({ atMs }) => atMs >= startedAtMs);
+  const event =
+    during.find(({ type, instanceId }) => type === 'action' && instanceId !== null) ??
+    during.find(({ type }) => type === 'block') ??
+    during[0];
+  return event?.atMs ?? startedAtMs;
+};

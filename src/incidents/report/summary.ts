@@ -1,0 +1,338 @@
+/** The first screen of a report: what happened, for how long, what users lost, the probable cause, and what to change. */
+import type { Affected, Incident } from '../../core/model/stored/history.ts';
+import { conditionOf, isOnlyRestarted } from '../../text/affected-members.ts';
+import { describeData, describeImpact } from '../../text/impact.ts';
+import type { Entry } from '../recording/read.ts';
+import { changesFor } from './advice.ts';
+import { countFigure, countSentences } from './balancer-counts.ts';
+import { causesOf } from './causes.ts';
+import { isRuleBlock, KILL_IF_SILENT } from './events.ts';
+import type { Cause, Figure, IncidentReport, Summary, Timeline, TimelineEvent } from './model.ts';
+import { endOf, timelineOf } from './timeline.ts';
+import { clockTime, count, duration, names, offset, plural, sentence } from './units.ts';
+
+/** @throws RecordingRefused */
+export const reportOf = async (entries: AsyncIterable<Entry>): Promise<IncidentReport> => {
+  const timeline = await timelineOf(entries);
+  return { summary: summaryOf(timeline), ...timeline };
+};
+
+const summaryOf = (timeline: Timeline): Summary => {
+  const { incident, moments } = timeline;
+  const causes = causesOf(timeline);
+  const shared = {
+    figures: figuresOf(timeline),
+    impact: impactOf(timeline),
+    causes,
+    changes: changesFor(timeline, causes),
+    caveats: caveatsOf(timeline),
+  };
+  if (incident === null) {
+    const isEmpty = moments.length === 0;
+    return {
+      title: isEmpty ? 'No ticks of Quorate were recorded' : 'No incident in this period',
+      status: 'no incident',
+      startedAtMs: timeline.fromMs,
+      durationMs: null,
+      happened: [
+        isEmpty
+          ? 'Nothing is known about the members in this period.'
+          : 'No member failed for longer than its tolerance.',
+      ],
+      ...shared,
+    };
+  }
+  const endedAtMs = endOf(incident);
+  return {
+    title: titleOf(timeline, incident, causes),
+    status: endedAtMs === null ? openStatusOf(timeline, incident) : 'recovered',
+    startedAtMs: incident.sinceMs,
+    durationMs: endedAtMs === null ? null : endedAtMs - incident.sinceMs,
+    happened: happenedIn(timeline, incident),
+    ...shared,
+  };
+};
+
+const openStatusOf = ({ moments }: Timeline, { members }: Incident): Summary['status'] => {
+  const last = moments.at(-1);
+  const isServing = last?.failingChecks === 0 && ['Quorate', 'Degraded'].includes(last.cluster);
+  const isEveryoneOut = members.length > 0 && members.every(({ fate }) => fate !== 'sick');
+  return isServing && isEveryoneOut ? 'mitigated' : 'unresolved';
+};
+
+const CLUSTER_FAILURES = new Map([
+  ['Down', 'The whole cluster was down'],
+  ['QuorumLost', 'The cluster lost its quorum'],
+  ['Split', 'The cluster split'],
+]);
+
+/** The failure of the cluster that lasted longest. The history keeps the worst one, which may have lasted a single tick. */
+const clusterFailureOf = ({ moments }: Timeline, incident: Incident): string | undefined => {
+  const failing = moments.filter(({ cluster }) => CLUSTER_FAILURES.has(cluster));
+  const [longest] = [...Map.groupBy(failing, ({ cluster }) => cluster)].toSorted(
+    ([, a], [, b]) => b.length - a.length,
+  );
+  return CLUSTER_FAILURES.has(incident.cluster) ? (longest?.[0] ?? incident.cluster) : undefined;
+};
+
+const FAILURES: Readonly<Record<Cause['kind'], string>> = {
+  metaspace: 'ran out of Metaspace',
+  heap: 'ran out of heap',
+  'stuck-threads': 'had stuck partition threads',
+  'process-stopped': 'hung',
+  instance: 'had an instance problem',
+  operator: 'had to go at the request of an operator',
+  unknown: 'became unhealthy',
+};
+
+const titleOf = (timeline: Timeline, incident: Incident, causes: readonly Cause[]): string => {
+  const { members, failover } = incident;
+  const subject = members.length === 1 ? 'A member' : `${members.length} members`;
+  const [cause, ...others] = causes;
+  const isRequested =
+    members.length > 0 &&
+    members.every((each) => isOnlyRestarted(each) && each.askedBy !== undefined);
+  const failure =
+    CLUSTER_FAILURES.get(clusterFailureOf(timeline, incident) ?? '') ??
+    (isRequested ? `An operator requested the restart of ${subject.toLowerCase()}` : undefined) ??
+    (cause && `${subject} ${FAILURES[others.length === 0 ? cause.kind : 'unknown']}`) ??
+    (failover ? 'A switchover was requested' : sentence(impactsOf(incident)).slice(0, -1));
+  const response = responseOf(timeline, incident);
+  return response === null ? failure : `${failure}; ${response}`;
+};
+
+const responseOf = ({ events, mode }: Timeline, { members, failover }: Incident): string | null => {
+  const them = members.length === 1 ? 'it' : 'them';
+  const allHave = (fate: string): boolean =>
+    members.length > 0 && members.every((each) => each.fate === fate);
+  if (failover?.end === 'under way') return 'a failover is under way';
+  if (failover?.end === 'done') {
+    return failover.path === 'rebuild'
+      ? 'Quorate rebuilt it in place'
+      : 'Quorate failed over to the standby group';
+  }
+  if (failover !== undefined) return 'the failover was rolled back';
+  if (members.length > 0 && members.every(({ restart }) => restart === 'rejoined'))
+    return `Quorate restarted ${them}`;
+  if (allHave('evicted')) return `Quorate evicted ${them}`;
+  if (allHave('recovered')) return `${members.length === 1 ? 'it' : 'they'} recovered`;
+  if (mode === 'shadow') return 'no action in shadow mode';
+  return events.some(isRuleBlock) ? 'remediation was blocked' : null;
+};
+
+const happenedIn = (timeline: Timeline, incident: Incident): readonly string[] => {
+  const { events, mode } = timeline;
+  const { members, failover, sinceMs } = incident;
+  const during = events.filter(({ atMs }) => atMs >= sinceMs);
+  const failure = clusterFailureOf(timeline, incident);
+  const groups = Map.groupBy(
+    members,
+    ({ condition, fate, restart }) => `${condition} ${fate} ${restart}`,
+  );
+  // A failover starts because evictions are blocked, so those blocks explain nothing more.
+  const blocks = failover === undefined ? during.filter(isRuleBlock) : [];
+  const firstOfEachRule = [...Map.groupBy(blocks, ({ name }) => name).values()].flatMap((each) =>
+    each.slice(0, 1),
+  );
+  const clusterSentence =
+    during.find(({ type, name }) => type === 'cluster' && name === failure)?.text ??
+    sentence(`Cluster is ${incident.cluster}: ${incident.because}`);
+  return [
+    ...[...groups.values()].map((group) => memberSentence(group, during, sinceMs)),
+    ...(failure === undefined ? [] : [clusterSentence]),
+    ...(failover === undefined ? [] : [failoverSentence(failover, during, sinceMs)]),
+    ...firstOfEachRule.slice(0, 2).map(({ text }) => text),
+    ...(members.length === 0 && failover === undefined && failure === undefined
+      ? [sentence(`No member was past its tolerance, but ${impactsOf(incident)}`)]
+      : []),
+    ...(mode === 'shadow' ? ['Quorate ran in shadow mode and changed nothing.'] : []),
+  ];
+};
+
+const impactsOf = ({ impacts = [] }: Incident): string =>
+  impacts.length === 0 ? 'requests were failing' : impacts.map(describeImpact).join(', and ');
+
+/** A time as the table of events shows it: in UTC, and as an offset from the start of the incident. */
+const timeOf = (atMs: number, startMs: number): string =>
+  `${clockTime(atMs)} (${offset(atMs, startMs)})`;
+
+const memberSentence = (
+  group: readonly Affected[],
+  events: readonly TimelineEvent[],
+  startMs: number,
+): string => {
+  const [first] = group;
+  if (first === undefined) return '';
+  const { because, sinceMs, fateAtMs, dueAtMs, askedBy, restart } = first;
+  const it = group.length === 1 ? 'it' : 'them';
+  const own = events.filter(({ instanceId }) => instanceId === first.instanceId);
+  const kill = own.find(({ name }) => name === 'kill');
+  const endMs = first.fate === 'evicted' ? (kill?.atMs ?? fateAtMs) : fateAtMs;
+  const at = `at ${timeOf(endMs, startMs)}`;
+  const requested = askedBy ? `, as requested by ${askedBy}` : '';
+  const fates = new Map([
+    ['evicted', `Quorate evicted ${it} ${at}${requested}.`],
+    ['recovered', `Recovered ${restart === undefined ? 'without action ' : ''}${at}.`],
+    ['taken', `Auto Scaling, an operator or another program removed ${it} ${at}.`],
+  ]);
+  const due =
+    dueAtMs === undefined
+      ? ''
+      : ` In act mode Quorate would have evicted ${it} at ${timeOf(dueAtMs, startMs)}.`;
+  const who = names(group.map(({ instanceId }) => instanceId));
+  const fate = fates.get(first.fate) ?? 'Still unhealthy when the recording ends.';
+  const condition = conditionOf(first);
+  // The history dates a member's failure from its first failed probe. Its condition changes only when the tolerance ends.
+  const change = events.find(
+    ({ type, name, instanceId, atMs }) =>
+      type === 'member' &&
+      name === condition &&
+      atMs >= sinceMs &&
+      (instanceId ?? first.instanceId) === first.instanceId,
+  );
+  const state =
+    condition === 'Healthy'
+      ? `was Healthy at ${timeOf(sinceMs, startMs)}`
+      : change === undefined
+        ? `failed from ${timeOf(sinceMs, startMs)} and became ${condition}`
+        : `became ${condition} at ${timeOf(change.atMs, startMs)}`;
+  const began = `${who} ${state}: ${because}.`;
+  if (isOnlyRestarted(first))
+    return `${began} Quorate restarted ${it} on the same host${requested}, which took until ${timeOf(fateAtMs, startMs)}.`;
+  const restarted =
+    restart === undefined
+      ? ''
+      : ` The restart on the same host ${restart === 'rejoined' ? 'succeeded' : 'failed'}.`;
+  return `${began} ${fate}${restarted}${due}`;
+};
+
+const failoverSentence = (
+  { path, to, end }: NonNullable<Incident['failover']>,
+  events: readonly TimelineEvent[],
+  sinceMs: number,
+): string => {
+  const what = path === 'rebuild' ? 'The rebuild in place' : `The failover to group ${to}`;
+  const switched = events.find(({ type, name }) => type === 'action' && name === 'switch');
+  if (end === 'done') {
+    return switched === undefined
+      ? `${what} completed.`
+      : `${what} switched traffic at ${timeOf(switched.atMs, sinceMs)}.`;
+  }
+  return end === 'under way' ? `${what} is under way.` : sentence(`${what} was undone: ${end}`);
+};
+
+const requestTotals = ({ requests }: Timeline): { total: number; failed: number } | null =>
+  requests?.seconds.reduce(
+    (sum, { total, failed }) => ({ total: sum.total + total, failed: sum.failed + failed }),
+    { total: 0, failed: 0 },
+  ) ?? null;
+
+/** Below this, a single slow tick explains the time (the same threshold as in `quorate history`). */
+const FELT_MIN_MS = 500;
+
+/** The probers date the start, and users may have felt the fault before them. */
+const earlyFailures = ({ requests, incident }: Timeline): string => {
+  const first = requests?.seconds.find(({ failed }) => failed > 0);
+  return incident === null || first === undefined || first.atMs + 1_000 > incident.sinceMs
+    ? ''
+    : `, the first at ${timeOf(first.atMs, incident.sinceMs)}`;
+};
+
+const impactOf = (timeline: Timeline): readonly string[] => {
+  const { incident, moments, requests, replication } = timeline;
+  const totals = requestTotals(timeline);
+  const worst = moments.toSorted((a, b) => b.failingChecks - a.failingChecks)[0];
+  const lines: string[] = [];
+  if (totals !== null) {
+    lines.push(
+      `${count(totals.failed)} of ${plural(totals.total, 'request')} failed${earlyFailures(timeline)}.`,
+    );
+  } else if (incident !== null && incident.feltMs >= FELT_MIN_MS) {
+    lines.push(`Requests failed or waited for up to ${duration(incident.feltMs)}.`);
+  } else if (incident !== null) lines.push('The probes saw no effect on requests.');
+  if (totals === null) lines.push(...countSentences(timeline));
+  if (worst !== undefined && worst.failingChecks > 0) {
+    const { failingChecks, members } = worst;
+    lines.push(`Application checks failed on up to ${failingChecks} of ${members} members.`);
+  }
+  // The controller's own account of a loss names the copied sessions already.
+  if (replication !== null && incident?.loss === undefined) {
+    const { moved, unreachable } = replication;
+    const unread = unreachable > 0 ? `; ${count(unreachable)} could not be read` : '';
+    lines.push(`Replication copied ${plural(moved, 'session')} to the new cluster${unread}.`);
+  }
+  if (requests?.sessions !== undefined) {
+    const { lost, open } = requests.sessions;
+    lines.push(`${count(lost)} of ${plural(open, 'user')} had to log in again.`);
+  } else if (incident !== null) {
+    lines.push(
+      incident.loss === undefined && incident.data === 'kept'
+        ? 'Quorate expects no session loss, but does not count sessions.'
+        : sentence(describeData(incident)),
+    );
+  }
+  return lines.length === 0 ? ['The recording shows no effect on users.'] : lines;
+};
+
+/** Actions that protect or observe, and do not remediate. */
+const PREPARATORY: readonly string[] = [
+  'suspend',
+  'unsuspend',
+  'markHealthy',
+  'ask',
+  'keep',
+  KILL_IF_SILENT,
+];
+
+const isRemedy = ({ type, name }: TimelineEvent): boolean =>
+  type === 'action' && !PREPARATORY.includes(name);
+
+const usersAffected = ({ requests }: Timeline, { feltMs }: Incident): Figure => {
+  const label = 'Users affected';
+  if (requests === null) {
+    const value = feltMs < FELT_MIN_MS ? 'No' : duration(feltMs);
+    return { label, value, note: 'as the probers saw it' };
+  }
+  const seconds = requests.seconds.filter(({ failed }) => failed > 0).length;
+  return { label, value: `${count(seconds)} s`, note: 'with failed requests' };
+};
+
+const figuresOf = (timeline: Timeline): readonly Figure[] => {
+  const { incident, events, fromMs, toMs } = timeline;
+  const totals = requestTotals(timeline);
+  const failed = totals
+    ? { label: 'Failed requests', value: count(totals.failed), note: `of ${count(totals.total)}` }
+    : countFigure(timeline);
+  if (incident === null) {
+    const period = { label: 'Period', value: duration(toMs - fromMs), note: 'in this report' };
+    return failed ? [period, failed] : [period];
+  }
+  const { sinceMs, members } = incident;
+  const endedAtMs = endOf(incident);
+  const first = events.find((event) => event.atMs >= sinceMs && isRemedy(event));
+  return [
+    usersAffected(timeline, incident),
+    failed ?? { label: 'Members affected', value: count(members.length), note: 'past tolerance' },
+    first
+      ? { label: 'First action', value: duration(first.atMs - sinceMs), note: 'after the start' }
+      : { label: 'First action', value: 'None', note: 'in the recording' },
+    endedAtMs === null
+      ? { label: 'Duration', value: `> ${duration(toMs - sinceMs)}`, note: 'not yet recovered' }
+      : { label: 'Duration', value: duration(endedAtMs - sinceMs), note: 'until full recovery' },
+  ];
+};
+
+const caveatsOf = ({ gaps, damagedLines, moments, incident }: Timeline): readonly string[] => {
+  const missingMs = gaps.reduce((sum, { fromMs, toMs }) => sum + toMs - fromMs, 0);
+  return [
+    ...(damagedLines > 0
+      ? ['The recording is truncated or damaged. This report shows the part that can be read.']
+      : []),
+    ...(incident !== null && moments.length === 0
+      ? ['No tick was recorded in this period. This report rests on the history alone.']
+      : []),
+    ...(gaps.length > 0 && moments.length > 0
+      ? [`The recording has ${plural(gaps.length, 'gap')} of ${duration(missingMs)} in total.`]
+      : []),
+  ];
+};

@@ -1,0 +1,203 @@
+/** Folds a recording into the timeline of a report in one pass. Observations and states are dropped as soon as they are read. */
+import type { Incident } from '../../core/model/stored/history.ts';
+import type { Evidence, Header, Requests, Scope, Tick } from '../recording/format.ts';
+import { type Gap, gapBetween, LATE_MS } from '../recording/gaps.ts';
+import type { Entry } from '../recording/read.ts';
+import type { Period } from '../recording/segments.ts';
+import { countsIn, countsWithin } from './balancer-counts.ts';
+import { eventsOf } from './events.ts';
+import type { Member, Moment, Timeline, TimelineEvent } from './model.ts';
+import { observedIn } from './observed.ts';
+import { duration } from './units.ts';
+
+interface Lane extends Member {
+  readonly impairments: string[];
+  readonly statuses: Member['statuses'][number][];
+  readonly memory: Member['memory'][number][];
+}
+
+interface Draft {
+  readonly moments: Moment[];
+  readonly lanes: Map<string, Lane>;
+  readonly events: TimelineEvent[];
+  readonly gaps: Gap[];
+  /** The first incident in the recording, as the latest tick described it. */
+  incident: Incident | null;
+  replication: Timeline['replication'];
+  last: Tick | null;
+}
+
+/** @throws RecordingRefused */
+export const timelineOf = async (entries: AsyncIterable<Entry>): Promise<Timeline> => {
+  const lists = { moments: [], lanes: new Map(), events: [], gaps: [] };
+  const draft: Draft = { ...lists, incident: null, replication: null, last: null };
+  const evidence = new Map<string, Evidence>();
+  const counts: Timeline['counts'][] = [];
+  let header: Header | undefined;
+  let scope: Scope | undefined;
+  let requests: Requests | undefined;
+  let damagedLines = 0;
+  // A tick is added when the next one is known, because that one ends it.
+  let waiting: Tick | null = null;
+  for await (const entry of entries) {
+    if (entry.type === 'header' && header?.policy === undefined) header = entry;
+    if (entry.type === 'scope') scope = entry;
+    if (entry.type === 'requests') requests = entry;
+    counts.push(countsIn(entry));
+    if (entry.type === 'damage') damagedLines += 1;
+    if (entry.type === 'evidence' && !evidence.get(entry.commandId)?.evidence) {
+      evidence.set(entry.commandId, entry);
+    }
+    // Two watchers overlap only while the state store is down; the first one's ticks count.
+    if (entry.type === 'tick' && entry.atMs > (waiting?.atMs ?? -1)) {
+      if (waiting !== null) addTick(draft, waiting, entry);
+      waiting = entry;
+    }
+  }
+  if (waiting !== null) addTick(draft, waiting, null);
+  const period = periodOf(draft.moments, scope);
+  const gaps = [...draft.gaps, ...edgeGaps(draft.moments, period)].filter(
+    ({ fromMs, toMs }) => toMs > period.fromMs && fromMs < period.toMs,
+  );
+  const mode = header?.policy?.['mode'];
+  const incident = scope?.incident ?? draft.incident;
+  return {
+    fleet: header?.fleet ?? '',
+    recordedBy: header?.quorate ?? null,
+    origin: scope?.origin ?? null,
+    account: scope?.account ?? null,
+    region: scope?.region ?? null,
+    mode: typeof mode === 'string' ? mode : null,
+    ...period,
+    incident,
+    moments: draft.moments,
+    members: [...draft.lanes.values()],
+    events: [
+      ...startEvents(incident),
+      ...draft.events,
+      ...recoveryEvents(incident, draft.moments),
+      ...gaps.map(gapEvent),
+    ]
+      .filter(({ atMs }) => atMs >= period.fromMs && atMs <= period.toMs)
+      .toSorted((a, b) => a.atMs - b.atMs),
+    gaps: gaps.toSorted((a, b) => a.fromMs - b.fromMs),
+    damagedLines,
+    evidence: [...evidence.values()],
+    replication: draft.replication,
+    requests: requests ? { seconds: requests.seconds, sessions: requests.sessions } : null,
+    counts: countsWithin(counts.flat(), period),
+  };
+};
+
+const addTick = (draft: Draft, tick: Tick, next: Tick | null): void => {
+  const { verdict } = tick;
+  const gap = next && gapBetween(tick, next);
+  if (gap) draft.gaps.push(gap);
+  const period = { fromMs: tick.atMs, toMs: gap?.fromMs ?? next?.atMs ?? tick.nextAtMs };
+  const observed = observedIn(tick.observation);
+  const failoverPhase = verdict.failoverPhase ?? null;
+  const serving: string[] = [];
+  for (const { instanceId, address, group, ...status } of verdict.members) {
+    const empty = { impairments: [], statuses: [], memory: [] };
+    const lane: Lane = draft.lanes.get(instanceId) ?? { instanceId, address, group, ...empty };
+    draft.lanes.set(instanceId, lane);
+    const isActive = group === verdict.activeGroup;
+    const seen = observed.member(instanceId, isActive);
+    const { aws, probers, memory, impairments } = seen;
+    const isNewOrGone = status.condition === 'Starting' || seen.isOutOfRotation;
+    if (isActive && !isNewOrGone) serving.push(instanceId);
+    extend(lane.statuses, { ...period, ...status, aws, probers });
+    if (memory !== null) extend(lane.memory, { ...period, ...memory });
+    lane.impairments.push(...impairments.filter((each) => !lane.impairments.includes(each)));
+  }
+  draft.moments.push({
+    ...period,
+    cluster: verdict.cluster,
+    sentence: verdict.sentence,
+    members: serving.length,
+    failingChecks: serving.filter((id) => verdict.failingChecks.includes(id)).length,
+    blocks: verdict.blocks,
+    failoverPhase,
+  });
+  draft.events.push(...eventsOf(tick, draft.last?.verdict ?? null));
+  // Outside a failover the report in the table belongs to an earlier one.
+  if (failoverPhase !== null) draft.replication = observed.replication ?? draft.replication;
+  const { incident } = verdict;
+  if (incident && incident.sinceMs === (draft.incident ?? incident).sinceMs) {
+    draft.incident = incident;
+  }
+  draft.last = tick;
+};
+
+/** Appends a span, or lengthens the last one when the new one continues it with the same values. */
+export const extend = <Span extends Period>(spans: Span[], span: Span): void => {
+  const last = spans.at(-1);
+  if (last?.toMs === span.fromMs && isAlike(last, span)) {
+    spans[spans.length - 1] = { ...span, fromMs: last.fromMs };
+  } else spans.push(span);
+};
+
+/** Whether two spans, or two of their parts, are equal but for their times. Both have the same shape. */
+const isAlike = (a: unknown, b: unknown): boolean => {
+  if (typeof a !== 'object' || typeof b !== 'object' || a === null || b === null) return a === b;
+  const keys = Object.keys(a);
+  return (
+    keys.length === Object.keys(b).length &&
+    keys.every(
+      (key) =>
+        key === 'fromMs' || key === 'toMs' || isAlike(Reflect.get(a, key), Reflect.get(b, key)),
+    )
+  );
+};
+
+const periodOf = (moments: readonly Moment[], scope: Scope | undefined): Period => {
+  const fromMs = scope?.fromMs ?? moments[0]?.fromMs ?? 0;
+  const toMs = scope?.toMs ?? moments.at(-1)?.toMs ?? 0;
+  return { fromMs, toMs: Math.max(toMs, fromMs + 1_000) };
+};
+
+const edgeGaps = (moments: readonly Moment[], { fromMs, toMs }: Period): readonly Gap[] => {
+  const edges = [
+    { fromMs, toMs: moments[0]?.fromMs ?? toMs },
+    { fromMs: moments.at(-1)?.toMs ?? toMs, toMs },
+  ];
+  return edges
+    .filter((edge) => edge.toMs - edge.fromMs > LATE_MS)
+    .map((edge) => ({ ...edge, reason: 'not recorded' }));
+};
+
+/** An incident stays open for five quiet minutes, in case a member fails again. Users have it behind them when those start. */
+export const endOf = ({ endedMs, quietSinceMs }: Incident): number | null =>
+  endedMs ?? quietSinceMs;
+
+const incidentEvent = (atMs: number, name: string, text: string): TimelineEvent => ({
+  atMs,
+  type: 'incident',
+  name,
+  instanceId: null,
+  text,
+});
+
+const startEvents = (incident: Incident | null): readonly TimelineEvent[] =>
+  incident === null ? [] : [incidentEvent(incident.sinceMs, 'start', 'The incident starts.')];
+
+const recoveryEvents = (
+  incident: Incident | null,
+  moments: readonly Moment[],
+): readonly TimelineEvent[] => {
+  const atMs = incident && endOf(incident);
+  if (atMs === null) return [];
+  const text =
+    moments.findLast(({ fromMs }) => fromMs <= atMs)?.cluster === 'Degraded'
+      ? 'Recovered. The cluster stays Degraded until the old instance has left the group.'
+      : 'Recovered.';
+  return [incidentEvent(atMs, 'recovered', text)];
+};
+
+const gapEvent = ({ fromMs, toMs, reason }: Gap): TimelineEvent => ({
+  atMs: fromMs,
+  type: 'gap',
+  name: reason,
+  instanceId: null,
+  text: `Gap: ${duration(toMs - fromMs)} ${reason}.`,
+});

@@ -1,0 +1,166 @@
+/**
+ * The partition canary of 4.x and 5.x: reads that the member's own partition threads must serve (ADR 0005).
+ *
+ * A member does not tell how many partition threads it has, so the canary assumes nothing about them. Each round samples a few of the
+ * member's partitions, and many more when none of those replies. A partition with an unanswered read is skipped, so the sample moves
+ * to the threads that still run, and a member never holds more than one read per partition and connection.
+ */
+
+import type { Target } from '../core/model/observed/identity.ts';
+import type { ExtraProbes } from '../core/model/observed/probes.ts';
+import { isLine, type Line, PATIENCE_MS } from './client/connection.ts';
+import { createPartitionReads, type PartitionReads } from './client/partition-reads.ts';
+import type { Lines, Place } from './client/pool.ts';
+import { SLOW_FROM_MS } from './evaluate/latency.ts';
+import type { Canary, CanaryAbsence } from './evaluate/responses.ts';
+import { within } from './within.ts';
+
+export interface CanaryBounds {
+  readonly deadlineMs: number;
+  /** Where the member was asked for its health. */
+  readonly port: number;
+  /** Its health was good in this look. */
+  readonly isAnswering: boolean;
+  /** The member did not answer the health probe at all, so others may be waiting for it, too. (A member whose host refuses connections was
+   * dropped by the others.) */
+  readonly isSilent: boolean;
+}
+
+type CanaryQuestions = Pick<ExtraProbes, 'turn' | 'confirm'>;
+
+/** Never rejects, and takes no longer than the deadline. */
+export type AskCanary = (
+  target: Target,
+  questions: CanaryQuestions,
+  bounds: CanaryBounds,
+) => Promise<Canary>;
+
+/** Partitions that are sampled in every round. */
+const SAMPLE = 4;
+/** Further partitions, sampled when none of the first replies. With one of two threads stuck, all 36 stall by a chance of 2^-36. */
+const WIDE_SAMPLE = 32;
+/** Healthy members reply within 10 ms (measured). This is well below PATIENCE_MS, so the wide sample precedes any report of a stall. */
+const WIDEN_AFTER_MS = 100;
+/** The core forgets a slow member after this long without a slow reply. */
+const RESAMPLE_SLOW_MS = 10_000;
+/** Each new connection may leave more reads queued on the member. */
+const RECONNECT_EVERY_MS = 30_000;
+/** Members that are gone leave their records behind. */
+const FORGET_MS = 600_000;
+
+interface Member {
+  readonly reads: PartitionReads;
+  /** The partition of the latest slow reply. */
+  slow: { readonly partition: number; readonly atMs: number } | null;
+  /** The previous round got no reply from any partition. */
+  isMute: boolean;
+  reconnectAfterMs: number;
+  probedAtMs: number;
+}
+
+export const createCanary = (lines: Lines): AskCanary => {
+  // The members are kept in the order of their last probe.
+  const members = new Map<string, Member>();
+  const memberOf = ({ instanceId, address }: Target): Member => {
+    // An address may be reused by another instance, which is not to blame for the first one's silence.
+    const key = `${instanceId} ${address}`;
+    const member = members.get(key) ?? newMember();
+    member.probedAtMs = performance.now();
+    members.delete(key);
+    members.set(key, member);
+    for (const [each, { probedAtMs }] of members) {
+      if (member.probedAtMs - probedAtMs <= FORGET_MS) break;
+      members.delete(each);
+    }
+    return member;
+  };
+  return async (target, questions, bounds) => {
+    const member = memberOf(target);
+    // A member that fails its health probe is not read: a hung one would only have one more connection in its queue (ADR 0001).
+    const why = bounds.isAnswering
+      ? await probe(lines, member, { target, questions, bounds })
+      : null;
+    const canary = member.reads.report() ?? { answer: 'none', why: why ?? 'notConnected' };
+    member.isMute = canary.answer === 'silent' && canary.fastestMs === undefined;
+    if (canary.answer === 'ok' && canary.tookMs >= SLOW_FROM_MS) {
+      member.slow = { partition: canary.partition, atMs: performance.now() };
+    }
+    return canary;
+  };
+};
+
+const newMember = (): Member => ({
+  reads: createPartitionReads(),
+  slow: null,
+  isMute: false,
+  reconnectAfterMs: 0,
+  probedAtMs: 0,
+});
+
+interface Round {
+  readonly target: Target;
+  readonly questions: CanaryQuestions;
+  readonly bounds: CanaryBounds;
+}
+
+/** Sends the reads of one round and waits for them. Returns why none could be sent, or `null`. */
+const probe = async (lines: Lines, member: Member, round: Round): Promise<CanaryAbsence | null> => {
+  const { target, bounds } = round;
+  const untilMs = performance.now() + bounds.deadlineMs;
+  const leftMs = (): number => Math.max(0, untilMs - performance.now());
+  const line = await within(connect(lines, member, `${target.address}:${bounds.port}`), leftMs());
+  if (line === 'late' || line === null) return 'notConnected';
+  const owned = await within(line.partitionsOf(target.address), leftMs());
+  if (owned === 'late') return 'notConnected';
+  const { reads } = member;
+  reads.keepOnly(owned);
+  if (owned.length === 0) return 'noPartition';
+
+  const { first, more } = sampleOf(member, owned, round);
+  const sent = first.map(async (partition) => await reads.send(line, partition));
+  const hasReplied =
+    sent.length > 0 && (await within(Promise.race(sent), Math.min(WIDEN_AFTER_MS, leftMs() / 2)));
+  if (hasReplied !== true) {
+    for (const partition of more) void reads.send(line, partition);
+    // No partition thread takes part in this request, so its answer shows that the connection works.
+    void line.state();
+  }
+  await within(reads.allEnded(), leftMs());
+  return null;
+};
+
+/** A partition that another prober found stalled, and one that was slow, are sampled before the partitions whose turn it is. */
+const sampleOf = (
+  { reads, slow }: Member,
+  owned: readonly number[],
+  { target, questions: { turn, confirm } }: Round,
+): { readonly first: readonly number[]; readonly more: readonly number[] } => {
+  const idle = owned.filter((partition) => !reads.isWaiting(partition));
+  const wasSlow = slow !== null && performance.now() - slow.atMs < RESAMPLE_SLOW_MS;
+  const suspects = [confirm[target.instanceId], wasSlow ? slow.partition : undefined].flatMap(
+    (partition) => idle.filter((each) => each === partition),
+  );
+  const start = turn % Math.max(1, idle.length);
+  const order = [...new Set([...suspects, ...idle.slice(start), ...idle.slice(0, start)])];
+  const count = new Set(suspects).size + SAMPLE;
+  return { first: order.slice(0, count), more: order.slice(count, count + WIDE_SAMPLE) };
+};
+
+/** A connection on which nothing at all is answered may be broken, and is replaced if the member accepts another one. */
+const connect = async (lines: Lines, member: Member, place: Place): Promise<Line | null> => {
+  const kept = await lines.kept(place);
+  if (!isLine(kept)) return null;
+  const isSuspect = (): boolean => member.isMute && kept.silentMs() >= PATIENCE_MS;
+  if (!isSuspect() || performance.now() < member.reconnectAfterMs) return kept;
+  const fresh = await lines.fresh(place);
+  if (!isLine(fresh) || !isSuspect()) return kept;
+  lines.promote(place, fresh);
+  member.reconnectAfterMs = performance.now() + RECONNECT_EVERY_MS;
+  void allowReconnectOnAnswer(member, fresh);
+  return fresh;
+};
+
+/** An answer on the new connection shows that the old one was broken, and the next broken one is replaced without a pause. */
+const allowReconnectOnAnswer = async (member: Member, line: Line): Promise<void> => {
+  if ((await line.state()).says !== 'lost') member.reconnectAfterMs = 0;
+};

@@ -1,0 +1,220 @@
+/**
+ * A line: one member, asked as by a client, through one connection that is never replaced.
+ *
+ * A client for the whole cluster would connect to every address that a member lists, ask other members when a connection breaks, and
+ * take its table of partition owners from one member, which may be the one that hangs. A line connects only to the given member, and
+ * uses that member's own list and table.
+ */
+import type { Address } from '../../core/model/observed/identity.ts';
+import type { Endpoint } from '../attempt.ts';
+import type { Failure } from '../failure.ts';
+import { within } from '../within.ts';
+import { createMeasured, type Measured } from './measured.ts';
+import {
+  ASK_STATE,
+  authenticate,
+  errorIn,
+  FOLLOW,
+  LIST_OBJECTS,
+  type Listed,
+  lackOfMemory,
+  mapsIn,
+  membersIn,
+  ownersIn,
+  readIn,
+  type Service,
+  serviceIn,
+  stateIn,
+  type Unwelcome,
+  type Welcome,
+  welcomeIn,
+} from './messages.ts';
+import { onceAtATime } from './once-at-a-time.ts';
+import { connectPeer, type Peer } from './peer.ts';
+import { startStopwatch } from './stopwatch.ts';
+
+/** What is to be known of a fleet. */
+export interface ClientSettings {
+  readonly cluster: string;
+  readonly map: string;
+}
+
+/** How a question that was sent ended. */
+export type Outcome =
+  /** The member said something: a value, or an error other than that it is out of memory. */
+  | { readonly outcome: 'replied'; readonly tookMs: number }
+  | { readonly outcome: 'outOfMemory'; readonly detail: string }
+  /** The connection closed, or the partition changed its owner, before an answer came. */
+  | { readonly outcome: 'lost' };
+
+/** What a member says of itself when it is asked. */
+export type Word =
+  | { readonly says: 'state'; readonly clusterState: string }
+  /** An answer all the same: it does not tell, has not started yet, or is out of memory. */
+  | { readonly says: 'error'; readonly error: string }
+  | { readonly says: 'lost' };
+
+/** The member list and the partition table that a member pushed last. Each is empty until it arrives. */
+export interface Layout {
+  readonly members: readonly Listed[];
+  /** The owner's uuid by partition. */
+  readonly owners: ReadonlyMap<number, string>;
+  readonly partitionCount: number;
+}
+
+export interface Line {
+  /** The member's own name in lists. */
+  readonly uuid: string;
+  /** Why the connection ended; `null`: it is open. */
+  readonly failure: () => Failure | null;
+  /** Never rejects. Asks at most once at a time: what is not answered is waited for. */
+  readonly state: () => Promise<Word>;
+  /** For how long that has not been answered. */
+  readonly silentMs: () => number;
+  /** The members that it listed last, oldest first. Pushed: it counts beside an answer over the same line. */
+  readonly members: () => Promise<readonly Listed[]>;
+  /** What the member measured last. Never rejects. */
+  readonly measured: () => Promise<Measured | null>;
+  /** The partitions that the member at this address owns, in ascending order, as far as this member knows. */
+  readonly partitionsOf: (owner: Address) => Promise<readonly number[]>;
+  /** Never rejects. Stays open as long as the member does not answer and the connection lasts. */
+  readonly read: (partition: number) => Promise<Outcome>;
+  /** Like `read`, for any map. */
+  readonly serviceOf: (map: string, partition: number) => Promise<Service>;
+  readonly layout: () => Layout;
+  /** The maps that exist on the member. Never rejects. */
+  readonly maps: () => Promise<readonly string[]>;
+  readonly close: () => void;
+}
+
+/** Why there is no line. */
+export type NoLine = Failure | { readonly answer: 'unwelcome'; readonly why: Unwelcome };
+
+export const isLine = (opened: Line | NoLine): opened is Line => 'read' in opened;
+
+/** A shorter wait is not silence: connecting may leave little of a round. A healthy member replies within 10 ms (measured). */
+export const PATIENCE_MS = 300;
+/** A member answers within 100 ms (measured); one that hangs accepts and says nothing. */
+const CONNECT_MS = 3_000;
+/** List and table follow the connection within 100 ms (measured); an unused cluster has no table. */
+const PUSHED_MS = 300;
+
+/** Never rejects. Where members speak TLS, a plain connection ends without an answer. */
+export const openLine = async (
+  settings: ClientSettings,
+  endpoint: Endpoint,
+): Promise<Line | NoLine> => {
+  const plain = await openOver(settings, endpoint, false);
+  if (isLine(plain) || plain.answer !== 'wrong' || plain.cause !== 'closed') return plain;
+  const secured = await openOver(settings, endpoint, true);
+  return isLine(secured) || secured.answer === 'unwelcome' ? secured : plain;
+};
+
+const openOver = async (
+  { cluster, map }: ClientSettings,
+  endpoint: Endpoint,
+  isSecure: boolean,
+): Promise<Line | NoLine> => {
+  const pushed = createPushed();
+  const peer = connectPeer(endpoint, isSecure, pushed.hear);
+  const answer = await within(peer.ask(authenticate(cluster)), CONNECT_MS);
+  const welcome = answer === 'late' || answer === null ? null : welcomeIn(answer);
+  if (welcome !== null && typeof welcome === 'object') {
+    void peer.ask(FOLLOW);
+    return lineOf(peer, pushed, { ...welcome, map, address: endpoint.address });
+  }
+  const failure = peer.failure();
+  peer.close();
+  if (welcome !== null) return { answer: 'unwelcome', why: welcome };
+  if (answer === 'late') return failure ?? { answer: 'silent', cause: 'answerTimeout' };
+  // Until it has joined it answers with an error.
+  return failure ?? { answer: 'wrong', cause: 'status', detail: 'lets no client in yet' };
+};
+
+type Pushed = ReturnType<typeof createPushed>;
+
+const createPushed = () => {
+  let members: readonly Listed[] = [];
+  let owners: ReadonlyMap<number, string> = new Map();
+  const listed = Promise.withResolvers<null>();
+  const shared = Promise.withResolvers<null>();
+  return {
+    hear: (event: Parameters<typeof membersIn>[0]): void => {
+      const list = membersIn(event);
+      if (list !== null) {
+        members = list;
+        listed.resolve(null);
+      }
+      const table = ownersIn(event);
+      if (table === null || table.size === 0) return;
+      owners = table;
+      shared.resolve(null);
+    },
+    latest: () => ({ members, owners }),
+    members: async () => {
+      await within(listed.promise, PUSHED_MS);
+      return members;
+    },
+    owners: async () => {
+      await within(shared.promise, PUSHED_MS);
+      return owners;
+    },
+  };
+};
+
+type Ends = Welcome & Pick<ClientSettings, 'map'> & { readonly address: Address };
+
+const lineOf = (peer: Peer, pushed: Pushed, { uuid, partitions, map, address }: Ends): Line => {
+  let isAwakened = false;
+  const state = onceAtATime(async (): Promise<Word> => {
+    const answer = await peer.ask(ASK_STATE);
+    if (answer === null) return { says: 'lost' };
+    const clusterState = stateIn(answer);
+    return clusterState === null
+      ? { says: 'error', error: errorIn(answer) ?? '' }
+      : { says: 'state', clusterState };
+  });
+  const read = async (partition: number): Promise<Outcome> => {
+    const stop = startStopwatch();
+    const answer = await peer.ask(readIn(map, partition));
+    const tookMs = stop();
+    if (answer === null) return { outcome: 'lost' };
+    const detail = lackOfMemory(errorIn(answer) ?? '');
+    return detail === null ? { outcome: 'replied', tookMs } : { outcome: 'outOfMemory', detail };
+  };
+  const nameOf = async (owner: Address): Promise<string | undefined> =>
+    owner === address
+      ? uuid
+      : (await pushed.members()).find((each) => each.address.startsWith(`[${owner}]`))?.uuid;
+  return {
+    uuid,
+    failure: peer.failure,
+    state: state.ask,
+    silentMs: state.openMs,
+    members: pushed.members,
+    measured: createMeasured(peer, uuid),
+    partitionsOf: async (owner) => {
+      const owners = await pushed.owners();
+      if (owners.size === 0) {
+        // The first operation of an unused cluster makes its members share out the partitions.
+        if (!isAwakened) void read(0);
+        isAwakened = true;
+        return [];
+      }
+      const name = await nameOf(owner);
+      const owned = [...owners].flatMap(([id, each]) => (each === name ? [id] : []));
+      return owned.sort((a, b) => a - b);
+    },
+    read,
+    serviceOf: async (name, partition) => {
+      const answer = await peer.ask(readIn(name, partition));
+      return answer === null ? 'unknown' : serviceIn(answer);
+    },
+    layout: () => ({ ...pushed.latest(), partitionCount: partitions }),
+    maps: async () => {
+      const answer = await peer.ask(LIST_OBJECTS);
+      return answer === null ? [] : mapsIn(answer);
+    },
+    close: peer.close,
+  };
+};

@@ -1,0 +1,84 @@
+/** The canary reads of one member that are unanswered or not yet reported, and what they say about the member. */
+import { SLOW_FROM_MS } from '../evaluate/latency.ts';
+import type { Canary } from '../evaluate/responses.ts';
+import { type Line, type Outcome, PATIENCE_MS } from './connection.ts';
+
+interface Read {
+  readonly partition: number;
+  readonly sentAtMs: number;
+  /** Resolves once `outcome` is set. */
+  readonly ended: Promise<void>;
+  outcome: Outcome | null;
+}
+
+export interface PartitionReads {
+  /** An unanswered read stays queued on the member, so a partition that has one is not read again. */
+  readonly isWaiting: (partition: number) => boolean;
+  /** Resolves with whether the member replied. Never rejects. */
+  readonly send: (line: Line, partition: number) => Promise<boolean>;
+  /** Resolves when no read is unanswered. */
+  readonly allEnded: () => Promise<unknown>;
+  /** Drops unanswered reads of partitions that have moved, because those may be waiting for another member. */
+  readonly keepOnly: (owned: readonly number[]) => void;
+  /** Reports each reply once. Returns `null` when there is neither a reply nor a stall. */
+  readonly report: () => Canary | null;
+}
+
+export const createPartitionReads = (): PartitionReads => {
+  // The reads are kept in the order in which they were sent.
+  let reads: readonly Read[] = [];
+  return {
+    isWaiting: (partition) => reads.some((read) => read.partition === partition && isOpen(read)),
+    send: async (line, partition) => {
+      const follow = async (): Promise<void> => {
+        const outcome = await line.read(partition);
+        read.outcome = outcome;
+      };
+      const read: Read = { partition, sentAtMs: performance.now(), ended: follow(), outcome: null };
+      reads = [...reads, read];
+      await read.ended;
+      return read.outcome?.outcome !== 'lost';
+    },
+    allEnded: async () => await Promise.all(reads.map(({ ended }) => ended)),
+    keepOnly: (owned) => {
+      reads = reads.filter((read) => !isOpen(read) || owned.includes(read.partition));
+    },
+    report: () => {
+      const canary = canaryOf(reads, performance.now());
+      reads = reads.filter(isOpen);
+      return canary;
+    },
+  };
+};
+
+const isOpen = ({ outcome }: Read): boolean => outcome === null;
+
+/**
+ * The oldest read that is slow or unanswered decides. A busy thread always has some read waiting, but answers the oldest one, and is
+ * reported as late. A stuck thread soon holds the oldest read, and late replies of other threads do not hide it.
+ */
+const canaryOf = (reads: readonly Read[], nowMs: number): Canary | null => {
+  for (const { partition, outcome } of reads) {
+    if (outcome?.outcome === 'outOfMemory') {
+      return { answer: 'outOfMemory', partition, detail: outcome.detail };
+    }
+  }
+  const replies = reads
+    .flatMap(({ partition, outcome }) =>
+      outcome?.outcome === 'replied' ? [{ partition, tookMs: outcome.tookMs }] : [],
+    )
+    .toSorted((a, b) => b.tookMs - a.tookMs);
+  const [slowest] = replies;
+  const fastestMs = replies.at(-1)?.tookMs;
+  const fastest = fastestMs === undefined ? {} : { fastestMs };
+  const oldest = reads.find(({ outcome, sentAtMs }) =>
+    outcome === null
+      ? nowMs - sentAtMs >= PATIENCE_MS
+      : outcome.outcome === 'replied' && outcome.tookMs >= SLOW_FROM_MS,
+  );
+  if (oldest !== undefined && isOpen(oldest)) {
+    const forMs = Math.round(nowMs - oldest.sentAtMs);
+    return { answer: 'silent', partition: oldest.partition, forMs, ...fastest };
+  }
+  return slowest === undefined ? null : { answer: 'ok', ...slowest, ...fastest };
+};

@@ -1,0 +1,108 @@
+/** The lines of one observer: which are kept, which are fresh, and when there is none. */
+import { isLine, type Line, type NoLine } from './connection.ts';
+
+/** Twice the longest pause between two rounds of a fleet; a member hangs up after 300 s. */
+const IDLE_MS = 120_000;
+/** Looking through all of them for each question would cost more than the questions. */
+const SWEEP_MS = 1_000;
+/** Far below what a process may have open beside its probes. */
+const LINES_MAX = 400;
+/** After a failure, doubled with each further one. A member that has just started lets clients in some seconds later. */
+const PAUSE_MS = { min: 1_000, max: 2_000 };
+/** A member that lets no client in will go on with that. */
+const UNWELCOME_MS = 30_000;
+
+/** Address and port. */
+export type Place = `${string}:${number}`;
+
+interface Kept {
+  readonly line: Line;
+  usedAtMs: number;
+}
+
+interface Pause {
+  readonly untilMs: number;
+  readonly lengthMs: number;
+  readonly because: NoLine;
+}
+
+export interface Lines {
+  /** The line that is kept, opened if there is none; or why it could not be had when that was last tried. */
+  readonly kept: (place: Place) => Promise<Line | NoLine>;
+  /** A line over a new connection. An earlier fresh one is closed. */
+  readonly fresh: (place: Place) => Promise<Line | NoLine>;
+  /** A fresh line over which the member answered is the better one: it is kept instead. */
+  readonly promote: (place: Place, line: Line) => void;
+  readonly close: () => void;
+}
+
+/** @param open never rejects. */
+export const createLines = (
+  open: (place: Place) => Promise<Line | NoLine>,
+  nowMs: () => number,
+): Lines => {
+  // In the order of their last use.
+  const kept = new Map<Place, Kept>();
+  const fresh = new Map<Place, Kept>();
+  const opening = new Map<string, Promise<Line | NoLine>>();
+  const pauses = new Map<string, Pause>();
+
+  const put = (lines: Map<Place, Kept>, place: Place, line: Line): void => {
+    const before = lines.get(place)?.line;
+    if (before !== undefined && before !== line) before.close();
+    lines.delete(place);
+    lines.set(place, { line, usedAtMs: nowMs() });
+  };
+  let sweptAtMs = -Infinity;
+  const sweep = (lines: Map<Place, Kept>): void => {
+    for (const [place, { line, usedAtMs }] of lines) {
+      const isIdle = nowMs() - usedAtMs > IDLE_MS;
+      if (!isIdle && line.failure() === null && lines.size <= LINES_MAX) continue;
+      line.close();
+      lines.delete(place);
+    }
+  };
+  const connect = async (kind: string, place: Place): Promise<Line | NoLine> => {
+    const key = `${kind} ${place}`;
+    const pause = pauses.get(key);
+    if (pause !== undefined && nowMs() < pause.untilMs) return pause.because;
+    const line = await open(place);
+    if (!isLine(line)) {
+      const maxMs = line.answer === 'unwelcome' ? UNWELCOME_MS : PAUSE_MS.max;
+      const lengthMs = Math.min(maxMs, (pause?.lengthMs ?? PAUSE_MS.min / 2) * 2);
+      pauses.set(key, { untilMs: nowMs() + lengthMs, lengthMs, because: line });
+    } else {
+      pauses.delete(key);
+      put(kind === 'fresh' ? fresh : kept, place, line);
+    }
+    return line;
+  };
+  const once = async (kind: string, place: Place): Promise<Line | NoLine> => {
+    const key = `${kind} ${place}`;
+    const begun = opening.get(key) ?? connect(kind, place).finally(() => opening.delete(key));
+    opening.set(key, begun);
+    return await begun;
+  };
+  return {
+    kept: async (place) => {
+      if (nowMs() - sweptAtMs >= SWEEP_MS || kept.size > LINES_MAX) {
+        sweptAtMs = nowMs();
+        sweep(kept);
+        sweep(fresh);
+      }
+      const found = kept.get(place);
+      if (found === undefined || found.line.failure() !== null) return await once('kept', place);
+      put(kept, place, found.line);
+      return found.line;
+    },
+    fresh: async (place) => await once('fresh', place),
+    promote: (place, line) => {
+      if (fresh.get(place)?.line !== line) return;
+      fresh.delete(place);
+      put(kept, place, line);
+    },
+    close: () => {
+      for (const { line } of [...kept.values(), ...fresh.values()]) line.close();
+    },
+  };
+};

@@ -1,0 +1,77 @@
+/**
+ * Ports that may be closed to us alone. A security group that lets us in on the usual port drops what is sent to a member that had to
+ * take the next one, and one that forgets the members' port does so with all of them. Then others tell that the node is there: its peers
+ * list it, with its port, or its application answers.
+ *
+ * Where lists have other addresses than EC2 gives, a node is looked for by the one at which its last process listed itself.
+ */
+import type { Fleet } from '../config/fleet.ts';
+import type { InstanceId, Target } from '../core/model/observed/identity.ts';
+import type { MemberProbeHistory } from '../core/model/observed/probes.ts';
+import { healthOf, namesOf, viewOf } from './evaluate/probe-kinds.ts';
+import type { Sight, Sights } from './evaluate/responses.ts';
+
+interface Look extends Pick<Fleet, 'member' | 'application'> {
+  readonly nodes: readonly Target[];
+  readonly known?: Readonly<Record<InstanceId, MemberProbeHistory>> | undefined;
+}
+
+export const withShutPorts = (
+  { member: { port: usual }, application, nodes, known = {} }: Look,
+  sights: Sights,
+): Sights => {
+  if (Object.values(sights).every(isAnswering)) return sights;
+  const lists = Object.values(sights).flatMap((sight) => placesIn(sight, usual) ?? []);
+  const placesAt = (name: string) => lists.flatMap((list) => list.get(name) ?? []);
+  // A name that two nodes claim counts for neither.
+  const names = Map.groupBy(nodes, ({ instanceId }) => known[instanceId]?.listedAs ?? '');
+  const shutPort = (sight: Sight, { instanceId, address }: Target): Sight['shut'] => {
+    if (isAnswering(sight)) return undefined;
+    const asked = sight.port ?? usual;
+    const name = known[instanceId]?.listedAs ?? '';
+    const byAddress = placesAt(address).map(({ port }): Place => ({ port }));
+    const byName = names.get(name)?.length === 1 ? placesAt(name) : [];
+    const others = [...byAddress, ...byName].filter(({ port }) => port !== asked);
+    const [other] = others;
+    // One list may be old, or wrong.
+    if (other !== undefined && 2 * others.length >= lists.length) return { ...other, by: 'peers' };
+    return application !== null && isLetInNowhere(sight) && isSpeaking(sight)
+      ? { port: asked, by: 'application' }
+      : undefined;
+  };
+  return Object.fromEntries(
+    nodes.flatMap((node) => {
+      const sight = sights[node.instanceId];
+      if (sight === undefined) return [];
+      const shut = shutPort(sight, node);
+      return [[node.instanceId, shut === undefined ? sight : { ...sight, shut }] as const];
+    }),
+  );
+};
+
+type Place = Pick<NonNullable<Sight['shut']>, 'port' | 'uuid'>;
+
+/** Where a member's list has the others; `null`: it gave none. */
+const placesIn = (sight: Sight, usual: number): ReadonlyMap<string, Place> | null => {
+  const view = viewOf(sight);
+  const names = namesOf(sight);
+  if (view.answer !== 'ok' && names === undefined) return null;
+  const { members, ports = {} } = view.answer === 'ok' ? view.value : { members: [] };
+  const called = sight.port ?? usual;
+  return new Map([
+    ...members.map(
+      ({ address, uuid }) => [address, { port: ports[address] ?? called, uuid }] as const,
+    ),
+    ...(names?.moved ?? []).map(({ host, port, uuid }) => [host, { port, uuid }] as const),
+  ]);
+};
+
+const isAnswering = (sight: Sight): boolean => healthOf(sight).answer === 'ok';
+
+const isLetInNowhere = ({ health }: Sight): boolean =>
+  health.answer !== 'ok' && ['refused', 'connectTimeout'].includes(health.cause);
+
+/** Whatever it says, a process answers. */
+const isSpeaking = ({ application }: Sight): boolean =>
+  application.answer === 'ok' ||
+  (application.answer === 'wrong' && !['refused', 'closed'].includes(application.cause));

@@ -1,0 +1,150 @@
+/**
+ * Does a member work, judged by its own answers alone?
+ *
+ * The judgement rests on two requests that a member answers from its own memory in 1-4 ms and never
+ * waits for others with: `HEAD /hazelcast/health` and `GET /hazelcast/rest/cluster`; and on the canary,
+ * a read that its own partition threads must do. `GET /hazelcast/health` and the application check can be
+ * failed on every node by one sick member, so they are no evidence here.
+ *
+ * An answer that cannot be read (a connection that is closed, another format, a list that is too long)
+ * speaks against a process only when that process has answered the same probe well before (probe-kinds.ts). A
+ * refused connection and silence need no such proof, unless others tell that the node is there (closed-port.ts).
+ */
+import { REPLY_MAX_MS } from '../../core/diagnosis/round.ts';
+import {
+  type Answered,
+  type Failure,
+  type Judgement,
+  type Probe,
+  SILENT,
+} from '../../core/model/observed/probes.ts';
+import { evidenceIn, isUnreadable, namesOf, viewOf } from './probe-kinds.ts';
+import type { Canary, MemberHealth, Sight, View } from './responses.ts';
+
+/** Node states in which a member does its work; `PASSIVE` is a person's choice for the whole cluster. */
+const WORKING_STATES: readonly string[] = ['ACTIVE', 'PASSIVE'];
+
+/**
+ * @param answered what the process that is there has answered well before this round
+ * @param hasWorked any process of the node has ever worked
+ * @param version selects the advice for an unreadable member
+ */
+export const judge = (
+  sight: Sight,
+  answered: Answered,
+  hasWorked: boolean,
+  version: MemberVersion = '5.x',
+): Judgement => {
+  const { tcp, canary, shut } = sight;
+  if (shut?.by === 'peers' || (shut?.by === 'application' && !hasWorked)) {
+    return unread(sight, wrongWords(sight.health) ?? SILENT, shutRemedy(shut));
+  }
+  if ([tcp, sight.health].every(isUnreached)) return { says: 'unreached' };
+  const { health, view } = evidenceIn(sight, answered);
+  const failure =
+    (health === null ? null : (failureOf(health) ?? stateFailure(health))) ??
+    (view === null || namesOf(sight) !== undefined ? null : failureOf(view)) ??
+    canaryFailure(canary);
+  if (failure !== null) return failure;
+  const cause = health === null ? wrongWords(sight.health) : null;
+  return cause === null || viewOf(sight).answer === 'ok'
+    ? { says: 'works' }
+    : unread(sight, cause, remedyOf(sight, SWITCH_ON[version]));
+};
+
+/** That it cannot be read is our trouble. Its application may fail by its own doing. */
+const unread = ({ application }: Sight, cause: string, remedy: string): Judgement => {
+  if (application.answer === 'ok') return { says: 'unreadable', cause, remedy };
+  const evidence = application.answer === 'silent' ? 'silence' : 'fault';
+  const more = `${cause}, and its application fails`;
+  return { says: 'fails', evidence, cause: more, isUnread: true, remedy };
+};
+
+/** Nothing, the kernel's handshake included, came back. */
+const isUnreached = (probe: Probe<unknown>): boolean =>
+  probe.answer === 'silent' && probe.cause === 'connectTimeout';
+
+const failureOf = (probe: Probe<MemberHealth | View>): Failure | null => {
+  switch (probe.answer) {
+    case 'ok':
+      return null;
+    case 'silent':
+      return { says: 'fails', evidence: 'silence', cause: SILENT };
+    case 'wrong':
+      return {
+        says: 'fails',
+        evidence: 'fault',
+        cause: WRONG_WORDS[probe.cause],
+        ...(probe.cause === 'refused' && { isRefused: true }),
+      };
+  }
+};
+
+const stateFailure = (health: Probe<MemberHealth>): Failure | null =>
+  health.answer === 'ok' && !WORKING_STATES.includes(health.value.nodeState)
+    ? {
+        says: 'fails',
+        evidence: 'fault',
+        cause: `says that its state is ${health.value.nodeState}`,
+      }
+    : null;
+
+/** Counts only beside good answers to everything else: in a long pause the canary is as silent as the rest. */
+const canaryFailure = (canary: Canary): Failure | null => {
+  switch (canary.answer) {
+    case 'silent':
+      return {
+        says: 'fails',
+        evidence: 'stuck',
+        cause: `responds, but partition ${canary.partition} is stalled`,
+        ...(canary.fastestMs !== undefined && { isPartial: true }),
+        ...(canary.fastestMs !== undefined && canary.forMs > REPLY_MAX_MS && { isOverdue: true }),
+      };
+    case 'outOfMemory':
+      return { says: 'fails', evidence: 'fault', cause: 'is out of memory' };
+    case 'ok':
+    case 'none':
+      return null;
+  }
+};
+
+const WRONG_WORDS = {
+  refused: 'refuses connections',
+  closed: 'closes connections without an answer',
+  status: 'answers with a wrong status',
+  garbage: 'answers garbage',
+  tooLarge: 'answers without end',
+} as const;
+
+const wrongWords = (probe: Probe<unknown>): string | null =>
+  probe.answer === 'wrong' ? WRONG_WORDS[probe.cause] : null;
+
+/** How a person makes a member readable that never answered. It follows on the cause. */
+const remedyOf = ({ client }: Sight, switchOn: string): string =>
+  client === undefined
+    ? ` and never answered before; is HEALTH_CHECK on? If not, ${switchOn}`
+    : `, and ${client.health.answer === 'wrong' ? client.health.detail : 'answers no client'}; or ${switchOn}`;
+
+const shutRemedy = ({ port, by }: NonNullable<Sight['shut']>): string =>
+  by === 'peers'
+    ? `, and its peers list it on port ${port}: let the probers in on port ${port}`
+    : `, and never answered there: let the probers in on port ${port}, or set member.port in the fleets file to its port`;
+
+const REST_API = 'set hazelcast.network.rest-api.enabled to true (docs/deploy.md)';
+/** On 3.12.13 the flag of later versions does nothing, and `hazelcast.rest.enabled` opens map writes without a password (measured). */
+const SWITCH_ON = {
+  '2.x': 'remove hazelcast.rest.enabled=false (docs/deploy.md)',
+  '3.x': 'set -Dhazelcast.http.healthcheck.enabled=true (before 3.12: docs/deploy.md)',
+  '4.x': REST_API,
+  '5.x': REST_API,
+} as const;
+
+export type MemberVersion = keyof typeof SWITCH_ON;
+
+/** Why the list of a member cannot be read; `null`: it can, or there was no answer at all. */
+export const noListWords = (sight: Sight): string | null => {
+  const view = viewOf(sight);
+  return isUnreadable(view)
+    ? `it ${wrongWords(view)}; is CLUSTER_READ on? It may hold 1,000 members at most`
+    : null;
+};

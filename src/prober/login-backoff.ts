@@ -1,0 +1,77 @@
+/**
+ * Backs off from a path that asks for a login. Spring Security and its like create a session for each such request, so a
+ * probe every few seconds fills the session map (measured: 96 sessions in 8 rounds).
+ */
+import type { Probe } from '../core/model/observed/probes.ts';
+import { attempt, type Bounds, type Endpoint } from './attempt.ts';
+import { NEEDS_LOGIN, needsLogin } from './evaluate/probe-kinds.ts';
+import { wrong } from './failure.ts';
+import { type Answer, ask, type Question } from './http-probe.ts';
+
+const WAIT_MS = { min: 5_000, max: 300_000 };
+/** A prober forgets a path that it has not asked for this long, such as that of a terminated instance. */
+const FORGET_AFTER_MS = 2 * WAIT_MS.max;
+
+const LOGIN_LOCATION = /log-?[io]n|sign[-_]?in|auth|sso|saml/i;
+
+interface Backoff {
+  readonly detail: string;
+  readonly sinceMs: number;
+  readonly askedAtMs: number;
+}
+
+/** The key is address, port and path. */
+const backoffs = new Map<string, Backoff>();
+
+/**
+ * Like `ask`. While a path is backed off, the last answer is repeated if the port still accepts a connection, so that a
+ * remembered answer never hides a host that is down or a prober that is blind.
+ */
+export const askSparingLogins = async <T>(
+  endpoint: Endpoint,
+  { isUrgent = false, ...bounds }: Bounds & { readonly isUrgent?: boolean },
+  question: Question<T>,
+): Promise<Probe<T>> => {
+  const key = `${endpoint.address}:${endpoint.port}${question.path}`;
+  const nowMs = Date.now();
+  const known = backoffs.get(key);
+  const isWaiting = known !== undefined && !isUrgent && nowMs < nextRequestAtMs(known);
+  const probe = isWaiting
+    ? await attempt<T>(endpoint, bounds, (socket, settle) => {
+        socket.once('connect', () => settle(wrong('status', known.detail)));
+      })
+    : await ask(endpoint, bounds, recognisingLogins(question));
+  if (probe.answer === 'silent') return probe;
+  if (probe.answer === 'ok' || !needsLogin(probe)) backoffs.delete(key);
+  else if (!isWaiting) {
+    forgetOld(nowMs);
+    backoffs.set(key, { detail: probe.detail, sinceMs: known?.sinceMs ?? nowMs, askedAtMs: nowMs });
+  }
+  return probe;
+};
+
+/** The wait is as long as the path has asked for a login so far, so a brief redirect delays the next good answer only briefly. */
+const nextRequestAtMs = ({ sinceMs, askedAtMs }: Backoff): number =>
+  askedAtMs + Math.min(WAIT_MS.max, Math.max(WAIT_MS.min, askedAtMs - sinceMs));
+
+const forgetOld = (nowMs: number): void => {
+  for (const [key, { askedAtMs }] of backoffs) {
+    if (nowMs - askedAtMs > FORGET_AFTER_MS) backoffs.delete(key);
+  }
+};
+
+const mayBeLogin = (status: number): boolean => status === 401 || (status >= 300 && status < 400);
+
+const recognisingLogins = <T>(question: Question<T>): Question<T> => ({
+  ...question,
+  isExpected: (status) => question.isExpected(status) || mayBeLogin(status),
+  read: (answer) => {
+    if (question.isExpected(answer.status)) return question.read(answer);
+    const why = isLogin(answer) ? `: ${NEEDS_LOGIN}, so it is probed less often` : '';
+    return wrong('status', `HTTP ${answer.status}${why}`);
+  },
+});
+
+/** An answer that sets a cookie has probably created a session, wherever it leads. */
+const isLogin = ({ headers }: Answer): boolean =>
+  headers['set-cookie'] !== undefined || LOGIN_LOCATION.test(headers.location ?? '');

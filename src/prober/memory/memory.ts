@@ -1,0 +1,104 @@
+/** How full a node's JVM is, by its own metrics. A forecast, never a verdict. */
+import type { Fleet } from '../../config/fleet.ts';
+import type { Address } from '../../core/model/observed/identity.ts';
+import type { Memory, Probe } from '../../core/model/observed/probes.ts';
+import type { Bounds, Verdict } from '../attempt.ts';
+import { wrong } from '../failure.ts';
+import type { Question } from '../http-probe.ts';
+import { askSparingLogins } from '../login-backoff.ts';
+import { GAUGES, readGauge } from './actuator.ts';
+import { CLASSES, POOLS, readClasses, readJolokia } from './jolokia.ts';
+import { poolOf, withClasses } from './pools.ts';
+import { readPrometheus } from './prometheus.ts';
+
+type Source = NonNullable<Fleet['memory']>;
+
+/** A page with every metric of a large application has some 300 KB. */
+const BODY_BYTES_MAX = 1024 * 1024;
+
+const question = <T>(path: string, read: (body: string) => Verdict<T>): Question<T> => ({
+  method: 'GET',
+  path,
+  bodyBytesMax: BODY_BYTES_MAX,
+  isExpected: (status) => status === 200,
+  read: ({ body }) => read(body),
+});
+
+/** Never rejects. */
+export const askMemory = async (
+  source: Source,
+  address: Address,
+  bounds: Bounds,
+): Promise<Probe<Memory>> => {
+  const endpoint = { address, port: source.port };
+  switch (source.format) {
+    case 'prometheus':
+      return await askSparingLogins(endpoint, bounds, question(source.path, readPrometheus));
+    case 'jolokia':
+      return await askJolokia(source, address, bounds);
+    case 'actuator':
+      return await askActuator(source, address, bounds);
+  }
+};
+
+/** Several questions, one after the other, all within the one deadline. */
+const asker = ({ port, path }: Source, address: Address, bounds: Bounds) => {
+  const begunMs = performance.now();
+  const tookMs = (): number => Math.round(performance.now() - begunMs);
+  const next = async <T>(name: string, read: (body: string) => Verdict<T>): Promise<Probe<T>> => {
+    const deadlineMs = Math.max(1, bounds.deadlineMs - (performance.now() - begunMs));
+    return await askSparingLogins(
+      { address, port },
+      { ...bounds, deadlineMs },
+      question(`${path}${name}`, read),
+    );
+  };
+  return { next, tookMs };
+};
+
+const askJolokia = async (
+  source: Source,
+  address: Address,
+  bounds: Bounds,
+): Promise<Probe<Memory>> => {
+  const { next, tookMs } = asker(source, address, bounds);
+  const memory = await next(POOLS, readJolokia);
+  if (memory.answer !== 'ok') return memory;
+  const classes = await next(CLASSES, readClasses);
+  return classes.answer === 'ok'
+    ? { answer: 'ok', value: withClasses(memory.value, classes.value), tookMs: tookMs() }
+    : memory;
+};
+
+/** What comes after the first gauge is missing where a JVM has none. */
+const askActuator = async (
+  source: Source,
+  address: Address,
+  bounds: Bounds,
+): Promise<Probe<Memory>> => {
+  const { next, tookMs } = asker(source, address, bounds);
+  const gauge = async (name: string): Promise<Probe<number | null>> => await next(name, readGauge);
+  const used = await gauge(GAUGES.metaspaceUsed);
+  if (used.answer !== 'ok') return used;
+  const max = amountOf(await gauge(GAUGES.metaspaceMax));
+  const unloaded = amountOf(await gauge(GAUGES.unloaded)) ?? 0;
+  const loaded = amountOf(await gauge(GAUGES.loaded)) ?? 0;
+  // 0 until the first collection.
+  const live = amountOf(await gauge(GAUGES.liveData)) || null;
+  const g1Used = amountOf(await gauge(GAUGES.g1Used));
+  const liveMax = (live ?? g1Used) === null ? null : amountOf(await gauge(GAUGES.liveDataMax));
+  const g1Old = poolOf(g1Used, liveMax);
+  const metaspace = poolOf(used.value, max);
+  const heap = poolOf(live, liveMax);
+  if (metaspace === null)
+    return { ...wrong('garbage', 'a gauge without an amount'), tookMs: tookMs() };
+  const heapAfterGc = heap && g1Old ? { ...heap, hasGarbage: true as const } : heap;
+  const value = withClasses(
+    { metaspace, heapAfterGc, ...(g1Old && { g1Old }) },
+    { loaded, unloaded },
+  );
+  return { answer: 'ok', value, tookMs: tookMs() };
+};
+
+const amountOf = (gauge: Probe<number | null>): number | null =>
+  gauge.answer === 'ok' ? gauge.value : null;

@@ -1,0 +1,80 @@
+/**
+ * A page in Prometheus' text format, as Micrometer, the JMX exporter and OpenTelemetry write it.
+ *
+ * Totals of an area (`jvm_memory_bytes_used{area="nonheap"}`) are left alone: they add the code cache to
+ * the classes and garbage to the heap, so neither can be told from them.
+ */
+import type { Memory } from '../../core/model/observed/probes.ts';
+import type { Verdict } from '../attempt.ts';
+import { wrong } from '../failure.ts';
+import { bytesOf, G1_OLD, memoryOf, type PoolUsage, withClasses } from './pools.ts';
+
+type Told = 'used' | 'max' | 'usedAfterGc';
+
+/** Micrometer (label `id`), JMX exporter before 1.0 and since (label `pool`), OpenTelemetry (label `jvm_memory_pool_name`). */
+const SAMPLES: ReadonlyMap<string, Told> = new Map([
+  ['jvm_memory_used_bytes', 'used'],
+  ['jvm_memory_max_bytes', 'max'],
+  ['jvm_memory_pool_bytes_used', 'used'],
+  ['jvm_memory_pool_bytes_max', 'max'],
+  ['jvm_memory_pool_used_bytes', 'used'],
+  ['jvm_memory_pool_max_bytes', 'max'],
+  ['jvm_memory_pool_collection_used_bytes', 'usedAfterGc'],
+  ['jvm_memory_limit_bytes', 'max'],
+  ['jvm_memory_used_after_last_gc_bytes', 'usedAfterGc'],
+]);
+/** Micrometer's own word for the heap after a collection, without a pool's name; 0 until there was one. For G1 see `pools.ts`. */
+const LIVE_DATA = 'jvm_gc_live_data_size_bytes';
+const LIVE_DATA_MAX = 'jvm_gc_max_data_size_bytes';
+/** Classes that are there now, and those that have gone: Micrometer, both lines of the JMX exporter, and OpenTelemetry. */
+const LOADED = /^jvm_(?:classes_(?:loaded_classes|currently_loaded|loaded)|class_count)$/;
+const UNLOADED = /^jvm_class(?:es)?_unloaded(?:_classes)?_total$/;
+
+/** `name{label="value",...} 1.2E8`, perhaps with a comma too many (old Micrometer) and a time after it. */
+const SAMPLE = /^(\w+)(?:\{((?:\w+="(?:[^"\\]|\\.)*",? *)*)\})? +(\S+)/;
+const LABEL = /(\w+)="((?:[^"\\]|\\.)*)"/g;
+
+export const readPrometheus = (page: string): Verdict<Memory> => {
+  const pools = new Map<string, Record<Told, number | null>>();
+  const live = { used: null as number | null, max: null as number | null };
+  const classes = { loaded: 0, unloaded: 0 };
+  for (const line of page.split('\n')) {
+    // Nearly all lines of a large page are about other things.
+    if (!line.startsWith('jvm_')) continue;
+    const [, name = '', labels = '', number = ''] = SAMPLE.exec(line) ?? [];
+    const value = bytesOf(Number(number));
+    if (name === LIVE_DATA) live.used = value;
+    else if (name === LIVE_DATA_MAX) live.max = value;
+    else if (LOADED.test(name)) classes.loaded = value ?? 0;
+    else if (UNLOADED.test(name)) classes.unloaded = value ?? 0;
+    const told = SAMPLES.get(name);
+    const pool = poolNameOf(labels);
+    if (told === undefined || pool === null) continue;
+    const usage = pools.get(pool) ?? { used: null, max: null, usedAfterGc: null };
+    usage[told] ??= value;
+    pools.set(pool, usage);
+  }
+  const all = [...pools].map(([name, usage]): PoolUsage => ({ name, ...usage }));
+  const told = memoryOf(all);
+  if (told === null) return wrong('garbage', 'tells of no memory pool of a JVM');
+  const memory = withClasses(told, classes);
+  return { answer: 'ok', value: pools.has(G1_OLD) ? memory : withLiveData(memory, live) };
+};
+
+const poolNameOf = (labels: string): string | null => {
+  for (const [, label, value = ''] of labels.matchAll(LABEL)) {
+    if (label === 'id' || label === 'pool' || label === 'jvm_memory_pool_name') return value;
+  }
+  return null;
+};
+
+const withLiveData = (
+  memory: Memory,
+  { used, max }: { readonly used: number | null; readonly max: number | null },
+): Memory =>
+  used === null || used === 0
+    ? memory
+    : {
+        ...memory,
+        heapAfterGc: { usedBytes: used, maxBytes: max ?? memory.heapAfterGc?.maxBytes ?? null },
+      };

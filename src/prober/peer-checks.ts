@@ -1,0 +1,36 @@
+/** The peer witness: can a healthy member reach the suspect? Asked through one connection to it, for a key of the other. */
+
+import type { Target } from '../core/model/observed/identity.ts';
+import type { PeerCheck } from '../core/model/observed/probes.ts';
+import type { OpenQuestions, Told } from './client/open-requests.ts';
+
+/** Never rejects, and takes no longer than the deadline. */
+export const askCrossing = async (
+  { ask }: OpenQuestions,
+  { via, to }: { readonly via: Target; readonly to: Target },
+  {
+    turn,
+    port,
+    deadlineMs,
+  }: { readonly turn: number; readonly port: number; readonly deadlineMs: number },
+): Promise<PeerCheck> => {
+  const question = {
+    address: via.address,
+    port,
+    owner: to.address,
+    partition: null,
+    turn,
+  };
+  const told = await ask(
+    `${via.instanceId} to ${to.instanceId} ${to.address}`,
+    question,
+    deadlineMs,
+  );
+  return { via: via.instanceId, to: to.instanceId, answer: ANSWERS[told.says] };
+};
+
+const ANSWERS: Readonly<Record<Told['says'], PeerCheck['answer']>> = {
+  ended: 'ok',
+  silent: 'silent',
+  absent: 'none',
+};

@@ -1,0 +1,80 @@
+/** The last proof before users are sent to another side: one call as theirs, through the load balancer, led there by a header. */
+import type { Fleet } from '../config/fleet.ts';
+import type { Probe } from '../core/model/observed/probes.ts';
+import { type Answer, ask } from './http-probe.ts';
+import { balancersOf } from './networks.ts';
+import { applicationQuestion } from './probe-instance.ts';
+import type { PreviewReply, TokenRequest } from './protocol.ts';
+import { clampDeadline } from './round.ts';
+import { verificationRequestOf } from './verification-request.ts';
+
+/** An Application Load Balancer has an address a zone; each of them knows all rules. */
+const ADDRESSES_MAX = 3;
+
+/**
+ * Port and path are the fleet's, never the caller's. Never rejects.
+ *
+ * One good answer is good: users' resolvers go on to the next address as well.
+ */
+export const preview = async (
+  fleet: Fleet,
+  { balancerAddresses, deadlineMs, token }: TokenRequest,
+  signal: AbortSignal,
+): Promise<PreviewReply> => {
+  const { routing, application } = fleet;
+  if (routing?.kind !== 'application' || application === null) {
+    return wrong(
+      `the fleets file gives fleet ${fleet.name} no Application Load Balancer, or nothing to call`,
+    );
+  }
+  const addresses = balancerAddresses.filter(balancersOf(fleet)).slice(0, ADDRESSES_MAX);
+  if (addresses.length === 0) {
+    return wrong(
+      `no address of the load balancer is private or inside the networks of fleet ${fleet.name}`,
+    );
+  }
+  const { path, headers } = verificationRequestOf(fleet, routing, token);
+  const usual = { ...applicationQuestion(path), headers, isSecure: routing.isSecure };
+  const expected = routing.verify?.status;
+  const question = {
+    ...usual,
+    // The status decides, so a page of any size will do.
+    isExpected: () => true,
+    readsBody: false,
+    read: ({ status }: Answer) => ({ answer: 'ok', value: status }) as const,
+  };
+  const isExpected = (status: number): boolean =>
+    expected === undefined ? usual.isExpected(status) : status === expected;
+  const bounds = { deadlineMs: clampDeadline(deadlineMs), signal };
+  const replies = await Promise.all(
+    addresses.map(async (address) =>
+      replyOf(address, await ask({ address, port: routing.port }, bounds, question), isExpected),
+    ),
+  );
+  return replies.toSorted(mostTellingFirst)[0] ?? wrong('no address to ask');
+};
+
+const wrong = (detail: string): PreviewReply => ({ answer: 'wrong', detail });
+
+const replyOf = (
+  address: string,
+  answer: Probe<number>,
+  isExpected: (status: number) => boolean,
+): PreviewReply => {
+  switch (answer.answer) {
+    case 'ok':
+      return isExpected(answer.value)
+        ? { answer: 'ok', detail: `${address} answered well` }
+        : { ...wrong(`${address}: HTTP ${answer.value}`), status: answer.value };
+    case 'wrong':
+      return wrong(`${address}: ${answer.detail}`);
+    case 'silent':
+      return { answer: 'silent', detail: `${address}: ${answer.cause}` };
+  }
+};
+
+const ORDER: readonly PreviewReply['answer'][] = ['ok', 'wrong', 'silent'];
+
+/** Of two wrong responses the higher status goes first, so that a 403 from one address cannot hide a 5xx from another. */
+const mostTellingFirst = (a: PreviewReply, b: PreviewReply): number =>
+  ORDER.indexOf(a.answer) - ORDER.indexOf(b.answer) || (b.status ?? 0) - (a.status ?? 0);

@@ -1,0 +1,54 @@
+/** All probes of one node, within one deadline. */
+import type { Fleet } from '../config/fleet.ts';
+import type { Address } from '../core/model/observed/identity.ts';
+import type { Bounds } from './attempt.ts';
+import type { Sight } from './evaluate/responses.ts';
+import type { Question } from './http-probe.ts';
+import { askSparingLogins } from './login-backoff.ts';
+import { askMemory } from './memory/memory.ts';
+import { type Extras, memberSight, NO_EXTRAS } from './probe-member.ts';
+
+/** A check that users' traffic depends on is small; one that is not still gets an answer: `tooLarge`. */
+const APPLICATION_BYTES_MAX = 64 * 1024;
+
+export const applicationQuestion = (path: string): Question<null> => ({
+  method: 'GET',
+  path,
+  bodyBytesMax: APPLICATION_BYTES_MAX,
+  isExpected: (status) => status >= 200 && status < 300,
+  read: () => ({ answer: 'ok', value: null }),
+});
+
+export type Watched = Pick<Fleet, 'member' | 'application' | 'memory'>;
+
+export interface NodeExtras extends Extras {
+  readonly skipsMetrics?: boolean;
+  /** The round is a final check, which must not rest on a remembered answer. */
+  readonly isLast?: boolean;
+}
+
+/** Never rejects. A fleet without an application to call gives `ok` after 0 ms for it. */
+export const sightOf = async (
+  fleet: Watched,
+  address: Address,
+  bounds: Bounds,
+  extras: NodeExtras = NO_EXTRAS,
+): Promise<Sight> => {
+  const [member, application, memory] = await Promise.all([
+    memberSight(fleet, address, bounds, extras),
+    fleet.application === null
+      ? { answer: 'ok' as const, value: null, tookMs: 0 }
+      : askSparingLogins(
+          { address, port: fleet.application.port },
+          { ...bounds, isUrgent: extras.isLast === true },
+          {
+            ...applicationQuestion(fleet.application.path),
+            isSecure: fleet.application.https === true,
+          },
+        ),
+    fleet.memory === null || extras.skipsMetrics === true
+      ? null
+      : askMemory(fleet.memory, address, bounds),
+  ]);
+  return { ...member, application, memory };
+};

@@ -1,0 +1,137 @@
+/**
+ * The round of a prober that judges itself, on its way to the controller. Nearly always all members give the same list: it travels once, and
+ * each finding tells which one is its own.
+ */
+import * as v from 'valibot';
+import type { Reading } from '../core/model/observed/fallible.ts';
+import type { InstanceId } from '../core/model/observed/identity.ts';
+import type { Finding, ViewMember } from '../core/model/observed/probes.ts';
+import {
+  Address,
+  Count,
+  Host,
+  MEMBERS_MAX,
+  Memory,
+  Milliseconds,
+  Partition,
+  probeOf,
+  Uuid,
+} from './evaluate/responses.ts';
+import { Answered, Instance, type LookReply, Rest, read } from './protocol.ts';
+
+type Findings = Readonly<Record<InstanceId, Finding>>;
+
+export interface JudgedReply
+  extends Omit<Extract<LookReply, { sighted: boolean }>, 'sights' | 'judges'> {
+  readonly findings: Findings;
+}
+
+/** `members` is the place of the list among all lists. */
+interface Packed extends Omit<JudgedReply, 'findings'> {
+  readonly findings: Readonly<
+    Record<InstanceId, Omit<Finding, 'members'> & { members: number | null }>
+  >;
+  readonly lists: readonly (readonly ViewMember[])[];
+}
+
+export const packedReply = ({ findings, ...rest }: JudgedReply): Packed => {
+  const lists: (readonly ViewMember[])[] = [];
+  const placeOf = (list: readonly ViewMember[]): number => {
+    const place = lists.findIndex((each) => isSame(each, list));
+    return place === -1 ? lists.push(list) - 1 : place;
+  };
+  const packed = Object.entries(findings).map(([id, finding]) => {
+    const { members } = finding;
+    return [id, { ...finding, members: members === null ? null : placeOf(members) }] as const;
+  });
+  return { ...rest, findings: Object.fromEntries(packed), lists };
+};
+
+const isSame = (one: readonly ViewMember[], other: readonly ViewMember[]): boolean =>
+  one.length === other.length &&
+  one.every(
+    ({ address, uuid, hasNeighbour }, at) =>
+      other[at]?.address === address &&
+      other[at].uuid === uuid &&
+      other[at].hasNeighbour === hasNeighbour,
+  );
+
+/** Sentences, in which a detail of 300 characters may stand. */
+const Words = v.pipe(v.string(), v.regex(/^[\x20-\x7e]*$/), v.maxLength(800));
+
+const Judgement = v.variant('says', [
+  v.object({ says: v.picklist(['works', 'unreached']) }),
+  v.object({ says: v.literal('unreadable'), cause: Words, remedy: Words }),
+  v.object({
+    says: v.literal('fails'),
+    evidence: v.picklist(['silence', 'fault', 'stuck']),
+    cause: Words,
+    isRefused: v.exactOptional(v.literal(true)),
+    isPartial: v.exactOptional(v.literal(true)),
+    isOverdue: v.exactOptional(v.literal(true)),
+    isUnread: v.exactOptional(v.literal(true)),
+    remedy: v.exactOptional(Words),
+  }),
+]);
+
+/** A member without an address that could be read goes by its uuid. */
+const Members = v.pipe(
+  v.array(
+    v.object({
+      address: v.union([Address, Uuid]),
+      uuid: Uuid,
+      hasNeighbour: v.exactOptional(v.literal(true)),
+    }),
+  ),
+  v.maxLength(MEMBERS_MAX),
+);
+
+const Packed = v.pipe(
+  v.object({
+    ...Rest,
+    lists: v.array(Members),
+    findings: v.record(
+      Instance,
+      v.object({
+        judgement: Judgement,
+        ifNew: v.exactOptional(Judgement),
+        ifStuck: v.exactOptional(Judgement),
+        answered: Answered,
+        again: v.exactOptional(Partition),
+        members: v.nullable(Count),
+        self: v.exactOptional(v.pipe(v.string(), v.uuid())),
+        listedAs: v.exactOptional(Host),
+        noList: v.exactOptional(Words),
+        cluster: v.exactOptional(v.object({ chosen: v.nullable(Words) })),
+        work: v.exactOptional(v.picklist(['done', 'barred'])),
+        latency: v.exactOptional(v.object({ fastestMs: Milliseconds, slowestMs: Milliseconds })),
+        copies: v.exactOptional(
+          v.object({
+            areMade: v.boolean(),
+            ageMs: v.number(),
+            isUntold: v.exactOptional(v.literal(true)),
+          }),
+        ),
+        application: probeOf(v.null()),
+        memory: v.nullable(probeOf(Memory)),
+        remark: v.exactOptional(Words),
+        isPortSilent: v.exactOptional(v.literal(true)),
+        told: v.array(v.object({ probe: Words, answer: Words })),
+      }),
+    ),
+  }),
+  v.check(({ lists, findings }) =>
+    Object.values(findings).every(({ members }) => members === null || members < lists.length),
+  ),
+);
+
+export const readJudged = (value: unknown): Reading<JudgedReply> => {
+  const reading = read(Packed, value);
+  if (!reading.ok) return reading;
+  const { lists, findings, ...rest } = reading.value;
+  const unpacked = Object.entries(findings).map(([id, { members, ...finding }]) => {
+    const list = members === null ? null : (lists[members] ?? null);
+    return [id, { ...finding, members: list }] as const;
+  });
+  return { ok: true, value: { ...rest, findings: Object.fromEntries(unpacked) } };
+};

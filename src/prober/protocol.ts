@@ -1,0 +1,163 @@
+/**
+ * The requests and replies between controller and prober, checked by the receiver. Neither trusts the
+ * other: the prober reads bytes of sick nodes, and other callers could invoke the prober.
+ */
+import * as v from 'valibot';
+import type { LookRequest, PreviewRequest } from '../controller/ports.ts';
+import type { Preview } from '../core/model/observed/failover.ts';
+import type { Reading } from '../core/model/observed/fallible.ts';
+import type { InstanceId } from '../core/model/observed/identity.ts';
+import type { PeerCheck, UnservedData } from '../core/model/observed/probes.ts';
+import {
+  Address,
+  Count,
+  Host,
+  MEMBERS_MAX,
+  Milliseconds,
+  Partition,
+  Sight,
+  Words,
+} from './evaluate/responses.ts';
+
+/** Nodes of one request. Two connections each at a time stay far below Lambda's 1,024 file descriptors. */
+export const SLICE_NODES_MAX = 50;
+/** More than a balancer in three zones has unless it is very large; a self-test needs one. */
+export const BALANCER_ADDRESSES_MAX = 16;
+
+export type LookReply =
+  | {
+      readonly sighted: boolean;
+      readonly sights: Readonly<Record<InstanceId, Sight>>;
+      readonly crossings: readonly PeerCheck[];
+      readonly unserved?: UnservedData;
+      /** Not probed, because their address is outside the fleet's networks or missing. They have no sight. */
+      readonly refused: readonly InstanceId[];
+      /** It can judge its rounds itself (protocol-results.ts). */
+      readonly judges?: true;
+    }
+  | { readonly failed: string };
+
+/** How a call of the side in preview ended. */
+export type PreviewReply = Pick<Preview, 'answer' | 'detail' | 'status'>;
+
+export const Instance = v.pipe(v.string(), v.regex(/^i-[0-9A-Za-z]{1,40}$/));
+/** Enough to ask each of a few suspects' peers; a round must not become a mesh. */
+export const CROSSINGS_MAX = 24;
+
+const Node = v.strictObject({
+  instanceId: Instance,
+  // An instance that is starting or ending may have no address: it is refused alone, not with the others.
+  address: v.pipe(v.string(), v.maxLength(64)),
+});
+const Fleet = v.pipe(v.string(), v.regex(/^[a-z][a-z0-9-]{0,31}$/));
+const BalancerAddresses = v.pipe(v.array(Address), v.maxLength(BALANCER_ADDRESSES_MAX));
+
+export const Answered = v.object({
+  health: v.boolean(),
+  view: v.boolean(),
+  client: v.exactOptional(v.boolean()),
+  port: v.exactOptional(v.pipe(Count, v.maxValue(65_535))),
+});
+
+const Request = v.strictObject({
+  fleet: Fleet,
+  // While a deployment is under way, a controller that knows no sides asks about the only one there is.
+  side: v.optional(v.picklist(['blue', 'green']), 'blue'),
+  nodes: v.pipe(v.array(Node), v.maxLength(SLICE_NODES_MAX)),
+  balancerAddresses: BalancerAddresses,
+  probeDeadlineMs: Milliseconds,
+  questions: v.strictObject({
+    turn: Count,
+    confirm: v.record(Instance, Partition),
+    isLast: v.boolean(),
+    crossings: v.pipe(v.array(v.strictObject({ via: Node, to: Node })), v.maxLength(CROSSINGS_MAX)),
+    safety: v.boolean(),
+  }),
+  known: v.exactOptional(
+    v.record(
+      Instance,
+      v.object({
+        answered: Answered,
+        hasWorked: v.exactOptional(v.boolean()),
+        processMs: v.nullable(v.number()),
+        listedAs: v.exactOptional(Host),
+        skipsMetrics: v.exactOptional(v.boolean()),
+      }),
+    ),
+  ),
+});
+
+/** The shape of a verification rule's random value. */
+export const TOKEN = /^[0-9a-f]{32}$/;
+
+const PreviewQuestion = v.strictObject({
+  preview: v.strictObject({
+    fleet: Fleet,
+    balancerAddresses: BalancerAddresses,
+    deadlineMs: Milliseconds,
+    token: v.exactOptional(v.pipe(v.string(), v.regex(TOKEN))),
+  }),
+});
+
+const CrossingSchema = v.object({
+  via: Instance,
+  to: Instance,
+  answer: v.picklist(['ok', 'silent', 'none']),
+});
+
+const Unserved = v.object({
+  share: v.pipe(v.number(), v.gtValue(0), v.maxValue(1)),
+  cause: v.picklist(['noOwner', 'outsideOwner', 'refused']),
+  names: v.pipe(v.array(Words), v.maxLength(MEMBERS_MAX)),
+});
+
+/** Of a round, beside what was seen of the nodes. */
+export const Rest = {
+  sighted: v.boolean(),
+  crossings: v.pipe(v.array(CrossingSchema), v.maxLength(CROSSINGS_MAX)),
+  unserved: v.exactOptional(Unserved),
+  refused: v.pipe(v.array(Instance), v.maxLength(SLICE_NODES_MAX)),
+};
+
+const Reply = v.union([
+  v.object({ failed: Words }),
+  v.object({
+    ...Rest,
+    sights: v.record(Instance, Sight),
+    judges: v.exactOptional(v.literal(true)),
+  }),
+]);
+
+const PreviewSchema = v.object({
+  answer: v.picklist(['ok', 'wrong', 'silent']),
+  detail: Words,
+  status: v.exactOptional(Count),
+});
+
+/** How a prober begins when it does not understand a request: an older one does not know what a newer controller asks. */
+export const REFUSED = 'it refused the request';
+
+/** The token is absent while there is no verification rule, and for the rule of an older version. */
+export interface TokenRequest extends PreviewRequest {
+  readonly token?: string;
+}
+
+/** What a prober is asked: how nodes look, or how the side in preview answers through the load balancer. */
+export type ProberQuestion = LookRequest | { readonly preview: TokenRequest };
+
+export const readRequest = (value: unknown): Reading<ProberQuestion> =>
+  isPreview(value) ? read(PreviewQuestion, value) : read(Request, value);
+export const readPreview = (value: unknown): Reading<PreviewReply> => read(PreviewSchema, value);
+export const readReply = (value: unknown): Reading<LookReply> => read(Reply, value);
+
+/** Decided before the check, so that a reported problem is about the right kind of request. */
+const isPreview = (value: unknown): boolean =>
+  typeof value === 'object' && value !== null && 'preview' in value;
+
+/** The first problem, by the path to it; never the offending value. */
+export const read = <T>(schema: v.GenericSchema<unknown, T>, value: unknown): Reading<T> => {
+  const result = v.safeParse(schema, value, { abortEarly: true });
+  if (result.success) return { ok: true, value: result.output };
+  const [issue] = result.issues;
+  return { ok: false, error: `${v.getDotPath(issue) ?? 'the whole'} is not ${issue.type}` };
+};

@@ -1,0 +1,196 @@
+/**
+ * The canary of 2.x: reads of a map through REST, at the member itself. The key's owner is not known, so one hanging read does not name
+ * the sick member: it may be any owner. What can be told, measured on 2.6.10 (ADR 0004):
+ *
+ * - Through a member whose one working thread is stuck *every* read hangs; through the others only those of
+ *   its own keys. So a member is named when two reads hang there that another member has answered since.
+ * - Once 16 reads hang in a member, it answers no REST call any more, its member list included. So where a read hangs, the next keys are
+ *   ones that another member has answered since: a healthy member answers them at once. After three hanging reads no other keys are
+ *   sent, and the stuck member gets five at most.
+ * - Each member is asked for a different key, so that healthy members do not use up their three reads on the same keys of the stuck one.
+ *   With equal keys for three members, in one case of nine none was left to answer two.
+ * - Each hanging read delays every 16th call, which waits behind it in one of 16 queues. Measured with a host that was gone: one hanging
+ *   read of each observer made both late at the same time, every 16 calls, on healthy members. So while any member does not answer at
+ *   all, no canary is sent: its keys would hang everywhere, and it is named without them. Where a read hangs already, a call is
+ *   sent several times, into different queues.
+ *
+ * Of two members, the healthy one may have three reads hanging before it has answered two, and then rests. A cut link to the owners of
+ * all keys looks like a stuck member.
+ */
+import { connect } from 'node:net';
+import type { Target } from '../core/model/observed/identity.ts';
+import type { ExtraProbes } from '../core/model/observed/probes.ts';
+import type { Endpoint } from './attempt.ts';
+import type { CanaryBounds } from './canary.ts';
+import { startStopwatch } from './client/stopwatch.ts';
+import type { Canary } from './evaluate/responses.ts';
+import { within } from './within.ts';
+
+/** Spread over the partitions by their hashes; a canary names its key by its number, as others name a partition. */
+const KEYS = 16;
+/** Keys between two members' in one round; without a divisor in common, so that 16 members are asked for 16 keys. */
+const STRIDE = 5;
+/** Reads left hanging before only what others have answered is asked, and after that. */
+const HANGING_MAX = { before: 3, after: 5 };
+/** Reads that hang although another member has answered them since. */
+const NAMED_BY = 2;
+/** A late reply may be another owner's fault, whereas a slow member delays every read: so its fastest reply is taken from this many. */
+const RECENT_REPLIES = 8;
+/** How long a member counts as silent after it was seen to be: rounds are 2.5 s apart at most. */
+const SILENCE_MS = 5_000;
+/** Members that are gone leave their reads behind. */
+const FORGET_MS = 600_000;
+
+interface Hanging {
+  readonly key: number;
+  readonly askedAtMs: number;
+  readonly ended: Promise<unknown>;
+}
+
+interface Asked {
+  /** In the order in which they were asked. */
+  readonly hanging: Set<Hanging>;
+  /** When it answered which key last. */
+  readonly answered: Map<number, number>;
+  /** The last answer that was not reported yet. */
+  heard: { readonly key: number; readonly tookMs: number } | null;
+  /** How long the latest replies took. */
+  recentMs: readonly number[];
+  lookedAtMs: number;
+  isSilent: boolean;
+}
+
+export type AskRestCanary = (
+  target: Target,
+  questions: Pick<ExtraProbes, 'turn' | 'isLast'>,
+  bounds: CanaryBounds,
+) => Promise<Canary>;
+
+export interface RestCanary {
+  /** Never rejects, and takes no longer than the deadline. */
+  readonly ask: AskRestCanary;
+  /** Reads of ours hang there, and hold up some of what else it is asked. */
+  readonly isClogged: (target: Target) => boolean;
+}
+
+export const createRestCanary = (map: string, nowMs: () => number): RestCanary => {
+  const members = new Map<string, Asked>();
+
+  const memberOf = (name: string): Asked => {
+    for (const [each, { lookedAtMs }] of members) {
+      if (nowMs() - lookedAtMs > FORGET_MS) members.delete(each);
+    }
+    const member = members.get(name) ?? fresh();
+    members.set(name, member);
+    member.lookedAtMs = nowMs();
+    return member;
+  };
+  const isHeldBack = (): boolean =>
+    [...members.values()].some(
+      ({ isSilent, lookedAtMs }) => isSilent && nowMs() - lookedAtMs < SILENCE_MS,
+    );
+  /** Keys that others have answered since the first read began to hang here; the latest answer first. */
+  const answeredElsewhere = (member: Asked): readonly number[] => {
+    const sinceMs = firstOf(member)?.askedAtMs ?? nowMs();
+    const answers = [...members.values()]
+      .filter((other) => other !== member)
+      .flatMap(({ answered }) => [...answered])
+      .filter(([, atMs]) => atMs >= sinceMs)
+      .toSorted(([, a], [, b]) => b - a);
+    return [...new Set(answers.map(([key]) => key))];
+  };
+  /** A key that may prove something here; else one that no other member is asked for in this round; else an answered one. */
+  const choose = (member: Asked, { turn, isLast }: Parameters<AskRestCanary>[1]): number | null => {
+    const here = keysOf(member);
+    if (here.size >= HANGING_MAX.after + (isLast ? 1 : 0)) return null;
+    const sinceMs = firstOf(member)?.askedAtMs ?? nowMs();
+    const answered = answeredElsewhere(member).filter((key) => !here.has(key));
+    const open = answered.find((key) => (member.answered.get(key) ?? -Infinity) < sinceMs);
+    if (open !== undefined) return open;
+    const next = (turn + STRIDE * [...members.values()].indexOf(member)) % KEYS;
+    if (here.size < HANGING_MAX.before && !here.has(next)) return next;
+    return answered[0] ?? null;
+  };
+  const send = (member: Asked, { address, port }: Endpoint, key: number): void => {
+    const askedAtMs = nowMs();
+    const path = `/hazelcast/rest/maps/${map}/quorate-canary-${key}`;
+    const stop = startStopwatch();
+    const read = readOnce({ address, port }, path);
+    const hanging: Hanging = { key, askedAtMs, ended: follow() };
+    async function follow(): Promise<void> {
+      const isAnswered = await read;
+      const tookMs = stop();
+      member.hanging.delete(hanging);
+      if (isAnswered) noteReply(member, { key, tookMs }, nowMs());
+    }
+    member.hanging.add(hanging);
+  };
+  const tell = (member: Asked): Canary => {
+    const { heard } = member;
+    member.heard = null;
+    if (heard !== null) {
+      const fastestMs = Math.min(...member.recentMs);
+      return { answer: 'ok', partition: heard.key, tookMs: heard.tookMs, fastestMs };
+    }
+    const first = firstOf(member);
+    if (first === undefined)
+      return { answer: 'none', why: isHeldBack() ? 'resting' : 'notConnected' };
+    const here = keysOf(member);
+    const proofs = answeredElsewhere(member).filter((key) => here.has(key));
+    return proofs.length >= NAMED_BY
+      ? { answer: 'silent', partition: first.key, forMs: Math.round(nowMs() - first.askedAtMs) }
+      : { answer: 'none', why: 'resting' };
+  };
+  const ask: AskRestCanary = async (target, questions, bounds) => {
+    const { deadlineMs, port, isAnswering, isSilent } = bounds;
+    const member = memberOf(nameOf(target));
+    member.isSilent = isSilent;
+    if (!isAnswering || member.heard !== null) return tell(member);
+    const key = isHeldBack() ? null : choose(member, questions);
+    if (key !== null) send(member, { address: target.address, port }, key);
+    if (member.hanging.size === 0) return tell(member);
+    await within(Promise.race([...member.hanging].map(({ ended }) => ended)), deadlineMs);
+    return tell(member);
+  };
+  return {
+    ask,
+    isClogged: (target) => (members.get(nameOf(target))?.hanging.size ?? 0) > 0,
+  };
+};
+
+const noteReply = (member: Asked, reply: NonNullable<Asked['heard']>, atMs: number): void => {
+  member.answered.set(reply.key, atMs);
+  member.heard = reply;
+  member.recentMs = [...member.recentMs, reply.tookMs].slice(-RECENT_REPLIES);
+};
+
+const nameOf = ({ instanceId, address }: Target): string => `${instanceId} ${address}`;
+
+const fresh = (): Asked => ({
+  hanging: new Set(),
+  answered: new Map(),
+  heard: null,
+  recentMs: [],
+  lookedAtMs: 0,
+  isSilent: false,
+});
+
+const firstOf = ({ hanging }: Asked): Hanging | undefined => hanging.values().next().value;
+
+const keysOf = ({ hanging }: Asked): ReadonlySet<number> =>
+  new Set([...hanging].map(({ key }) => key));
+
+/** Any byte is an answer. `false` when the connection ended without one; as long as neither, it hangs. */
+const readOnce = async ({ address, port }: Endpoint, path: string): Promise<boolean> => {
+  const socket = connect({ host: address, port });
+  // What hangs must not keep a process alive.
+  socket.unref();
+  const { promise, resolve } = Promise.withResolvers<boolean>();
+  socket.once('data', () => resolve(true));
+  socket.on('error', () => resolve(false));
+  socket.once('close', () => resolve(false));
+  socket.write(`GET ${path} HTTP/1.1\r\nHost: ${address}:${port}\r\nConnection: close\r\n\r\n`);
+  const isAnswered = await promise;
+  socket.destroy();
+  return isAnswered;
+};

@@ -1,0 +1,203 @@
+/** One round: every node of a request at once, and the observer's test of itself. */
+
+import { isIPv4 } from 'node:net';
+import { monitorEventLoopDelay } from 'node:perf_hooks';
+import { setImmediate } from 'node:timers/promises';
+import type { Fleet } from '../config/fleet.ts';
+import { isMembersPort } from '../config/member-port.ts';
+import { SELF_TEST_PORTS } from '../config/self-test-ports.ts';
+import type { LookRequest } from '../controller/ports.ts';
+import { RECHECK_DEADLINE_MS } from '../core/diagnosis/late-responses.ts';
+import type { Address, InstanceId, Target } from '../core/model/observed/identity.ts';
+import type { ExtraProbes, PeerCheck } from '../core/model/observed/probes.ts';
+import { attempt, type Bounds } from './attempt.ts';
+import { withShutPorts } from './closed-port.ts';
+import { type Witnesses, witnessesOf } from './connections.ts';
+import type { Sight, Sights } from './evaluate/responses.ts';
+import { balancersOf, networksOf } from './networks.ts';
+import { type NodeExtras, sightOf } from './probe-instance.ts';
+import type { LookReply } from './protocol.ts';
+
+/** Less than a network round trip with one retransmitted SYN makes no sense; the longest deadline is that of a recheck. */
+const DEADLINE_MS = { min: 100, max: RECHECK_DEADLINE_MS };
+/**
+ * Nodes at the same time. One that waits for its turn behind others makes the round longer than its deadline when it hangs. Each has at most four
+ * sockets open, and up to 400 lines are kept for canaries: a function with its 1,024 file descriptors is asked for 50 nodes, and
+ * elsewhere Node.js takes as many descriptors as the host allows at all, which is 4,096 and more.
+ */
+const NODES_AT_ONCE = 250;
+/** Then what has come in is read, so that a busy process does not take its own delay for silence. */
+const NODES_BEGUN_AT_ONCE = 25;
+
+/**
+ * Networks, ports and paths are the fleet's, never the caller's. Never rejects.
+ *
+ * @param signal ends the round early; its reply is then of no use.
+ */
+export const look = async (
+  fleet: Fleet,
+  request: LookRequest,
+  signal: AbortSignal,
+): Promise<LookReply> => {
+  const mayReach = networksOf(fleet);
+  const nodes = request.nodes.filter(({ address }) => mayReach(address));
+  const outside = request.nodes.filter(({ address }) => isIPv4(address) && !mayReach(address));
+  if (nodes.length === 0 && outside.length > 0) return allRefused(fleet, outside);
+  const deadlineMs = clampDeadline(request.probeDeadlineMs);
+  const selfTest = new AbortController();
+  const bounds = { deadlineMs, signal };
+  const stall = monitorEventLoopDelay({ resolution: 10 });
+  stall.enable();
+  const reached = reachesOne(request.balancerAddresses.filter(balancersOf(fleet)), {
+    deadlineMs,
+    signal: AbortSignal.any([signal, selfTest.signal]),
+  });
+  const { questions } = request;
+  const witnesses = witnessesOf(fleet);
+  const portOf = ({ instanceId }: Target): number => {
+    const port = request.known?.[instanceId]?.answered.port ?? fleet.member.port;
+    return isMembersPort(fleet.member.port, port) ? port : fleet.member.port;
+  };
+  const extrasOf = (target: Target): NodeExtras => ({
+    canary: async (limits) => await witnesses.canary(target, questions, limits),
+    client: witnesses.client(target, questions),
+    safety: questions.safety,
+    isClogged: witnesses.isClogged(target),
+    port: portOf(target),
+    listedPort: listedPorts.get(target.instanceId),
+    skipsMetrics: request.known?.[target.instanceId]?.skipsMetrics === true,
+    isLast: questions.isLast,
+  });
+  const [seen, crossings] = await Promise.all([
+    sightsOf(fleet, nodes, { ...bounds, extrasOf }),
+    crossingsOf(witnesses, questions, { deadlineMs, mayReach, portOf }),
+  ]);
+  const sights = withShutPorts({ ...fleet, nodes, known: request.known }, seen);
+  noteListedPorts(sights);
+  const answered = Object.values(sights).some((sight) => hasAnswered(fleet, sight));
+  // An unreachable balancer must not slow down a round in which nodes answer.
+  if (answered) selfTest.abort();
+  const sighted = (await reached) || answered;
+  stall.disable();
+  const stalledMs = Math.round(stall.max / 1e6);
+  if (stalledMs > deadlineMs / 2 && Object.values(sights).some(isSilent)) {
+    return {
+      failed: `it stood still for ${stalledMs} ms itself, so its time-outs say nothing about the nodes`,
+    };
+  }
+  // A final check or a recheck probes only some members, so the others would seem to be outside the group.
+  const unserved = questions.isLast
+    ? undefined
+    : await witnesses.unserved({ ...request, nodes, sights });
+  const probed = new Set(nodes);
+  const refused = request.nodes.flatMap((node) => (probed.has(node) ? [] : [node.instanceId]));
+  return { sighted, sights, crossings, refused, ...(unserved && { unserved }) };
+};
+
+/** The caller chooses the deadline, within limits: neither too long nor too short for a healthy member. */
+export const clampDeadline = (wantedMs: number): number =>
+  Math.min(DEADLINE_MS.max, Math.max(DEADLINE_MS.min, wantedMs));
+
+/** A mistake in the fleets file, which must not look like a cluster that is down. */
+const allRefused = (fleet: Fleet, [first]: readonly Target[]): LookReply => ({
+  failed: `every node is outside the networks of fleet ${fleet.name} (${fleet.networks[0]}), for example ${first?.address}`,
+});
+
+/**
+ * A port that refuses has the next ones tried at once. One that accepts and gives no good answer may be a sick member's, so only its peers'
+ * word leads elsewhere, and that is known when the round is over.
+ */
+const listedPorts = new Map<InstanceId, number>();
+
+const noteListedPorts = (sights: Sights): void => {
+  for (const [id, { shut, tcp }] of Object.entries(sights)) {
+    if (shut?.by === 'peers' && tcp.answer === 'ok') listedPorts.set(id, shut.port);
+    else listedPorts.delete(id);
+  }
+};
+
+/** A round ends when the last node that hangs has had its deadline, so those that were silent the last time begin first. */
+const silentBefore = new WeakMap<Fleet, ReadonlySet<InstanceId>>();
+
+const silentFirst = (fleet: Fleet, nodes: readonly Target[]): readonly Target[] => {
+  const silent = silentBefore.get(fleet);
+  const wasSilent = ({ instanceId }: Target): boolean => silent?.has(instanceId) === true;
+  return [...nodes.filter(wasSilent), ...nodes.filter((node) => !wasSilent(node))];
+};
+
+/** Workers share one list, so that hanging nodes hold up their own places only. The sights keep the order of the nodes. */
+const sightsOf = async (
+  fleet: Fleet,
+  nodes: readonly Target[],
+  { extrasOf, ...bounds }: Bounds & { readonly extrasOf: (target: Target) => NodeExtras },
+): Promise<Record<InstanceId, Sight>> => {
+  const sights = new Map<InstanceId, Sight>();
+  const waiting = silentFirst(fleet, nodes).values();
+  const work = async (): Promise<void> => {
+    for (const target of waiting) {
+      if (bounds.signal.aborted) return;
+      const sight = await sightOf(fleet, target.address, bounds, extrasOf(target));
+      sights.set(target.instanceId, sight);
+    }
+  };
+  const workers: Promise<void>[] = [];
+  while (workers.length < Math.min(NODES_AT_ONCE, nodes.length)) {
+    workers.push(work());
+    if (workers.length % NODES_BEGUN_AT_ONCE === 0) await setImmediate();
+  }
+  await Promise.all(workers);
+  const silent = [...sights].filter(([, sight]) => isSilent(sight)).map(([id]) => id);
+  silentBefore.set(fleet, new Set(silent));
+  const inOrder = nodes.flatMap(({ instanceId }): [InstanceId, Sight][] => {
+    const sight = sights.get(instanceId);
+    return sight === undefined ? [] : [[instanceId, sight]];
+  });
+  return Object.fromEntries(inOrder);
+};
+
+/** In the order in which they were asked for. Both ends have to be the fleet's. */
+const crossingsOf = async (
+  witnesses: Witnesses,
+  questions: ExtraProbes,
+  {
+    deadlineMs,
+    mayReach,
+    portOf,
+  }: {
+    readonly deadlineMs: number;
+    readonly mayReach: (address: Address) => boolean;
+    readonly portOf: (target: Target) => number;
+  },
+): Promise<readonly PeerCheck[]> =>
+  await Promise.all(
+    questions.crossings.map(async (pair) =>
+      mayReach(pair.via.address) && mayReach(pair.to.address)
+        ? await witnesses.crossing(pair, questions, { deadlineMs, port: portOf(pair.via) })
+        : { via: pair.via.instanceId, to: pair.to.instanceId, answer: 'none' as const },
+    ),
+  );
+
+/** Resolves at the first answer of any address, or when all have failed. */
+const reachesOne = async (addresses: readonly Address[], bounds: Bounds): Promise<boolean> => {
+  const answers = addresses
+    .flatMap((address) => SELF_TEST_PORTS.map((port) => ({ address, port })))
+    .map(async (endpoint) => {
+      const probe = await attempt<null>(endpoint, bounds, (socket, settle) => {
+        socket.once('connect', () => settle({ answer: 'ok', value: null }));
+      });
+      if (probe.answer === 'silent') throw new Error('silent');
+    });
+  return await Promise.any(answers).then(
+    () => true,
+    () => false,
+  );
+};
+
+/** A wrong answer, a refusal included, proves the way to the host. */
+const hasAnswered = (fleet: Fleet, { tcp, health, application }: Sight): boolean =>
+  [tcp, health, ...(fleet.application === null ? [] : [application])].some(
+    ({ answer }) => answer !== 'silent',
+  );
+
+const isSilent = (sight: Sight): boolean =>
+  [sight.health, sight.view, sight.application].some(({ answer }) => answer === 'silent');

@@ -1,0 +1,78 @@
+/** The reads of one portion of the data, and whether they show it as unserved. */
+import type { Line } from '../client/connection.ts';
+import type { Service } from '../client/messages.ts';
+import type { Portion } from './portions.ts';
+
+/**
+ * Reads must fail for this long, in ms, before a portion counts as unserved. After a crash, the backups take over within about a second
+ * (measured on 5.7).
+ */
+export const CONFIRM_MS = 2_000;
+
+export interface PortionReads {
+  /** A read is unanswered or has failed, and none was served since. */
+  readonly isSuspect: () => boolean;
+  /** Reads the next partitions in turn. Resolves when those reads have ended, and never rejects. */
+  readonly send: (line: Line, portion: Portion) => Promise<unknown>;
+  /** Once true, this stays true until a read is served, so that the result is steady from round to round. */
+  readonly isUnserved: () => boolean;
+}
+
+/** Two reads, so that one busy partition does not stand for its owner. A refusal is the same on every partition. */
+const READS: Readonly<Record<Portion['cause'], number>> = {
+  noOwner: 2,
+  outsideOwner: 2,
+  refused: 1,
+};
+
+export const createPortionReads = (cause: Portion['cause'], nowMs: () => number): PortionReads => {
+  const isOfMap = cause === 'refused';
+  let current: Line | null = null;
+  // An unanswered read stays queued on the member, so its partition is not read again.
+  let waiting = new Set<number>();
+  let silentSinceMs: number | null = null;
+  let failedSinceMs: number | null = null;
+  let isConfirmed = false;
+  let turn = 0;
+
+  const note = (service: Service, sentAtMs: number): void => {
+    silentSinceMs = null;
+    if (service === (isOfMap ? 'refused' : 'unreachable')) {
+      failedSinceMs ??= sentAtMs;
+      isConfirmed ||= sentAtMs - failedSinceMs >= CONFIRM_MS;
+    } else if (service === 'served' || service === 'refused') {
+      failedSinceMs = null;
+      isConfirmed = false;
+    }
+  };
+  const read = async (line: Line, map: string, partition: number): Promise<void> => {
+    const sentAtMs = nowMs();
+    // A timeout says nothing about the map: it indicates a fault of the partition's owner.
+    if (!isOfMap) silentSinceMs ??= sentAtMs;
+    waiting.add(partition);
+    const service = await line.serviceOf(map, partition);
+    if (line !== current) return;
+    waiting.delete(partition);
+    note(service, sentAtMs);
+  };
+  return {
+    isSuspect: () => isConfirmed || silentSinceMs !== null || failedSinceMs !== null,
+    send: async (line, { map, partitions }) => {
+      if (line !== current) {
+        // The member that was asked before may itself be the cause of the silence.
+        current = line;
+        waiting = new Set();
+        silentSinceMs = null;
+      }
+      const idle = partitions.filter((partition) => !waiting.has(partition));
+      const start = turn % Math.max(1, idle.length);
+      const sample = [...idle.slice(start), ...idle.slice(0, start)].slice(0, READS[cause]);
+      turn += sample.length;
+      return await Promise.all(sample.map(async (partition) => await read(line, map, partition)));
+    },
+    isUnserved: () => {
+      isConfirmed ||= silentSinceMs !== null && nowMs() - silentSinceMs >= CONFIRM_MS;
+      return isConfirmed;
+    },
+  };
+};

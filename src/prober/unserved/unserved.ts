@@ -1,0 +1,98 @@
+/**
+ * Can the cluster serve its data? The canaries cover the partitions that the group's members own. This probe covers the other partitions
+ * and the session maps, with the canary's read, through one healthy member. It never connects to a member outside the group (I12).
+ */
+import type { Fleet } from '../../config/fleet.ts';
+import type { LookRequest } from '../../controller/ports.ts';
+import type { UnservedData } from '../../core/model/observed/probes.ts';
+import type { Endpoint } from '../attempt.ts';
+import { type ClientSettings, isLine } from '../client/connection.ts';
+import type { Lines } from '../client/pool.ts';
+import { healthOf, namesOf } from '../evaluate/probe-kinds.ts';
+import type { Sight, Sights } from '../evaluate/responses.ts';
+import { within } from '../within.ts';
+import { createExistingMaps } from './existing-maps.ts';
+import { createPortionReads, type PortionReads } from './portion-reads.ts';
+import {
+  type GroupNames,
+  mapPortion,
+  type Portion,
+  sumOf,
+  uncoveredPartitions,
+} from './portions.ts';
+
+/** The group's members, and what they answered in this round. */
+export interface ProbedGroup extends Pick<LookRequest, 'nodes' | 'known'> {
+  readonly sights: Sights;
+}
+
+/** Never rejects. `undefined`: the data is served, or no member can be asked. */
+export type AskUnserved = (group: ProbedGroup) => Promise<UnservedData | undefined>;
+
+/** Portions that are read in each round, in addition to the suspect ones. */
+const SAMPLE = 4;
+/** Healthy members reply within 10 ms (measured). A later reply counts in the next round. */
+const WAIT_MS = 100;
+
+export const createUnserved = (
+  lines: Lines,
+  settings: ClientSettings,
+  { member, sessions }: Pick<Fleet, 'member' | 'sessions'>,
+): AskUnserved => {
+  const existingMaps = createExistingMaps(settings, sessions?.maps ?? []);
+  let readsByKey: ReadonlyMap<string, PortionReads> = new Map();
+  let turn = 0;
+  const readsOf = ({ key, cause }: Portion): PortionReads =>
+    readsByKey.get(key) ?? createPortionReads(cause, () => performance.now());
+
+  return async (group) => {
+    const via = memberToAsk(group, member.port);
+    if (via === undefined) return undefined;
+    const line = await within(lines.kept(`${via.address}:${via.port}`), WAIT_MS);
+    if (line === 'late' || !isLine(line)) return undefined;
+    const layout = line.layout();
+    if (layout.members.length === 0) return undefined;
+    // Where the fleets file names no maps, the canary's map stands for those that have the configuration `default`.
+    const maps =
+      sessions === null
+        ? [{ map: settings.map, name: 'default' }]
+        : existingMaps(via, layout).map((map) => ({ map, name: map }));
+    const portions = [
+      ...uncoveredPartitions(layout, namesOfGroup(group), settings.map),
+      ...maps.map((map) => mapPortion(layout, line.uuid, map)),
+    ].map((portion) => ({ portion, reads: readsOf(portion) }));
+    readsByKey = new Map(portions.map(({ portion, reads }) => [portion.key, reads]));
+
+    const due = portions.filter(
+      ({ reads }, at) => (at + turn) % portions.length < SAMPLE || reads.isSuspect(),
+    );
+    turn += SAMPLE;
+    const sent = due.map(async ({ portion, reads }) => await reads.send(line, portion));
+    await within(Promise.all(sent), WAIT_MS);
+    return sumOf(portions.flatMap(({ portion, reads }) => (reads.isUnserved() ? [portion] : [])));
+  };
+};
+
+/** The first healthy member of the largest cluster. One that has not joined yet, or was split off, does not speak for the others. */
+const memberToAsk = ({ nodes, sights }: ProbedGroup, usualPort: number): Endpoint | undefined =>
+  nodes
+    .flatMap(({ instanceId, address }) => {
+      const sight = sights[instanceId];
+      if (sight === undefined || !canForwardReads(sight)) return [];
+      const health = healthOf(sight);
+      if (health.answer !== 'ok') return [];
+      return [{ address, port: sight.port ?? usualPort, size: health.value.clusterSize }];
+    })
+    .toSorted((a, b) => b.size - a.size)[0];
+
+/** A stalled member would make every owner seem silent. A lite member owns no partition, and forwards reads like any other. */
+const canForwardReads = ({ canary }: Sight): boolean =>
+  canary.answer === 'ok' || (canary.answer === 'none' && canary.why === 'noPartition');
+
+/** A silent member that is not listed by its EC2 address is recognised by the host under which it was last listed. */
+const namesOfGroup = ({ nodes, sights, known = {} }: ProbedGroup): GroupNames => ({
+  hosts: new Set(
+    nodes.flatMap(({ instanceId, address }) => [address, known[instanceId]?.listedAs ?? address]),
+  ),
+  uuids: new Set(Object.values(sights).flatMap((sight) => namesOf(sight)?.self ?? [])),
+});

@@ -1,0 +1,140 @@
+/**
+ * The members that a member lists, in the words of `GET /hazelcast/rest/cluster` since 4.0. It is evidence about that
+ * member and may be wrong, so only well-formed entries are kept, and never more than a cluster can have.
+ */
+import { isIPv4 } from 'node:net';
+import * as v from 'valibot';
+import type { ViewMember } from '../core/model/observed/probes.ts';
+import type { Endpoint, Verdict } from './attempt.ts';
+import { Host, MEMBERS_MAX, type Names, type View } from './evaluate/responses.ts';
+import { wrong } from './failure.ts';
+
+const Cluster = v.object({ members: v.array(v.unknown()) });
+
+/** `[10.0.0.1]:5701`; a node is one address, so ports are told apart from the members (`withPorts`). */
+const Member = v.object({
+  address: v.pipe(v.string(), v.regex(/^\[[0-9.]{7,15}\]:[0-9]{1,5}$/)),
+  uuid: v.pipe(v.string(), v.uuid(), v.toLowerCase()),
+});
+
+/** @param told the parsed body, or the same of another way */
+export const readView = (told: unknown): Verdict<View> => {
+  const cluster = v.safeParse(Cluster, told, { abortEarly: true });
+  if (!cluster.success) return wrong('garbage', 'not a member list');
+  const listed = cluster.output.members;
+  if (listed.length > MEMBERS_MAX) return wrong('tooLarge', `more than ${MEMBERS_MAX} members`);
+  const members = withoutRepeats(listed.flatMap(readMember));
+  // A member that has not joined yet may list none. A list of malformed entries only is no list.
+  return listed.length > 0 && members.length === 0
+    ? wrong('garbage', 'lists no member with an IPv4 address and a uuid')
+    : { answer: 'ok', value: { members } };
+};
+
+const Named = v.object({
+  address: v.string(),
+  localMember: v.optional(v.boolean(), false),
+  uuid: v.pipe(v.string(), v.uuid(), v.toLowerCase()),
+});
+
+/**
+ * The names in a list whose addresses are not those that EC2 gives: with `public-address`, behind Docker's, or on a second
+ * interface. @param asked where it came from. @returns `null` when addresses will do, or names cannot
+ */
+export const readNames = (told: unknown, { address: own, port }: Endpoint): Names | null => {
+  const cluster = v.safeParse(Cluster, told, { abortEarly: true });
+  if (!cluster.success || cluster.output.members.length > MEMBERS_MAX) return null;
+  const named = v.safeParse(v.array(Named), cluster.output.members, { abortEarly: true });
+  if (!named.success) return null;
+  const selves = named.output.filter(({ localMember }) => localMember);
+  const [self] = selves;
+  const members = [...new Set(named.output.map(({ uuid }) => uuid))];
+  if (self === undefined || selves.length > 1 || members.length < named.output.length) return null;
+  const isPlain = hostOf(self.address) === own && named.output.every(isByAddress);
+  if (isPlain) return null;
+  const hosts = Map.groupBy(named.output, ({ address }) => hostOf(address));
+  const neighbours = [...hosts.values()].flatMap((there) =>
+    there.length > 1 ? there.map(({ uuid }) => uuid) : [],
+  );
+  const host = hostOf(self.address);
+  const moved = movedIn(told, port).filter((each) => v.is(Host, each.host));
+  return {
+    self: self.uuid,
+    members,
+    ...(neighbours.length > 0 && { neighbours }),
+    ...(v.is(Host, host) && { host }),
+    ...(moved.length > 0 && { moved }),
+  };
+};
+
+const hostOf = (address: string): string => address.slice(1, address.indexOf(']'));
+const isByAddress = ({ address }: { readonly address: string }): boolean => isIPv4(hostOf(address));
+
+const PLACE = /^\[(.*)\]:([0-9]{1,5})$/;
+const Places = v.object({
+  members: v.array(
+    v.object({
+      address: v.pipe(
+        v.string(),
+        v.transform((text) => {
+          const [, host = '', port] = PLACE.exec(text) ?? [];
+          return { host, port: Number(port) };
+        }),
+      ),
+      localMember: v.optional(v.boolean(), false),
+      uuid: v.optional(v.pipe(v.string(), v.toLowerCase()), ''),
+    }),
+  ),
+});
+
+/**
+ * Members on another port than the one that lists them: Hazelcast takes the next free port where its own is held.
+ * Counted from the port that was called, for members may know each other by another one.
+ */
+const movedIn = (told: unknown, called: number): NonNullable<Names['moved']> => {
+  const places = v.safeParse(Places, told, { abortEarly: true });
+  const listed = places.success ? places.output.members : [];
+  const own = listed.find(({ localMember }) => localMember)?.address.port;
+  if (own === undefined || listed.every(({ address }) => address.port === own)) return [];
+  // Of two members on one host that on the usual port is asked.
+  const usual = new Set(
+    listed.flatMap(({ address }) => (address.port === own ? address.host : [])),
+  );
+  return listed.flatMap(({ address: { host, port }, uuid }) => {
+    const there = called + port - own;
+    return !usual.has(host) && there > 0 && there < 65_536 ? [{ host, port: there, uuid }] : [];
+  });
+};
+
+/** Adds the ports of members that have moved. @param told what the view was read from */
+export const withPorts = <T extends View>(
+  view: Verdict<T>,
+  told: unknown,
+  called: number,
+): Verdict<T> => {
+  if (view.answer !== 'ok') return view;
+  const ports = movedIn(told, called).flatMap(({ host, port }) =>
+    isIPv4(host) ? [[host, port] as const] : [],
+  );
+  return ports.length === 0
+    ? view
+    : { ...view, value: { ...view.value, ports: Object.fromEntries(ports) } };
+};
+
+const readMember = (entry: unknown): readonly ViewMember[] => {
+  const member = v.safeParse(Member, entry, { abortEarly: true });
+  if (!member.success) return [];
+  const address = hostOf(member.output.address);
+  return isIPv4(address) ? [{ address, uuid: member.output.uuid }] : [];
+};
+
+/** A node is one address; the first member that is listed there keeps its place in the join order. */
+export const withoutRepeats = (members: readonly ViewMember[]): readonly ViewMember[] => {
+  const seen = new Map<string, ViewMember>();
+  for (const member of members) {
+    const first = seen.get(member.address);
+    const isOther = first?.uuid === '' || first?.uuid !== member.uuid;
+    if (first === undefined) seen.set(member.address, member);
+    else if (isOther) seen.set(member.address, { ...first, hasNeighbour: true });
+  }
+  return [...seen.values()];
+};

@@ -1,0 +1,52 @@
+/** Lists the maps of a cluster with their sizes. No entry is read. */
+import type { MapSize } from '../../core/model/map-sizes.ts';
+import type { Reading } from '../../core/model/observed/fallible.ts';
+import { within } from '../../prober/within.ts';
+import type { Member } from './members.ts';
+import { ask, library, type Message } from './wire.ts';
+
+const MAP_SERVICE = 'hz:impl:mapService';
+/** Hazelcast's own maps, such as `__sql.catalog`, begin with this. */
+const INTERNAL_PREFIX = '__';
+/** A size is counted by every member, so it never arrives while one of them hangs. */
+const DEADLINE_MS = 2_000;
+/** Limits the requests that are sent at once. Maps beyond the limit are listed with an unknown size. */
+const SIZED_MAX = 500;
+
+/** Never rejects. @param named the maps of the fleets file, which are listed first, whether they exist or not */
+export const readMapSizes = async (
+  member: Member,
+  named: readonly string[],
+): Promise<Reading<readonly MapSize[]>> => {
+  const codec = library.ClientGetDistributedObjectsCodec;
+  const answer = await answerTo(member, codec.encodeRequest());
+  if (answer === null) return { ok: false, error: 'the member did not list its maps' };
+  const others = codec
+    .decodeResponse(answer)
+    .filter(({ serviceName }) => serviceName === MAP_SERVICE)
+    .map(({ name }) => name)
+    .filter((name) => !named.includes(name) && !name.startsWith(INTERNAL_PREFIX))
+    .toSorted();
+  const value = await Promise.all(
+    [...named, ...others].map(async (name, at) => ({
+      name,
+      size: at < SIZED_MAX ? await sizeOf(member, name) : null,
+      isNamed: at < named.length,
+    })),
+  );
+  return { ok: true, value };
+};
+
+const sizeOf = async (member: Member, name: string): Promise<number | null> => {
+  const answer = await answerTo(member, library.MapSizeCodec.encodeRequest(name));
+  return answer === null ? null : library.MapSizeCodec.decodeResponse(answer);
+};
+
+/** Unlike `tryAsk`, a late answer does not suspend the member, because it may be waiting for another one. */
+const answerTo = async (member: Member, request: Message): Promise<Message | null> => {
+  const answer = await within(
+    ask(member, request, -1).catch(() => null),
+    DEADLINE_MS,
+  );
+  return typeof answer === 'object' ? answer : null;
+};

@@ -1,0 +1,162 @@
+/**
+ * Connections to the members of one side: one to each member that the request names, and to no other, reopened when it breaks
+ * or stalls. A connected member itself says which partitions it owns.
+ */
+
+import type { Reading } from '../../core/model/observed/fallible.ts';
+import type { Address } from '../../core/model/observed/identity.ts';
+import { connectAlone } from './connect-alone.ts';
+import { createDeadlines, type Deadlines } from './deadlines.ts';
+import { type Alone, ask, dataOf, library, type Message, type Uuid } from './wire.ts';
+
+export interface Member extends Alone {
+  /** Unique for each connection. */
+  readonly number: number;
+  readonly uuid: Uuid;
+  readonly deadlines: Deadlines;
+  /** It did not answer in time and is not asked before this moment, on `performance.now()`. */
+  restsUntilMs: number;
+  /** A request has missed its deadline, and it is not known yet whether the connection is the cause. */
+  isSuspect: boolean;
+}
+
+export interface Members {
+  readonly all: () => readonly Member[];
+  /** The one that says it owns this partition. */
+  readonly ownerOf: (partition: number) => Member | null;
+  readonly close: () => void;
+}
+
+export interface Side {
+  readonly cluster: string;
+  readonly port: number;
+  readonly addresses: readonly Address[];
+}
+
+const REOPEN_MS = 3_000;
+/** How long a member that did not answer is left alone. Its partitions count as unreadable meanwhile. */
+const REST_MS = 5_000;
+/** A ping needs no partition thread, so a member that has just accepted a connection answers it within milliseconds. */
+const PING_MS = 500;
+
+let opened = 0;
+
+/**
+ * Resolves when every member was tried once. Never rejects.
+ * @param prepare makes a member ready; `false`: the member is not used.
+ */
+export const openMembers = async (
+  { cluster, port, addresses }: Side,
+  prepare: (member: Member) => Promise<boolean>,
+): Promise<Members> => {
+  const open = new Map<Address, Member>();
+  /** Replaced connections stay open, because they may still deliver logouts that happened before the replacement. */
+  const stalled: Member[] = [];
+  const deadlines = createDeadlines();
+  let isClosed = false;
+  const tryOne = async (address: Address): Promise<void> => {
+    const alone = await connectAlone({ cluster, port }, address);
+    if (alone === null) return;
+    opened += 1;
+    const uuid = alone.connection.getRemoteUuid();
+    const member = { ...alone, number: opened, uuid, deadlines, restsUntilMs: 0, isSuspect: false };
+    const before = open.get(address);
+    const isNeeded = before === undefined || (await isStalled(before));
+    if (!isNeeded || isClosed || !(await prepare(member)) || isClosed) return closeOne(member);
+    if (before !== undefined) stalled.push(before);
+    open.set(address, member);
+  };
+  const look = async (): Promise<void> => {
+    for (const [address, member] of open) {
+      if (!member.connection.isAlive()) {
+        open.delete(address);
+        closeOne(member);
+      } else if (!member.isSuspect) {
+        // A stalled connection delivers no events, so no other request would reveal it.
+        void ping(member, REOPEN_MS);
+      }
+    }
+    await Promise.all(
+      addresses.filter((address) => open.get(address)?.isSuspect ?? true).map(tryOne),
+    );
+    if (!isClosed) timer = setTimeout(() => void look(), REOPEN_MS);
+  };
+  let timer: NodeJS.Timeout | null = null;
+  await look();
+  const all = (): readonly Member[] => [...open.values()].filter(isUsable);
+  return {
+    all,
+    ownerOf: (partition) => {
+      for (const member of open.values()) {
+        if (isUsable(member) && owns(member, partition)) return member;
+      }
+      return null;
+    },
+    close: () => {
+      isClosed = true;
+      if (timer !== null) clearTimeout(timer);
+      deadlines.close();
+      for (const member of [...open.values(), ...stalled]) closeOne(member);
+    },
+  };
+};
+
+/** Marks the connection as suspect unless it answers in time. Never rejects. */
+const ping = async (member: Member, deadlineMs: number): Promise<void> => {
+  const asked = ask(member, library.ClientPingCodec.encodeRequest(), -1);
+  const answer = await member.deadlines.within(asked, deadlineMs).catch(() => 'late');
+  if (answer === 'late') member.isSuspect = true;
+};
+
+/**
+ * Whether this connection stalls although its member has just answered on a new one. One of a member's output threads can
+ * starve its connections while the others work (docs/adr/0019-a-dropped-member-is-killed-while-its-peers-stall.md).
+ */
+const isStalled = async (member: Member): Promise<boolean> => {
+  member.isSuspect = false;
+  await ping(member, PING_MS);
+  return member.isSuspect;
+};
+
+const closeOne = ({ client }: Member): void => void client.shutdown().catch(() => {});
+
+const isUsable = ({ connection, restsUntilMs }: Member): boolean =>
+  connection.isAlive() && restsUntilMs <= performance.now();
+
+/** Undefined while no member owns the partition, although the client's types say otherwise. */
+const ownerUuid = ({ client }: Member, partition: number): Uuid | undefined =>
+  client.getPartitionService().getPartitionOwner(partition);
+
+const owns = (member: Member, partition: number): boolean =>
+  ownerUuid(member, partition)?.equals(member.uuid) ?? false;
+
+/** One request with a deadline: a member that misses it rests. Never rejects. */
+export const tryAsk = async (
+  member: Member,
+  request: Message,
+  { partition, deadlineMs }: { readonly partition: number; readonly deadlineMs: number },
+): Promise<Reading<Message>> => {
+  try {
+    const answer = await member.deadlines.within(ask(member, request, partition), deadlineMs);
+    if (answer !== 'late') return { ok: true, value: answer };
+    member.restsUntilMs = performance.now() + REST_MS;
+    member.isSuspect = true;
+    return { ok: false, error: `no answer within ${deadlineMs} ms` };
+  } catch (error) {
+    return { ok: false, error: error instanceof Error ? error.message : String(error) };
+  }
+};
+
+/** Of a key, in the members' own numbering; their partition count is the same on all of them. */
+export const partitionOf = ({ client }: Member, key: Buffer): number =>
+  Math.abs(dataOf(key).getPartitionHash()) % client.getPartitionService().getPartitionCount();
+
+const AWAKEN_MS = 2_000;
+/** Any key will do: the first operation on an unused cluster makes it assign its partitions. */
+const ANY_KEY = Buffer.from([0, 0, 0, 0, 0, 0, 0, 0]);
+
+export const assignPartitions = async (member: Member, map: string): Promise<void> => {
+  if (ownerUuid(member, 0) !== undefined) return;
+  const request = library.MapGetCodec.encodeRequest(map, dataOf(ANY_KEY), 0);
+  await tryAsk(member, request, { partition: 0, deadlineMs: AWAKEN_MS });
+};

@@ -1,0 +1,70 @@
+/** The courier's request. It is checked here, because other callers could invoke the function too. */
+import * as v from 'valibot';
+import type { Reading } from '../../core/model/observed/fallible.ts';
+import { GroupColor } from '../../core/model/observed/identity.ts';
+import type { DataOf } from '../../core/model/stored/fields.ts';
+
+/** A larger cluster is read through the first 100 of its members. */
+const NODES_MAX = 100;
+
+const Node = v.strictObject({
+  instanceId: v.pipe(v.string(), v.regex(/^i-[0-9A-Za-z]{1,40}$/)),
+  address: v.pipe(v.string(), v.ipv4()),
+});
+const End = v.strictObject({
+  side: GroupColor,
+  /** The members to connect to: of the old side only those that can be read. */
+  nodes: v.pipe(v.array(Node), v.minLength(1), v.maxLength(NODES_MAX)),
+});
+export type End = DataOf<typeof End>;
+
+const Fleet = v.pipe(v.string(), v.regex(/^[a-z][a-z0-9-]{0,31}$/));
+const Job = v.pipe(v.number(), v.integer(), v.minValue(1));
+
+const CarryRequest = v.pipe(
+  v.strictObject({
+    fleet: Fleet,
+    job: Job,
+    from: End,
+    to: End,
+    /** The earlier job that this one undoes; `null`: none. */
+    undoes: v.optional(v.nullable(Job), null),
+  }),
+  v.check(({ from, to }) => from.side !== to.side, 'both ends are the same side'),
+);
+export type CarryRequest = DataOf<typeof CarryRequest>;
+
+/** Restores the vault's last generation, when no member can be read. */
+const RestoreRequest = v.strictObject({ fleet: Fleet, job: Job, restore: End });
+export type RestoreRequest = DataOf<typeof RestoreRequest>;
+
+/** Takes a generation for the vault. */
+const KeepRequest = v.strictObject({ fleet: Fleet, keep: End });
+export type KeepRequest = DataOf<typeof KeepRequest>;
+
+/** Checks, without writing anything, that the courier reaches its row, these members and the snapshot bucket. */
+const CheckRequest = v.strictObject({
+  fleet: Fleet,
+  check: v.strictObject({
+    side: GroupColor,
+    nodes: v.pipe(v.array(Node), v.maxLength(NODES_MAX)),
+  }),
+});
+export type CheckRequest = DataOf<typeof CheckRequest>;
+
+export type CourierRequest = CarryRequest | RestoreRequest | KeepRequest | CheckRequest;
+
+export const readCourierRequest = (event: unknown): Reading<CourierRequest> => {
+  const parsed = v.safeParse(shapeOf(event), event);
+  if (parsed.success) return { ok: true, value: parsed.output };
+  const [issue] = parsed.issues;
+  return { ok: false, error: `${v.getDotPath(issue) ?? 'the request'}: ${issue.message}` };
+};
+
+const shapeOf = (event: unknown): v.GenericSchema<unknown, CourierRequest> => {
+  const has = (name: string): boolean =>
+    typeof event === 'object' && event !== null && name in event;
+  if (has('check')) return CheckRequest;
+  if (has('keep')) return KeepRequest;
+  return has('restore') ? RestoreRequest : CarryRequest;
+};

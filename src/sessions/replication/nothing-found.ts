@@ -1,0 +1,20 @@
+/** A job that finds nothing to copy reports which maps the cluster has, because the fleets file may name the wrong ones. */
+import { type MapSize, otherMapsInUse } from '../../core/model/map-sizes.ts';
+import type { Tally } from './copy-entry.ts';
+import type { Source } from './ports.ts';
+
+/** Bounds the size of the report. */
+const OTHERS_MAX = 20;
+
+/** Never rejects. @returns `null` if an entry was found, or the maps cannot be listed */
+export const mapsIfNothingFound = async (
+  source: Source,
+  { moved, expired, conflicts }: Tally,
+): Promise<readonly MapSize[] | null> => {
+  if (moved + expired + conflicts > 0) return null;
+  const maps = await source.mapSizes?.();
+  if (maps?.ok !== true) return null;
+  // The pass has counted the named maps itself, which also works while a member hangs.
+  const named = maps.value.filter(({ isNamed }) => isNamed).map((map) => ({ ...map, size: 0 }));
+  return [...named, ...otherMapsInUse(maps.value).slice(0, OTHERS_MAX)];
+};

@@ -1,0 +1,76 @@
+/** Some of what was carried is read back, and compared with what we wrote. */
+import type { ReadBack } from '../../core/model/observed/failover.ts';
+import { idOf } from './changes.ts';
+import { ENDED_MARGIN_MS } from './copy-entry.ts';
+import { digestOf } from './digest.ts';
+import type { KeyLocks } from './key-locks.ts';
+import { isOurWrite, type Ledger } from './ledger.ts';
+import { inParallel } from './parallel.ts';
+import type { Bytes, Target } from './ports.ts';
+
+export interface Sample {
+  readonly saw: (map: number, key: Bytes) => void;
+  /** Reads the present sample back, adds its counts to the earlier ones, and starts a new sample. Never rejects. */
+  readonly readBack: (nowMs: number, earlier: ReadBack | null) => Promise<ReadBack>;
+}
+
+/** With 100 equal entries, fewer than 3 % of all are wrong, with 95 % confidence. */
+const SIZE = 100;
+const WIDTH = 10;
+
+interface Sampled {
+  readonly map: number;
+  readonly key: Bytes;
+}
+
+export const createSample = (
+  target: Pick<Target, 'get'>,
+  ledgers: readonly Ledger[],
+  locks: KeyLocks,
+  random: () => number,
+): Sample => {
+  let sampled: Sampled[] = [];
+  let seen = 0;
+  const compare = async ({ map, key }: Sampled, nowMs: number): Promise<keyof ReadBack | null> => {
+    const there = await target.get(map, key);
+    const written = ledgers[map]?.get(digestOf(key)) ?? null;
+    if (written?.fate !== 'written') return null;
+    if (!there.ok) return 'unanswered';
+    if (there.value !== null) {
+      return isOurWrite(there.value, written) ? 'equal' : 'different';
+    }
+    const hasEnded = written.endsAtS !== 0 && written.endsAtS * 1_000 <= nowMs + ENDED_MARGIN_MS;
+    return hasEnded ? null : 'missing';
+  };
+  return {
+    saw: (map, key) => {
+      seen += 1;
+      const place = sampled.length < SIZE ? sampled.length : Math.floor(random() * seen);
+      // A copy: what was read is a part of a larger buffer.
+      if (place < SIZE) sampled[place] = { map, key: Buffer.from(key) };
+    },
+    readBack: async (nowMs, earlier) => {
+      const chosen = sampled;
+      sampled = [];
+      seen = 0;
+      const counts = { equal: 0, different: 0, missing: 0, unanswered: 0, ...earlier };
+      await inParallel(chosen, WIDTH, async (each) => {
+        // The lock keeps our own next write from looking like a difference.
+        const found = await locks.withKey(idOf(each), async () => await compare(each, nowMs));
+        if (found !== null) counts[found] += 1;
+      });
+      return counts;
+    },
+  };
+};
+
+export const sentenceOf = (counts: ReadBack): string => {
+  const { equal, different, missing, unanswered } = counts;
+  const all = equal + different + missing + unanswered;
+  const rest = [
+    different > 0 ? `${different} different` : '',
+    missing > 0 ? `${missing} missing` : '',
+    unanswered > 0 ? `${unanswered} without an answer` : '',
+  ].filter((part) => part !== '');
+  return [`read back: ${equal} of ${all} equal`, ...rest].join(', ');
+};

@@ -1,0 +1,106 @@
+/** Finds the newest usable generation: complete, undamaged, ours, and not too old. Each one that is skipped is named. */
+import type { Reading } from '../../core/model/observed/fallible.ts';
+import { seconds } from '../../core/seconds.ts';
+import { inParallel } from '../replication/parallel.ts';
+import type { StoredObject, Vault } from '../replication/ports.ts';
+import {
+  type Manifest,
+  manifestName,
+  type Part,
+  partName,
+  readManifest,
+  sha256Of,
+} from './manifest.ts';
+import { type Generation, generationsIn } from './snapshots.ts';
+
+export interface Found {
+  /** `null`: there is none that can be used. */
+  readonly generation: { readonly name: string; readonly manifest: Manifest } | null;
+  /** For people: which one and how old, or that there is none, and why others were skipped. */
+  readonly told: string;
+}
+
+export interface Wanted {
+  readonly nowMs: number;
+  readonly maxAgeMs: number;
+}
+
+/**
+ * Never rejects. An error: the vault, or the generation that may be the newest, cannot be read now. An older one would lose more of
+ * the users' work, so it is not used instead.
+ */
+export const findGeneration = async (vault: Vault, wanted: Wanted): Promise<Reading<Found>> => {
+  const listed = await vault.list();
+  if (!listed.ok) return { ok: false, error: `the vault cannot be read: ${listed.error}` };
+  const passedOver: string[] = [];
+  const told = (what: string): string => [what, ...passedOver].join('; ');
+  for (const each of generationsIn(listed.value)) {
+    const read = await usable(vault, each, wanted);
+    if (read.ok) {
+      const age = seconds(wanted.nowMs - read.value.beganAtMs);
+      const generation = { name: each.name, manifest: read.value };
+      return { ok: true, value: { generation, told: told(`of ${each.name}, ${age} old`) } };
+    }
+    if (read.isPassing) return { ok: false, error: `${each.name} cannot be read: ${read.error}` };
+    passedOver.push(`${each.name} was not used: ${read.error}`);
+  }
+  return { ok: true, value: { generation: null, told: told('there is no generation to use') } };
+};
+
+type Failed = Extract<StoredObject, { readonly ok: false }>;
+
+const usable = async (
+  vault: Vault,
+  { name, isWhole }: Generation,
+  { nowMs, maxAgeMs }: Wanted,
+): Promise<{ readonly ok: true; readonly value: Manifest } | Failed> => {
+  if (!isWhole) return { ok: false, error: 'it was never finished' };
+  const bytes = await vault.get(manifestName(name));
+  if (!bytes.ok) return bytes;
+  const manifest = readManifest(bytes.value);
+  if (!manifest.ok) return manifest;
+  const ageMs = nowMs - manifest.value.beganAtMs;
+  if (ageMs > maxAgeMs) {
+    return {
+      ok: false,
+      error: `it is ${seconds(ageMs)} old, more than the ${seconds(maxAgeMs)} up to which one is used`,
+    };
+  }
+  // All parts are checked before anything is written: half a generation would look complete.
+  return (await failureOf(vault, name, manifest.value.parts)) ?? manifest;
+};
+
+/** Parts in memory at once. */
+const WIDTH = 4;
+
+const failureOf = async (
+  vault: Vault,
+  generation: string,
+  parts: readonly Part[],
+): Promise<Failed | null> => {
+  let failure: Failed | null = null;
+  await inParallel([...parts.keys()], WIDTH, async (number) => {
+    if (failure !== null) return;
+    const read = await readPart(vault, { generation, number, part: parts[number] });
+    if (!read.ok) failure = read;
+  });
+  return failure;
+};
+
+interface PartRequest {
+  readonly generation: string;
+  readonly number: number;
+  readonly part: Part | undefined;
+}
+
+/** Reads a part and checks it against the manifest. */
+export const readPart = async (
+  vault: Pick<Vault, 'get'>,
+  { generation, number, part }: PartRequest,
+): Promise<StoredObject> => {
+  const read = await vault.get(partName(generation, number));
+  if (!read.ok) return { ...read, error: `part ${number}: ${read.error}` };
+  return sha256Of(read.value) === part?.sha256
+    ? read
+    : { ok: false, error: `part ${number} is damaged` };
+};

@@ -1,0 +1,214 @@
+/**
+ * The state row in a local SQLite file, for `quorate watch` off Lambda. Same promises as the DynamoDB store: every
+ * write is one atomic statement that raises `version`, and several processes may use the file at once.
+ */
+import { DatabaseSync } from 'node:sqlite';
+import { withOrder } from '../controller/command-queue.ts';
+import { StoreUnavailable } from '../controller/errors.ts';
+import { incidentIn } from '../controller/incident-text.ts';
+import type { Row, StateStore, StateWrite, Watcher } from '../controller/ports.ts';
+import { EMPTY_ROW, type RowColumns, rowOf, textOfState } from '../controller/state-row.ts';
+
+/** Waiting for another process's write, which takes about a millisecond. It blocks this process. */
+const BUSY_TIMEOUT_MS = 1_000;
+
+const CREATE = `CREATE TABLE IF NOT EXISTS fleets (
+  fleet TEXT PRIMARY KEY,
+  version INTEGER NOT NULL,
+  state TEXT,
+  leaseHolder TEXT,
+  leaseUntilMs INTEGER,
+  watcherId TEXT,
+  watcherSinceMs INTEGER,
+  pause TEXT,
+  orders TEXT
+)`;
+
+const LOAD = `SELECT version, state, leaseHolder, leaseUntilMs, watcherId, watcherSinceMs, pause, orders
+  FROM fleets WHERE fleet = :fleet`;
+
+const SAVE_FIRST = `INSERT INTO fleets (fleet, version, state, leaseHolder, leaseUntilMs)
+  VALUES (:fleet, 1, :state, :leaseHolder, :leaseUntilMs)
+  ON CONFLICT (fleet) DO NOTHING`;
+
+const SAVE = `UPDATE fleets SET version = version + 1, state = :state,
+  leaseHolder = :leaseHolder, leaseUntilMs = :leaseUntilMs
+  WHERE fleet = :fleet AND version = :expectedVersion`;
+
+const REGISTER = `INSERT INTO fleets (fleet, version, watcherId, watcherSinceMs)
+  VALUES (:fleet, 1, :id, :sinceMs)
+  ON CONFLICT (fleet) DO UPDATE
+  SET version = version + 1, watcherId = excluded.watcherId, watcherSinceMs = excluded.watcherSinceMs
+  WHERE watcherSinceMs IS NULL OR watcherSinceMs < excluded.watcherSinceMs
+    OR (watcherSinceMs = excluded.watcherSinceMs AND watcherId <= excluded.watcherId)`;
+
+const SET_PAUSE = `INSERT INTO fleets (fleet, version, pause) VALUES (:fleet, 1, :pause)
+  ON CONFLICT (fleet) DO UPDATE SET version = version + 1, pause = excluded.pause
+  WHERE :expectedVersion IS NULL OR version = :expectedVersion`;
+
+const FLEETS = 'SELECT fleet FROM fleets ORDER BY fleet';
+
+const SET_ORDERS = `INSERT INTO fleets (fleet, version, orders) VALUES (:fleet, 1, :orders)
+  ON CONFLICT (fleet) DO UPDATE SET version = version + 1, orders = excluded.orders
+  WHERE version = :expectedVersion`;
+
+/** Beside the table that earlier versions know; made at its first use, because most files are opened for the other one. */
+const CREATE_HISTORY = `CREATE TABLE IF NOT EXISTS history (
+  fleet TEXT NOT NULL,
+  sinceMs INTEGER NOT NULL,
+  incident TEXT NOT NULL,
+  PRIMARY KEY (fleet, sinceMs)
+)`;
+
+const NOTE = `INSERT INTO history (fleet, sinceMs, incident) VALUES (:fleet, :sinceMs, :incident)
+  ON CONFLICT (fleet, sinceMs) DO UPDATE SET incident = excluded.incident`;
+
+const FORGET = 'DELETE FROM history WHERE sinceMs < :sinceMs';
+const KEPT_MS = 90 * 86_400_000;
+
+const RECALL = `SELECT incident FROM history
+  WHERE fleet = :fleet AND sinceMs BETWEEN :fromMs AND :toMs ORDER BY sinceMs`;
+
+const CREATE_NOTES = `CREATE TABLE IF NOT EXISTS notes (
+  fleet TEXT NOT NULL,
+  topic TEXT NOT NULL,
+  text TEXT NOT NULL,
+  PRIMARY KEY (fleet, topic)
+)`;
+
+const WRITE_NOTE = `INSERT INTO notes (fleet, topic, text) VALUES (:fleet, :topic, :text)
+  ON CONFLICT (fleet, topic) DO UPDATE SET text = excluded.text`;
+
+const READ_NOTE = 'SELECT text FROM notes WHERE fleet = :fleet AND topic = :topic';
+
+/** Other processes write once a second at most. */
+const ORDER_TRIES = 5;
+
+export interface FileStore extends StateStore {
+  /** All that have a row, by name. @throws StoreUnavailable */
+  fleets(): Promise<readonly string[]>;
+  close(): void;
+}
+
+/** @param path of the file; it is created when missing, its folder is not. */
+export const createFileStore = (path: string): FileStore => {
+  const opened = opener(path);
+  const run = async (sql: string, values: Values): Promise<number> =>
+    guarded(path, () => Number(opened.get().prepare(sql).run(values).changes));
+  const withTable = <T>(create: string, work: (database: DatabaseSync) => T): T =>
+    guarded(path, () => {
+      const database = opened.get();
+      database.exec(create);
+      return work(database);
+    });
+  const load = async (fleet: string): Promise<Row> => {
+    const row = guarded(path, () => opened.get().prepare(LOAD).get({ fleet }));
+    return row === undefined ? EMPTY_ROW : rowOf(fleet, columnsOf(row));
+  };
+  return {
+    load,
+    history: {
+      note: async (fleet, incident) => {
+        const { sinceMs } = incident;
+        withTable(CREATE_HISTORY, (database) => {
+          database.prepare(NOTE).run({ fleet, sinceMs, incident: JSON.stringify(incident) });
+          database.prepare(FORGET).run({ sinceMs: sinceMs - KEPT_MS });
+        });
+      },
+      recall: async (fleet, fromMs, toMs) =>
+        withTable(CREATE_HISTORY, (database) =>
+          database.prepare(RECALL).all({ fleet, fromMs, toMs }),
+        ).flatMap(({ incident }) => incidentIn(String(incident))),
+    },
+    notes: {
+      read: async (fleet, topic) => {
+        const row = withTable(CREATE_NOTES, (database) =>
+          database.prepare(READ_NOTE).get({ fleet, topic }),
+        );
+        return row === undefined ? null : String(row['text']);
+      },
+      write: async (fleet, topic, text) => {
+        withTable(CREATE_NOTES, (database) =>
+          database.prepare(WRITE_NOTE).run({ fleet, topic, text }),
+        );
+      },
+    },
+    save: async (fleet, write) => {
+      const values = { fleet, ...valuesOf(write) };
+      const { expectedVersion } = write;
+      const changes =
+        expectedVersion === 0
+          ? await run(SAVE_FIRST, values)
+          : await run(SAVE, { ...values, expectedVersion });
+      return changes === 1 ? { version: expectedVersion + 1 } : 'conflict';
+    },
+    register: async (fleet, watcher: Watcher) =>
+      (await run(REGISTER, { fleet, id: watcher.id, sinceMs: watcher.sinceMs })) === 1,
+    setPause: async (fleet, pause, _signal, expectedVersion) => {
+      const text = pause === null ? null : JSON.stringify(pause);
+      const values = { fleet, pause: text, expectedVersion: expectedVersion ?? null };
+      const changes = await run(SET_PAUSE, values);
+      return changes === 1 ? undefined : 'conflict';
+    },
+    fleets: async () =>
+      guarded(path, () => opened.get().prepare(FLEETS).all()).map(({ fleet }) => String(fleet)),
+    addOrder: async (fleet, order) => {
+      for (let tries = 0; tries < ORDER_TRIES; tries += 1) {
+        const { version: expectedVersion, orders: known } = await load(fleet);
+        const orders = withOrder(known, order);
+        if (orders === null) return;
+        const values = { fleet, orders: JSON.stringify(orders), expectedVersion };
+        if ((await run(SET_ORDERS, values)) === 1) return;
+      }
+      throw new StoreUnavailable('the row is written all the time: ask again');
+    },
+    close: () => opened.close(),
+  };
+};
+
+type Values = Readonly<Record<string, string | number | null>>;
+
+const valuesOf = (write: StateWrite): Values => ({
+  state: textOfState(write.state),
+  leaseHolder: write.lease?.holder ?? null,
+  leaseUntilMs: write.lease?.untilMs ?? null,
+});
+
+/** Opened at first use and again after a failure, so that a full disk or a missing mount is an outage and not the end. */
+const opener = (path: string) => {
+  let open: DatabaseSync | null = null;
+  return {
+    get: (): DatabaseSync => {
+      if (open === null) {
+        const database = new DatabaseSync(path, { timeout: BUSY_TIMEOUT_MS });
+        database.exec(CREATE);
+        open = database;
+      }
+      return open;
+    },
+    close: (): void => {
+      open?.close();
+      open = null;
+    },
+  };
+};
+
+const guarded = <T>(path: string, work: () => T): T => {
+  try {
+    return work();
+  } catch (cause) {
+    const why = cause instanceof Error ? cause.message : String(cause);
+    throw new StoreUnavailable(`the state file ${path} cannot be used: ${why}`, { cause });
+  }
+};
+
+const columnsOf = (row: Record<string, unknown>): Record<keyof RowColumns, unknown> => ({
+  version: row['version'],
+  state: row['state'],
+  leaseHolder: row['leaseHolder'],
+  leaseUntilMs: row['leaseUntilMs'],
+  watcherId: row['watcherId'],
+  watcherSinceMs: row['watcherSinceMs'],
+  pause: row['pause'],
+  orders: row['orders'],
+});

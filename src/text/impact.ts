@@ -1,0 +1,76 @@
+/** Impact and data loss in words that messages, `status` and `history` share. */
+
+import { type ImpactKind, isOutage } from '../core/alerting/impact.ts';
+import { GAP_MS } from '../core/alerting/outage.ts';
+import type { DataLoss, Incident, Summary } from '../core/model/stored/history.ts';
+import { seconds } from '../core/seconds.ts';
+
+export const IMPACT_WORDS: Readonly<Record<ImpactKind, string>> = {
+  blind: 'Quorate cannot see the cluster',
+  quorum: 'quorum lost',
+  unrouted: 'no listener forwards to the active group',
+  member: 'an unhealthy member is affecting requests',
+  network: 'the network between members is cut',
+  requests: 'requests are failing',
+  errors: 'the load balancer reports errors',
+  backups: 'backups are not in sync',
+  launch: 'new instances fail to start',
+  slow: 'members are responding slowly',
+};
+
+/** A kind that a later version wrote is shown by its name. */
+export const describeImpact = (kind: string): string =>
+  Object.entries(IMPACT_WORDS).find(([known]) => known === kind)?.[1] ?? kind;
+
+export const lossHeadline = ({ extent }: DataLoss): string => {
+  if (extent === 'all') return 'all sessions were lost';
+  return extent === 'some' ? 'some sessions were probably lost' : 'session loss is unknown';
+};
+
+export const describeLoss = (loss: DataLoss): string => `${lossHeadline(loss)}: ${loss.detail}`;
+
+/** "No loss" is said only when it is known. */
+export const describeData = ({ loss, data }: Pick<Incident, 'loss' | 'data'>): string => {
+  if (loss !== undefined) return describeLoss(loss);
+  if (data === 'kept') return 'no session loss expected';
+  return data === undefined
+    ? 'whether any session was lost is not recorded'
+    : 'session loss was not checked: nothing shows that the members that left had backups';
+};
+
+export const UNROUTED_WORDS = 'requests fail, or reach instances that Quorate does not protect';
+
+/** What the probes show of the users' requests; `null`: none fails, or Quorate cannot see them. */
+export const describeOutage = (summary: Summary | undefined): string | null => {
+  const { outage, impacts = [], atMs = 0 } = summary ?? {};
+  if (impacts.some(({ kind }) => kind === 'unrouted')) return UNROUTED_WORDS;
+  const { failing, isRecurring } = outage ?? {};
+  if (failing === undefined || atMs - failing.atMs >= GAP_MS || !impacts.some(isOutage))
+    return null;
+  const isNow = failing.atMs === atMs;
+  // A finer figure would claim more than the estimate knows.
+  const percent = Math.max(5, 5 * Math.round((isNow ? failing.share : failing.peak) * 20));
+  const share = percent === 100 ? 'all' : `${isNow ? 'about' : 'up to'} ${percent} % of`;
+  if (isNow) return `${share} requests fail or hang${isRecurring ? ', on and off' : ''}`;
+  const ago = seconds(Math.max(1_000, Math.round((atMs - failing.atMs) / 1_000) * 1_000));
+  return `${share} requests failed ${isRecurring ? 'on and off, last' : 'until'} ${ago} ago`;
+};
+
+/** Why the cluster cannot serve data although its members are healthy; `null`: it can. */
+export const describeUnserved = (summary: Summary | undefined): string | null => {
+  const { cause, names = [] } = summary?.unserved ?? {};
+  const words: Readonly<Record<string, string>> = {
+    noOwner: 'no member stores data: only lite members are left',
+    outsideOwner: `members outside the group own data and do not answer: ${names.join(', ')}`,
+    refused: `the cluster refuses reads of ${names.join(', ')}, as split-brain protection does with too few members`,
+  };
+  return cause === undefined ? null : (words[cause] ?? 'the cluster cannot serve all of its data');
+};
+
+/** Orderly departures whose handover cannot be read; `null`: there are none. */
+export const describeDepartures = (summary: Summary | undefined): string | null => {
+  const gone = (summary?.holders ?? []).filter(({ goneAtMs }) => goneAtMs !== undefined);
+  return gone.length < 2
+    ? null
+    : `not checked: ${gone.length} members have left, and backups are not confirmed since`;
+};

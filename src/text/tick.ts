@@ -1,0 +1,291 @@
+/** A tick in words: the same facts for the log, the event, the terminal and the person on call. */
+
+import { mainBlock } from '../core/alerting/alerts.ts';
+import { impactOf, outsidersOf } from '../core/alerting/impact.ts';
+import { latestSnapshotAgeMs } from '../core/failover/sessions.ts';
+import {
+  type ActionOutcome,
+  blocksOf,
+  type Outcome,
+  overrideCommand,
+  type Plan,
+  type SafetyBlock,
+} from '../core/model/actions.ts';
+import {
+  type ClusterDiagnosis,
+  type Diagnosis,
+  type Suspicion,
+  toleratedSuspicion,
+} from '../core/model/diagnosis.ts';
+import { inFlightOf } from '../core/model/evictions.ts';
+import type { Observation } from '../core/model/observation.ts';
+import type { ReplicationReport } from '../core/model/observed/failover.ts';
+import type { InstanceId } from '../core/model/observed/identity.ts';
+import { SILENT } from '../core/model/observed/probes.ts';
+import { isRestarting } from '../core/model/restarts.ts';
+import { activeGroupState, type State } from '../core/model/state.ts';
+import {
+  type Failover,
+  type FailoverPhase,
+  reasonToUndo,
+  type SnapshotState,
+} from '../core/model/stored/failover.ts';
+import type { GroupState } from '../core/model/stored/group.ts';
+import type { StoredBlock } from '../core/model/stored/history.ts';
+import type { DeregisteredMember } from '../core/model/stored/reversible-changes.ts';
+import { operationsOf } from '../core/operations.ts';
+import { describeBlock, ruleName } from '../core/safety/names.ts';
+import { notOptedIn } from '../core/safety/ownership.ts';
+import { seconds } from '../core/seconds.ts';
+import { describeDepartures, describeOutage, describeUnserved, IMPACT_WORDS } from './impact.ts';
+import { describeOperation, FAILOVER_PHASES, failoverActivity } from './operations.ts';
+
+/** @param word the courier's last report, if it is known, and the time */
+export const describeFailover = (
+  failover: Failover,
+  sides: State['sides'],
+  { carried, nowMs }: Pick<TickFacts, 'carried' | 'nowMs'>,
+): string => {
+  const { fence, to, because, phase } = failover;
+  const why = reasonToUndo(failover) ?? because;
+  const courier =
+    carried?.job === fence ? `; ${describeCarried(carried)}` : describeSilence(failover, nowMs);
+  // A rollback names the problem as its reason.
+  const problem =
+    failover.copyProblem === undefined || phase === 'undo' ? '' : `; ${failover.copyProblem}`;
+  return `failover ${fence}: ${failoverActivity(failover)} (${why}): ${FAILOVER_PHASES[phase]}${countOf(failover, sides[to])}${courier}${problem}`;
+};
+
+/** A cold start in a VPC takes seconds. */
+const MUTE_MS = 30_000;
+const CARRYING: readonly FailoverPhase[] = ['copy', 'level', 'restore'];
+
+/** Of a courier that was asked for and has never said a word: it reports by the table. */
+const describeSilence = ({ courier, phase, phaseSinceMs }: Failover, nowMs: number): string => {
+  const forMs = nowMs - phaseSinceMs;
+  return courier?.beat === -1 && CARRYING.includes(phase) && forMs >= MUTE_MS
+    ? `; session replication has not reported for ${seconds(forMs)}: its subnets need a gateway endpoint for DynamoDB, and its security group a way there`
+    : '';
+};
+
+/** How far the other side has come. */
+const countOf = ({ path, phase, size }: Failover, side: GroupState): string => {
+  if (path === 'rebuild' || side.lastTickMs === 0) return '';
+  if (phase === 'launch') return `, ${Object.keys(side.nodes).length} of ${size} launched`;
+  return phase === 'form' ? `, ${side.core.length} of ${size} joined` : '';
+};
+
+const describeCarried = ({ moved, unreachable, phase, detail }: ReplicationReport): string => {
+  const lacking = unreachable > 0 ? `, ${unreachable} cannot be read` : '';
+  const failed = phase === 'failed' ? `, and failed: ${detail}` : '';
+  return `session replication has copied ${moved} sessions${lacking}${failed}`;
+};
+
+export interface TickFacts {
+  readonly nowMs: number;
+  readonly inventory: Observation['inventory'];
+  readonly cluster: ClusterDiagnosis;
+  readonly nodes: readonly Diagnosis[];
+  readonly symptoms: readonly InstanceId[];
+  readonly state: State;
+  /** The courier's last report. */
+  readonly carried: ReplicationReport | null;
+  readonly plan: Plan;
+  readonly outcome: Outcome | null;
+}
+
+/** One plain sentence: the cluster, the members that misbehave, and what is done or why not. */
+export const describeTick = (facts: TickFacts): string => {
+  const { cluster, nodes, symptoms, nowMs } = facts;
+  const sick = nodes
+    .filter(({ condition, suspicion }) => suspicion !== null || !QUIET.includes(condition))
+    .map((node) => describeNode(node, nowMs));
+  const felt = symptoms.length === 0 ? [] : [`the application fails on ${symptoms.join(', ')}`];
+  const held = facts.state.still?.processes ?? [];
+  const still = held.length === 0 ? [] : [`${held.join(' and ')} of Auto Scaling are suspended`];
+  const cause = `${cluster.condition}: ${cluster.because}`;
+  const outsiders = symptoms.length === 0 ? [] : outsiderWords(facts.state);
+  const unrouted =
+    impactOf(facts.state.summary, 'unrouted') === undefined ? [] : [IMPACT_WORDS.unrouted];
+  const { summary, incident } = facts.state;
+  const departures = incident?.loss === undefined ? describeDepartures(summary) : null;
+  const users = [
+    describeOutage(summary),
+    describeUnserved(summary),
+    departures && `data ${departures}`,
+  ];
+  const more = sick.length > NAMED_MAX ? [`${sick.length - NAMED_MAX} more unhealthy`] : [];
+  const members = [...sick.slice(0, NAMED_MAX), ...more];
+  const parts = [cause, ...users, ...members, ...felt, ...outsiders, ...unrouted, ...still];
+  return `${[...parts.filter((each) => each !== null), describePlan(facts)].join('; ')}.`;
+};
+
+/** The fields of the log line and `explain` have every member and every block. */
+const NAMED_MAX = 2;
+
+const mainBlockWords = ({ plan, state, nowMs }: TickFacts): string | undefined => {
+  const block = mainBlock(blocksOf(plan), state);
+  return block && `blocked by ${describeHold(block, nowMs)}`;
+};
+
+/** A member outside the group may be the one that hangs, and no prober looks at it. */
+export const outsiderWords = (state: State): readonly string[] => {
+  const outsiders = outsidersOf(activeGroupState(state));
+  return outsiders.length === 0
+    ? []
+    : [
+        `the cluster has members outside the group, which Quorate does not probe: ${outsiders.join(', ')}`,
+      ];
+};
+
+const QUIET: readonly string[] = ['Healthy'];
+
+const describeNode = (
+  { instanceId, address, condition, suspicion, because }: Diagnosis,
+  nowMs: number,
+): string => {
+  const who = `${instanceId} (${address})`;
+  if (suspicion === null) return `${who} is ${condition}: ${because}`;
+  const forMs = nowMs - suspicion.sinceMs;
+  const left = suspicion.ripeAtMs - nowMs;
+  if (toleratedSuspicion({ suspicion, condition }, nowMs) === null)
+    return `${who} is ${condition}: ${because}, for ${seconds(forMs)}`;
+  return `${who} ${suspicion.cause} for ${seconds(forMs)}, ${seconds(left)} of its tolerance left`;
+};
+
+/** Of a member that is within its tolerance, beside the condition that it keeps until then. `null`: no tolerance runs. */
+export const describeSuspicion = (
+  node: Pick<Diagnosis, 'suspicion' | 'condition'>,
+  nowMs: number,
+): string | null => {
+  const suspicion = toleratedSuspicion(node, nowMs);
+  return suspicion === null ? null : describeTolerance(suspicion, nowMs);
+};
+
+export const describeTolerance = (
+  { cause, sinceMs, ripeAtMs }: Omit<Suspicion, 'evidence'>,
+  nowMs: number,
+): string => {
+  const what = cause === SILENT ? 'silent' : cause;
+  return `suspected: ${what} for ${seconds(nowMs - sinceMs)} of ${seconds(ripeAtMs - sinceMs)}`;
+};
+
+const describePlan = (facts: TickFacts): string => {
+  const { plan, outcome, nowMs } = facts;
+  const { failover } = facts.state;
+  const inFlight = inFlightOf(facts.state);
+  // An eviction that a failover took over waits for its end.
+  const isLeft = failover !== null && inFlight?.confirmedAtMs === null;
+  switch (plan.kind) {
+    case 'watch':
+      return inFlight === null || isLeft
+        ? [
+            ...operationsOf(facts.state)
+              .filter(
+                ({ kind, record }) =>
+                  kind === 'restart' || (kind === 'eviction' && record !== inFlight),
+              )
+              .map(describeOperation),
+            ...facts.state.aside
+              .filter(({ instanceId }) => !isRestarting(facts.state, instanceId))
+              .map((aside) => describeAside(aside, nowMs)),
+            describeWatching(facts),
+          ].join('; ')
+        : describeOperation({ kind: 'eviction', record: inFlight });
+    case 'hold':
+      return mainBlockWords(facts) ?? 'blocked';
+    case 'act': {
+      const done = outcome === null ? `about to ${verbs(plan)}` : describeOutcome(plan, outcome);
+      return [done, mainBlockWords(facts) ?? []].flat().join('; ');
+    }
+  }
+};
+
+export const describeAside = (
+  { instanceId, service, untilMs, isOut, isEarly }: DeregisteredMember,
+  nowMs: number,
+): string => {
+  if (isEarly === true && (service ?? 'running') === 'running')
+    return `${instanceId} ${isOut ? 'is out of' : 'is about to leave'} the load balancer until it is stable`;
+  const leftMs = untilMs - nowMs;
+  const place = isOut ? `${instanceId} is out of the load balancer` : `${instanceId} is down`;
+  const left = leftMs > 0 ? `, ${seconds(leftMs)} left to restart` : '';
+  return `${place}${left} (${SERVICE_WORDS[service ?? ''] ?? UNTOLD})`;
+};
+
+/** By the words of infra/documents/ask-host.sh. */
+const SERVICE_WORDS: Readonly<Record<string, string>> = {
+  running: 'its service is running',
+  starting: 'its service is starting',
+  failed: 'its service has failed',
+  inactive: 'its service was stopped',
+};
+const UNTOLD = 'its host has not reported the state of the service';
+
+/** Evictions and restarts can run beside another operation, so the caller lists those. */
+const describeWatching = ({ state, carried, inventory, nowMs }: TickFacts): string => {
+  const operation = operationsOf(state).find(
+    ({ kind }) => kind !== 'eviction' && kind !== 'restart',
+  );
+  if (operation?.kind === 'failover')
+    return describeFailover(operation.record, state.sides, { carried, nowMs });
+  const activity = operation === undefined ? 'watching' : describeOperation(operation);
+  return [activity, ...(inventory.ok ? notOptedIn(inventory.value) : [])].join(', but ');
+};
+
+const describeOutcome = (plan: Extract<Plan, { kind: 'act' }>, outcome: Outcome): string => {
+  switch (outcome.kind) {
+    case 'stoodDown':
+      return `cancelled: ${outcome.reason}`;
+    case 'prevented':
+      return `did nothing, ${describeBlock(outcome)}`;
+    case 'acted':
+      return outcome.outcomes.length === 0
+        ? plan.reason
+        : `${plan.reason}: ${outcome.outcomes.map(describeAct).join(', ')}`;
+  }
+};
+
+const describeAct = ({ kind, outcome, detail }: ActionOutcome): string =>
+  `${kind} ${outcome}${detail === '' ? '' : ` (${detail})`}`;
+
+const verbs = (plan: Extract<Plan, { kind: 'act' }>): string =>
+  plan.acts.map(({ kind }) => kind).join(' and ');
+
+/** How the vault stands, for people; `null`: nothing of one is known. */
+export const describeVault = (vault: SnapshotState | null, nowMs: number): string | null => {
+  if (vault === null) return null;
+  const ageMs = latestSnapshotAgeMs(vault, nowMs);
+  const { entries = 0, error = null } = vault.word ?? {};
+  const age =
+    ageMs === null
+      ? 'no snapshot yet'
+      : `latest snapshot ${seconds(ageMs)} old, ${entries} entries`;
+  return error === null ? age : `${age}; the last attempt: ${error}`;
+};
+
+/** What holds several nodes in the same way is told once. */
+export const heldWords = (holds: readonly SafetyBlock[], nowMs: number): readonly string[] => [
+  ...new Set(holds.map((hold) => describeHold(hold, nowMs))),
+];
+
+type Block = Pick<StoredBlock, 'rail' | 'reason' | 'instanceId' | 'untilMs'> & {
+  readonly override?: { readonly name: string; readonly cause: string };
+};
+
+/** The command comes last, to be copied. */
+export const describeHold = (block: Block, nowMs: number): string => {
+  const { override, instanceId } = block;
+  const command =
+    override && `: npx --no-install quorate ${overrideCommand(override.name, instanceId)}`;
+  return `${describeCause(block, nowMs)}${command ?? ''}`;
+};
+
+/** A block without the command that overrides it. */
+export const describeCause = (
+  { rail, reason, override, untilMs }: Block,
+  nowMs: number,
+): string => {
+  const left = untilMs === null || untilMs <= nowMs ? '' : `, ${seconds(untilMs - nowMs)} more`;
+  return `${ruleName(rail)}: ${override?.cause ?? reason}${left}`;
+};

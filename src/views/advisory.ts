@@ -1,0 +1,355 @@
+/** What a paged person wants to know first: what Quorate does, or what keeps it from acting, and what is left to do by hand. */
+
+import { mainBlock, protectsData } from '../core/alerting/alerts.ts';
+import { confirmedImpacts, impactOf, isOutage } from '../core/alerting/impact.ts';
+import { SHORT_MS } from '../core/alerting/notifications.ts';
+import { isPartlyServed, requestsFailingSince } from '../core/diagnosis/request-failures.ts';
+import { overrideCommand } from '../core/model/actions.ts';
+import { EVICTABLE } from '../core/model/diagnosis.ts';
+import { inFlightOf } from '../core/model/evictions.ts';
+import { unfinishedRestarts } from '../core/model/restarts.ts';
+import { activeGroupState, evictionsOf, type State } from '../core/model/state.ts';
+import type { Failover } from '../core/model/stored/failover.ts';
+import type { ClusterCondition, GroupState } from '../core/model/stored/group.ts';
+import type { Summary } from '../core/model/stored/history.ts';
+import { operationsOf } from '../core/operations.ts';
+import { isLeftToAutoScaling } from '../core/remediation/reversible/protection.ts';
+import { ruleName } from '../core/safety/names.ts';
+import { seconds } from '../core/seconds.ts';
+import { describeImpact, IMPACT_WORDS } from '../text/impact.ts';
+import { describeOperation } from '../text/operations.ts';
+import { outsiderWords } from '../text/tick.ts';
+import { isStale, type Status } from './status.ts';
+
+export interface Situation {
+  /** What Quorate does, waits for, or is held by. A few words. */
+  readonly now: string;
+  /** What a person can do; `null`: nothing. */
+  readonly you: Command | null;
+}
+
+export interface Command {
+  /** What follows the word `quorate`. */
+  readonly command: string;
+  readonly why: string;
+}
+
+type Known = Status & { readonly state: State };
+
+/** @param flags what a command needs to mean this fleet */
+export const adviceWords = ({ you }: Pick<Situation, 'you'>, flags: string): string => {
+  if (you === null) return 'nothing to do';
+  const [name = '', ...more] = you.command.split(' ');
+  return `npx --no-install ${['quorate', name, flags, ...more].join(' ')} (${you.why})`;
+};
+
+export const situationOf = (told: Status): Situation => {
+  const { state } = told;
+  if (state === null) {
+    return { now: 'not watched yet', you: { command: 'plan', why: 'is it deployed?' } };
+  }
+  if (isStale(told)) {
+    return { now: 'is not watched', you: { command: 'plan', why: 'probes it now' } };
+  }
+  const known = { ...told, state };
+  const found =
+    pausedOf(told) ??
+    failoverOf(state) ??
+    restartingOf(state) ??
+    unroutedOf(state) ??
+    lostOf(known) ??
+    movingOf(state) ??
+    departingOf(state) ??
+    unseenOf(state) ??
+    heldOf(known) ??
+    usersOf(state) ??
+    leftOfCure(state) ??
+    deploymentOf(state) ??
+    restOf(known);
+  if (found.you === null) return unhandledOf(known, found.now) ?? retainedOf(state, found);
+  return isAccepted(state, found.you) ? found : { ...found, you: INVESTIGATE };
+};
+
+/** A read-only command, so it is valid in every state. */
+export const INVESTIGATE: Command = {
+  command: 'explain',
+  why: 'shows the evidence for each member',
+};
+
+export const RETIRE: Command = {
+  command: 'retire --reason "..."',
+  why: 'terminates the old group and its sessions',
+};
+
+/** A command that the decision code would refuse is never advised. */
+const isAccepted = ({ summary }: State, { command }: Command): boolean => {
+  const accepted = summary?.accepted;
+  const [name, instanceId = ''] = command.split(' ');
+  if (accepted === undefined) return true;
+  if (name === 'evict' || name === 'replace') return accepted[name].includes(instanceId);
+  return name !== 'failover' || accepted.failover;
+};
+
+/** When several members are slow, replacing one of them does not help. */
+export const replaceSlow = (state: State): Command => {
+  const [only, ...others] = impactOf(state.summary, 'slow')?.instanceIds ?? [];
+  const replace = { command: `replace ${only} --reason "..."`, why: 'replaces it gracefully' };
+  const isUseful = only !== undefined && others.length === 0 && state.summary?.mode === 'act';
+  return isUseful && isAccepted(state, replace) ? replace : INVESTIGATE;
+};
+
+/** Even a few failing requests need a look after this long. A clean eviction is over by then. */
+const UNHANDLED_MS = 16_000;
+
+/** Impact that Quorate is not handling, or has not mitigated in time, always leaves something to do. */
+const unhandledOf = ({ state, nowMs }: Known, now: string): Situation | null => {
+  const impacts = state.summary?.impacts ?? [];
+  const confirmed = confirmedImpacts(impacts, nowMs);
+  const unhandled = impacts.find((impact) => {
+    const { kind, sinceMs, seenAtMs = 0, pageAtMs } = impact;
+    if (!isOutage(impact)) return kind === 'quorum' || confirmed.includes(impact);
+    const isEvicting = evictionsOf(state).some(({ evictedAtMs }) => evictedAtMs === null);
+    if (isEvicting) return nowMs >= (pageAtMs ?? nowMs);
+    const isLong =
+      seenAtMs - sinceMs >= UNHANDLED_MS || state.summary?.outage?.isRecurring === true;
+    const isNow = seenAtMs === state.summary?.atMs;
+    return isLong || (isNow && (kind === 'member' || confirmed.includes(impact)));
+  });
+  if (unhandled === undefined) return null;
+  const you = unhandled.kind === 'slow' ? replaceSlow(state) : INVESTIGATE;
+  const isPast = isOutage(unhandled) && unhandled.seenAtMs !== state.summary?.atMs;
+  return {
+    now: `${isPast ? 'requests failed recently' : describeImpact(unhandled.kind)}; ${now}`,
+    you,
+  };
+};
+
+const retainedOf = ({ retained }: State, found: Situation): Situation =>
+  retained === undefined || retained.retiring !== undefined
+    ? found
+    : { now: `${found.now}; the old ${retained.side} group is still running`, you: RETIRE };
+
+const unroutedOf = ({ summary, active }: State): Situation | null =>
+  impactOf(summary, 'unrouted') === undefined
+    ? null
+    : {
+        now: IMPACT_WORDS.unrouted,
+        you: { command: 'explain', why: `then point the listener at the ${active} group` },
+      };
+
+const deploymentOf = ({ following }: State): Situation | null =>
+  (following?.doubt ?? null) === null
+    ? null
+    : { now: 'waits for a deployment to end, and begins no action', you: null };
+
+const PAST_ABORTING: readonly Failover['phase'][] = ['retire', 'settle', 'undo'];
+
+const failoverOf = ({ failover }: State): Situation | null =>
+  failover && {
+    now: `failover in progress: ${failover.phase}`,
+    you: PAST_ABORTING.includes(failover.phase)
+      ? null
+      : { command: 'abort --reason "..."', why: 'only if you want to roll it back' },
+  };
+
+/** Whatever is under way stands still as well. */
+const pausedOf = ({ pause }: Status): Situation | null =>
+  pause === null
+    ? null
+    : {
+        now: `paused by ${pause.by}`,
+        you: { command: 'resume', why: 'when the maintenance is done' },
+      };
+
+const movingOf = (state: State): Situation | null => {
+  const { retirement, evictions, summary } = state;
+  const { seats, nodes } = activeGroupState(state);
+  // An instance that only drains is no news while something else is held back.
+  const eviction =
+    inFlightOf(state) ?? ((summary?.holds ?? []).length === 0 ? evictions.at(-1) : null);
+  const { kept = [], holds = [] } = summary ?? {};
+  if (holds.some(protectsData)) return null;
+  // One that is kept stands still.
+  if (eviction != null && kept.every(({ instanceId }) => instanceId !== eviction.instanceId)) {
+    const { instanceId, evictedAtMs } = eviction;
+    if (evictedAtMs === null) return { now: `evicting ${instanceId}`, you: null };
+    // Auto Scaling lets it drain for minutes, when people have heard that all is well again.
+    const isFilled = seats.every((seat) => nodes[seat.instanceId ?? '']?.condition === 'Healthy');
+    const now = isFilled
+      ? `has replaced ${instanceId}, which is shutting down`
+      : `replacing ${instanceId}`;
+    return { now, you: null };
+  }
+  return retirement === null
+    ? null
+    : { now: `replacing ${retirement.instanceId} gracefully`, you: null };
+};
+
+const restartingOf = (state: State): Situation | null => {
+  const ids = unfinishedRestarts(state).map(({ instanceId }) => instanceId);
+  const isOnlyWaiting = (state.summary?.holds ?? []).every(
+    ({ rail, untilMs }) => rail === 'I15' || (rail === 'I2' && untilMs !== null),
+  );
+  return ids.length > 0 && isOnlyWaiting && inFlightOf(state) === null
+    ? { now: `restarting ${ids.join(', ')}`, you: null }
+    : null;
+};
+
+const departingOf = (state: State): Situation | null => {
+  const departure = operationsOf(state).find(
+    ({ kind }) => kind === 'handover' || kind === 'refreshHold',
+  );
+  const isStuck =
+    state.handover?.problem !== undefined || state.refreshHold?.failed[0] !== undefined;
+  const hasOtherBlocks = (state.summary?.holds ?? []).length > 0 && !isStuck;
+  return departure === undefined || hasOtherBlocks
+    ? null
+    : { now: describeOperation(departure), you: isStuck ? INVESTIGATE : null };
+};
+
+const unseenOf = (state: State): Situation | null => {
+  const { cluster, seats, nodes } = activeGroupState(state);
+  const found = Object.values(nodes);
+  if (state.summary?.isScaledToZero === true) return { now: 'the group is scaled to 0', you: null };
+  const isNew = seats.length === 0 && found.length > 0;
+  if (isNew && found.every(({ condition }) => condition === 'Healthy')) {
+    return { now: 'just started monitoring: try again in a minute', you: null };
+  }
+  if (cluster === 'Blind') {
+    return {
+      now: 'cannot see the cluster',
+      you: { command: 'probe', why: 'shows what each prober sees' },
+    };
+  }
+  return cluster === 'Unknown'
+    ? {
+        now: 'cannot evaluate the cluster',
+        you: { command: 'explain', why: 'shows what is missing' },
+      }
+    : null;
+};
+
+/** Without a majority evictions do not help, and a failover does. */
+const lostOf = ({ state, nowMs }: Known): Situation | null => {
+  const { summary } = state;
+  const { cluster } = activeGroupState(state);
+  if (cluster !== 'QuorumLost' && cluster !== 'Down') return null;
+  // A failover or a rebuild would discard data that the members still hold.
+  if (summary?.isStalled === true) {
+    const you = { command: 'explain', why: 'then look at what the members are waiting for' };
+    return { now: 'the cluster is stalled: members respond, but are waiting', you };
+  }
+  const isRepairing = evictionsOf(state).length > 0 && (summary?.holds ?? []).length === 0;
+  if (isRepairing) return null;
+  if (summary?.mode === 'shadow') return inShadow(activeGroupState(state));
+  const order = { command: 'failover --reason "..."', why: 'asks you first' };
+  const isOurs = summary?.failover === 'act';
+  // Those about single members hold evictions.
+  const leftMs = leftOf(
+    summary?.holds.filter(({ instanceId }) => instanceId === null),
+    nowMs,
+  );
+  if (leftMs !== null) {
+    const now = `waiting ${seconds(leftMs)} for quorum to recover`;
+    return { now, you: isOurs ? null : order };
+  }
+  return { now: isOurs ? 'failover blocked, see below' : 'waiting for your decision', you: order };
+};
+
+const inShadow = ({ nodes }: GroupState): Situation => {
+  const sick = Object.entries(nodes).filter(([, { condition }]) => EVICTABLE.includes(condition));
+  const [[first] = ['']] = sick;
+  const who = sick.length === 1 ? `${first} is unhealthy` : `${sick.length} members are unhealthy`;
+  return {
+    now: `only monitoring (shadow mode)${sick.length === 0 ? '' : `: ${who}`}`,
+    you: { command: 'plan', why: 'shadow mode: manual action required' },
+  };
+};
+
+const heldOf = ({ state, nowMs }: Known): Situation | null => {
+  const { summary } = state;
+  const first = mainBlock(summary?.holds ?? [], state);
+  if (summary === undefined || first === undefined) return null;
+  if (summary.mode === 'shadow') return inShadow(activeGroupState(state));
+  if (summary.holds.every(({ code }) => code === 'kept')) {
+    const id = first.instanceId ?? '';
+    const you = { command: `keep ${id} --end`, why: 'lets Quorate remediate it' };
+    return { now: `leaving ${id} alone: it is kept`, you };
+  }
+  const leftMs = leftOf(summary.holds, nowMs);
+  const command = first.override && overrideCommand(first.override.name, first.instanceId);
+  const caution = protectsData(first)
+    ? 'only to override the rule: it may lose data'
+    : 'asks you first';
+  const order = command === undefined ? null : { command, why: caution };
+  if (leftMs !== null)
+    return { now: `blocked for ${seconds(leftMs)}: ${ruleName(first.rail)}`, you: order };
+  const why = `and see ${first.rail} in docs/runbook.md`;
+  return {
+    now: `blocked: ${ruleName(first.rail)}`,
+    you: order ?? { command: 'plan', why },
+  };
+};
+
+const usersOf = (state: State): Situation | null => {
+  const side = activeGroupState(state);
+  const now =
+    requestsFailingSince(side) === null
+      ? isPartlyServed(side) && 'the application fails on some members'
+      : 'requests are failing, but all members are healthy';
+  if (now === false) return null;
+  const [outsiders] = outsiderWords(state);
+  return { now: outsiders ? `requests are failing; ${outsiders}` : now, you: SEE_APPLICATION };
+};
+
+const SEE_APPLICATION: Command = {
+  command: 'explain',
+  why: "then check the application's dependencies and its last release",
+};
+
+const leftOfCure = ({ still }: State): Situation | null =>
+  still !== null && isLeftToAutoScaling(still)
+    ? { now: 'requests are failing; resumed Auto Scaling health checks', you: SEE_APPLICATION }
+    : null;
+
+/** Until the last of them ends by itself; `null`: one does not, or there is none. */
+const leftOf = (holds: Summary['holds'] = [], nowMs: number): number | null => {
+  const left = holds.map(({ untilMs }) => (untilMs ?? 0) - nowMs);
+  return left.length > 0 && left.every((ms) => ms > 0) ? Math.max(...left) : null;
+};
+
+const restOf = ({ state, nowMs }: Known): Situation => {
+  const { cluster, clusterSinceMs, nodes, seats } = activeGroupState(state);
+  const [suspect] = state.summary?.suspects ?? [];
+  if (suspect !== undefined) {
+    const left = seconds(Math.max(0, suspect.ripeAtMs - nowMs));
+    return { now: `giving ${suspect.instanceId} ${left} to recover`, you: null };
+  }
+  const [returning] = state.aside;
+  if (returning?.isEarly === true && nodes[returning.instanceId]?.failingSinceMs === null)
+    return { now: `registering ${returning.instanceId} again once it is stable`, you: null };
+  if (returning !== undefined) {
+    const left = seconds(Math.max(0, returning.untilMs - nowMs));
+    return { now: `giving ${returning.instanceId} ${left} to restart`, you: null };
+  }
+  const [filling] = state.summary?.fills ?? [];
+  if (filling !== undefined) {
+    const { instanceId, of, atMs } = filling;
+    const now = `${instanceId} runs out of ${of} in ${seconds(Math.max(0, atMs - nowMs))}`;
+    const order = { command: `replace ${instanceId} --reason "..."`, why: 'before it runs out' };
+    return { now, you: state.summary?.mode === 'shadow' ? order : null };
+  }
+  const isAwaited =
+    seats.some(({ instanceId }) => instanceId === null) && nowMs - clusterSinceMs < SHORT_MS;
+  if (isAwaited && Object.values(nodes).every(({ condition }) => condition === 'Healthy'))
+    return { now: 'waiting for a new instance', you: null };
+  const isStarting = Object.values(nodes).some(({ condition }) => condition === 'Starting');
+  return CALM.includes(cluster) || isStarting
+    ? { now: isStarting ? 'waiting for members to start' : 'monitoring', you: null }
+    : {
+        now: 'monitoring',
+        you: { command: 'explain', why: 'shows which nodes are unhealthy, and why' },
+      };
+};
+
+const CALM: readonly ClusterCondition[] = ['Quorate', 'Forming'];

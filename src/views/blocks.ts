@@ -1,0 +1,43 @@
+/** Which rails would hold back an eviction of one node and its replacement, even if none is planned. */
+
+import { isDeepStrictEqual } from 'node:util';
+import * as v from 'valibot';
+import type { FleetEvaluation } from '../controller/evaluate-once.ts';
+import { blocksOf, type SafetyBlock } from '../core/model/actions.ts';
+import { inFlightOf } from '../core/model/evictions.ts';
+import type { InstanceId } from '../core/model/observed/identity.ts';
+import { withFacts } from '../core/safety/facts/compute.ts';
+import { blocksReplacement } from '../core/safety/operator-intent.ts';
+import { blocksRemoval, refusalsOf } from '../core/safety/permit.ts';
+
+export const Held = v.object({
+  rail: v.string(),
+  instanceId: v.nullable(v.string()),
+  reason: v.string(),
+  /** When it ends by itself; `null`: when something changes. */
+  untilMs: v.nullable(v.number()),
+  /** The command that overrides the rule, and the reason without it. */
+  override: v.exactOptional(v.object({ name: v.string(), cause: v.string() })),
+});
+
+/** Of a node that is on its way out already: what holds its next step. */
+export const railsAgainst = (
+  { policy, before, observation, stepped }: FleetEvaluation,
+  instanceId: InstanceId,
+): readonly SafetyBlock[] => {
+  const { plan, state, nodes, cluster } = stepped;
+  const busy = inFlightOf(before) ?? before.retirement;
+  const isLeaving = [...before.evictions, busy].some((each) => each?.instanceId === instanceId);
+  if (isLeaving) return blocksOf(plan);
+  const situation = withFacts({ policy, state, observation, nodes, cluster });
+  const isSuspect = situation.facts.members.get(instanceId)?.suspicion != null;
+  const holds = [
+    ...(isSuspect
+      ? refusalsOf(situation, { kind: 'kill', purpose: 'eviction', instanceId })
+      : blocksRemoval(situation, instanceId)),
+    ...blocksReplacement(situation, instanceId),
+  ].filter((block, at, all) => all.findIndex((each) => isDeepStrictEqual(each, block)) === at);
+  if (busy === null) return holds;
+  const reason = `${busy.instanceId} is being removed`;
+  return [{ rail: 'I1', instanceId, reason, untilMs: null }, ...holds];
+};

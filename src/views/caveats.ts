@@ -1,0 +1,115 @@
+/** What a single look cannot know. Said with every report that rests on one, instead of being left out. */
+
+import type { FleetEvaluation } from '../controller/evaluate-once.ts';
+import { isLive } from '../controller/lease.ts';
+import { EMPTY_MEMORY_HISTORY } from '../core/diagnosis/forecast/memory.ts';
+import { passedSelfTest } from '../core/model/observed/probes.ts';
+import { activeGroupState } from '../core/model/state.ts';
+import type { GroupState, MemoryTrend } from '../core/model/stored/group.ts';
+import type { Summary } from '../core/model/stored/history.ts';
+import { seconds } from '../core/seconds.ts';
+import { describeHold } from '../text/tick.ts';
+
+export const caveatsOf = ({
+  policy,
+  row,
+  before,
+  observation,
+  stepped,
+}: FleetEvaluation): readonly string[] => {
+  const { rounds, inventory, startedAtMs, nowMs } = observation;
+  const blind = rounds.filter((round) => !passedSelfTest(round)).map(({ observer }) => observer);
+  const ageMs = startedAtMs - activeGroupState(before).lastTickMs;
+  const tookMs = nowMs - startedAtMs;
+  const caveats: (string | null)[] = [
+    row.state === null ? 'this fleet was never watched: nothing is known of earlier ticks' : null,
+    row.state !== null && ageMs > policy.blindGapMs
+      ? `the last tick was ${seconds(ageMs)} ago: tolerances start again`
+      : null,
+    isLive(row.lease, nowMs)
+      ? null
+      : 'the controller is not running now: due actions wait for the next scheduled run',
+    inventory.ok ? null : `the inventory cannot be read: ${inventory.error}`,
+    blind.length === 0 ? null : `${blind.join(' and ')} saw nothing`,
+    canaryCaveat(activeGroupState(stepped.state)),
+    ...memoryCaveats(activeGroupState(stepped.state), nowMs),
+    tookMs > policy.lateAfterMs + SLOW_PROBES * policy.probeDeadlineMs
+      ? `probing took ${seconds(tookMs)}: the controller would not act on results that old`
+      : null,
+  ];
+  return [
+    ...caveats.filter((caveat) => caveat !== null),
+    ...keptWords(stepped.state.summary, nowMs),
+  ];
+};
+
+/** Instances that are left alone, as far as that does not stand among what holds already. */
+export const keptWords = (summary: Summary | undefined, nowMs: number): readonly string[] => {
+  const { kept = [], holds = [] } = summary ?? {};
+  return kept
+    .filter(
+      ({ instanceId }) =>
+        !holds.some((hold) => hold.code === 'kept' && hold.instanceId === instanceId),
+    )
+    .map((block) => describeHold(block, nowMs));
+};
+
+/** Of the last tick, as far as its row tells. */
+export const canaryCaveat = ({
+  muteSinceMs,
+  lastTickMs,
+}: Pick<GroupState, 'muteSinceMs' | 'lastTickMs'>): string | null => {
+  const lastedMs = muteSinceMs === null ? 0 : lastTickMs - muteSinceMs;
+  return lastedMs < CONNECTING_MS
+    ? null
+    : `stuck members cannot be detected: for ${seconds(lastedMs)} the canary could not connect to any member; set member.cluster in the fleets file to the cluster name that the members have, or member.canary to off`;
+};
+
+/** Members of which nobody can foresee when their memory is full. */
+export const memoryCaveats = (
+  { nodes }: Pick<GroupState, 'nodes'>,
+  nowMs: number,
+): readonly string[] => {
+  const settled = Object.entries(nodes).filter(
+    ([, { worksSinceMs }]) => worksSinceMs != null && nowMs - worksSinceMs >= TOLD_AFTER_MS,
+  );
+  const gaps = settled.flatMap(([id, { filling = EMPTY_MEMORY_HISTORY }]) =>
+    gapsIn(filling, nowMs).map((gap) => ({ id, gap })),
+  );
+  return [...Map.groupBy(gaps, ({ gap }) => gap)].map(([gap, members]) => {
+    const [pool, why] = GAPS[gap];
+    const isEach = members.length === Object.keys(nodes).length;
+    const ids = isEach ? 'any member' : members.map(({ id }) => id).join(', ');
+    return `no forecast of ${pool} for ${ids}: ${why}`;
+  });
+};
+
+const GAPS = {
+  untold: ['memory', 'no memory metrics: set `memory` in the fleets file'],
+  free: ['Metaspace', 'it has no limit, set -XX:MaxMetaspaceSize'],
+  classes: [
+    'Metaspace',
+    'no recent reading, or the JVM has unloaded so many classes that usage may be garbage',
+  ],
+  heap: ['the heap', 'no reading after a full GC yet'],
+} as const;
+
+const gapsIn = (
+  { isFree, classes: [newest], heap, g1Old, collections }: MemoryTrend,
+  nowMs: number,
+): readonly (keyof typeof GAPS)[] => {
+  const ofHeap = heap.length === 0 && g1Old === undefined ? (['heap'] as const) : [];
+  if (isFree === true) return ['free', ...ofHeap];
+  if (newest === undefined && ofHeap.length > 0 && collections === undefined) return ['untold'];
+  const isRead = newest !== undefined && nowMs - 1000 * newest.atS <= TOLD_AFTER_MS;
+  return isRead ? ofHeap : ['classes', ...ofHeap];
+};
+
+/** Hosts are asked after five minutes (core/remediation/host-queries.ts), and may have to be asked again. */
+const TOLD_AFTER_MS = 900_000;
+
+/** A canary that could not connect tries again within 30 s (prober/client/pool.ts). */
+const CONNECTING_MS = 30_000;
+
+/** As in core/safety/certainty.ts: observing is one probe deadline plus the calls around it. */
+const SLOW_PROBES = 3;

@@ -1,0 +1,133 @@
+/** Orders by people, and their results. */
+
+import * as v from 'valibot';
+import type { Row } from '../controller/ports.ts';
+import { expectedLossOf } from '../core/failover/copy-problems.ts';
+import type { OperatorCommand } from '../core/model/observed/commands.ts';
+import { unfinishedRestarts } from '../core/model/restarts.ts';
+import { activeGroupState, evictionsOf } from '../core/model/state.ts';
+import type { Eviction } from '../core/model/stored/eviction.ts';
+import { type Failover, reasonToUndo } from '../core/model/stored/failover.ts';
+import { describeOperation, FAILOVER_PHASES, REPLACEMENT_PHASES } from '../text/operations.ts';
+import { list } from './list.ts';
+
+const OrderStory = v.object({
+  id: v.string(),
+  kind: v.string(),
+  /** `null`: it is about the whole fleet. */
+  instanceId: v.nullable(v.string()),
+  by: v.string(),
+  /** `waiting`: not decided yet. */
+  status: v.picklist(['waiting', 'accepted', 'refused', 'done']),
+  /** For people: why it was asked while it waits, then why not, or how it goes. */
+  detail: v.string(),
+  atMs: v.number(),
+});
+export type OrderStory = v.InferOutput<typeof OrderStory>;
+
+const Flight = v.object({
+  fence: v.number(),
+  instanceId: v.string(),
+  startedAtMs: v.number(),
+  /** Gone from every core member's list. */
+  isOut: v.boolean(),
+  rungs: list(v.object({ rung: v.string(), outcome: v.string(), detail: v.string() })),
+});
+export type Flight = v.InferOutput<typeof Flight>;
+
+/** To the other side, or rebuilt in place. */
+const FailoverStory = v.object({
+  fence: v.number(),
+  orderId: v.nullable(v.string()),
+  path: v.string(),
+  phase: v.string(),
+  /** For people: what the phase waits for. */
+  words: v.string(),
+  expected: v.string(),
+  undoneFor: v.nullable(v.string()),
+  startedAtMs: v.number(),
+});
+export type FailoverStory = v.InferOutput<typeof FailoverStory>;
+
+export const OrdersReport = v.object({
+  fleet: v.string(),
+  /** Oldest first. */
+  orders: list(OrderStory),
+  /** The newest eviction; `evictions` has all that are not over. */
+  inFlight: v.nullable(Flight),
+  evictions: v.optional(list(Flight), []),
+  /** Replaced in good order. */
+  retirement: v.nullable(v.object({ instanceId: v.string(), phase: v.string() })),
+  /** The restarts in progress, each with a sentence for people. */
+  restarts: v.optional(list(v.object({ instanceId: v.string(), words: v.string() })), []),
+  failover: v.optional(v.nullable(FailoverStory), null),
+  lastTickMs: v.nullable(v.number()),
+});
+export type OrdersReport = v.InferOutput<typeof OrdersReport>;
+
+export const ordersOf = (fleet: string, { state, orders }: Row): OrdersReport => {
+  const decided = state?.orders ?? [];
+  const waiting = orders.filter(({ id }) => decided.every((record) => record.id !== id));
+  const evictions = (state === null ? [] : evictionsOf(state)).map(flightOf);
+  const retirement = state?.retirement ?? null;
+  return {
+    fleet,
+    orders: [
+      ...decided.map(({ id, by, status, detail, atMs, ...about }) => ({
+        id,
+        ...asTyped(about),
+        by,
+        status,
+        detail,
+        atMs,
+      })),
+      ...waiting.map(({ id, by, reason, atMs, ...about }) => ({
+        id,
+        ...asTyped(about),
+        by,
+        status: 'waiting' as const,
+        detail: reason,
+        atMs,
+      })),
+    ],
+    inFlight: evictions.at(-1) ?? null,
+    evictions,
+    retirement:
+      retirement === null
+        ? null
+        : { instanceId: retirement.instanceId, phase: REPLACEMENT_PHASES[retirement.phase] },
+    restarts: unfinishedRestarts(state ?? {}).map((restart) => ({
+      instanceId: restart.instanceId,
+      words: describeOperation({ kind: 'restart', record: restart }),
+    })),
+    failover: storyOf(state?.failover ?? null),
+    lastTickMs: state === null ? null : activeGroupState(state).lastTickMs,
+  };
+};
+
+/** A restart is stored as a replacement (`RESTART_MEMBER`). */
+export const asTyped = ({
+  kind,
+  instanceId,
+  member,
+}: Pick<OperatorCommand, 'kind' | 'instanceId' | 'member'>): Pick<
+  OrderStory,
+  'kind' | 'instanceId'
+> => (member === undefined ? { kind, instanceId } : { kind: 'restart', instanceId: member });
+
+const storyOf = (failover: Failover | null): FailoverStory | null => {
+  if (failover === null) return null;
+  const { fence, orderId, path, phase, startedAtMs } = failover;
+  const expected = expectedLossOf(failover);
+  const words = FAILOVER_PHASES[phase];
+  const undoneFor = reasonToUndo(failover);
+  return { fence, orderId, path, phase, words, expected, undoneFor, startedAtMs };
+};
+
+const flightOf = ({ fence, instanceId, startedAtMs, evictedAtMs, rungs }: Eviction): Flight => ({
+  fence,
+  instanceId,
+  startedAtMs,
+  isOut: evictedAtMs !== null,
+  rungs: rungs.map(({ rung, outcome, detail }) => ({ rung, outcome, detail })),
+});

@@ -1,0 +1,191 @@
+/** `failover --dry-run`: what an order would do now, step by step, and what would be lost. One look, of which nothing is stored. */
+
+import * as v from 'valibot';
+import type { FleetEvaluation } from '../controller/evaluate-once.ts';
+import { diagnose } from '../core/diagnosis/diagnose.ts';
+import { type BalancerCheck, judgeRequests } from '../core/failover/balancer-check.ts';
+import { chooseRecoveryPath } from '../core/failover/begin.ts';
+import { readableMembersOf } from '../core/failover/sessions.ts';
+import { MapSize } from '../core/model/map-sizes.ts';
+import type { Reading } from '../core/model/observed/fallible.ts';
+import { oppositeGroup } from '../core/model/observed/identity.ts';
+import type { ReplicationCheck } from '../core/model/replication-check.ts';
+import { activeGroupState, type State } from '../core/model/state.ts';
+import type { Failover } from '../core/model/stored/failover.ts';
+import { CLUSTER_CONDITIONS } from '../core/model/stored/group.ts';
+import type { Policy } from '../core/policy.ts';
+import { withFacts } from '../core/safety/facts/compute.ts';
+import { describeVault } from '../text/tick.ts';
+import { Held } from './blocks.ts';
+import { caveatsOf } from './caveats.ts';
+import { Answer, answerIn, stepWithCommand, VERDICTS } from './dry-run.ts';
+import { list } from './list.ts';
+import { forecastSessions, NO_FORECAST } from './session-forecast.ts';
+import { Verdict } from './verdict.ts';
+
+export const FailoverReport = v.object({
+  fleet: v.string(),
+  atMs: v.number(),
+  mode: v.picklist(['shadow', 'act']),
+  /** `fine`: an order would be taken. */
+  verdict: Verdict,
+  cluster: v.object({ condition: v.string(), meaning: v.string(), because: v.string() }),
+  /** What would be ordered: of a cluster that works, or of one that is lost. */
+  kind: v.picklist(['failover', 'move']),
+  path: v.picklist(['move', 'rebuild']),
+  because: v.string(),
+  /** For people: what is expected to be lost. */
+  expected: v.string(),
+  /** How the vault stands, which is used when no member is left; `null`: the fleet has none. */
+  vault: v.nullable(v.string()),
+  /** The named maps, then the cluster's other maps; `null`: they were not listed. */
+  maps: v.optional(v.nullable(list(MapSize)), null),
+  steps: list(v.string()),
+  notCarried: list(v.string()),
+  /** Why the standby cannot be had; empty when it can, or when there is none. */
+  against: list(Held),
+  answer: Answer,
+  caveats: list(v.string()),
+});
+export type FailoverReport = v.InferOutput<typeof FailoverReport>;
+
+interface SessionFacts {
+  /** The maps that the fleets file names. */
+  readonly maps: readonly string[];
+  /** `null`: the fleet replicates no sessions. */
+  readonly check: Reading<ReplicationCheck> | null;
+  readonly allowsEmptyMaps?: boolean;
+}
+
+export const failoverReport = (
+  look: FleetEvaluation,
+  kind: FailoverReport['kind'],
+  { maps, check, allowsEmptyMaps = false }: SessionFacts,
+): FailoverReport => {
+  const { fleet, policy, before, observation, stepped } = look;
+  const { cluster } = stepped;
+  const diagnosed = withFacts(diagnose(policy, before, observation));
+  const way = chooseRecoveryPath(diagnosed, 'order');
+  const byItself =
+    activeGroupState(diagnosed.state).loss === null ? null : chooseRecoveryPath(diagnosed, 'loss');
+  const path = way.path === 'move' ? 'move' : 'rebuild';
+  const forecast = check === null ? NO_FORECAST : forecastSessions(check, allowsEmptyMaps);
+  // A rebuild replicates nothing, and without a readable member the loss is already known.
+  const isCopying = path === 'move' && readableMembersOf(stepped.state, before.active).length > 0;
+  const { expected, obstacle } = isCopying ? forecast : NO_FORECAST;
+  const answer = withObstacle(answerTo(look, kind), kind === 'move' ? obstacle : null);
+  const verification = path === 'move' ? predictVerification(look) : null;
+  const isDirect = policy.verifyBy === 'nodes' || verification?.result === 'direct';
+  return {
+    fleet,
+    atMs: observation.nowMs,
+    mode: policy.mode,
+    verdict: VERDICTS[answer.status],
+    cluster: {
+      condition: cluster.condition,
+      meaning: CLUSTER_CONDITIONS[cluster.condition],
+      because: cluster.because,
+    },
+    kind,
+    path,
+    because: way.because,
+    expected: expected ?? way.expected,
+    maps: forecast.maps,
+    vault: describeVault(diagnosed.state.vault, observation.nowMs),
+    steps:
+      path === 'move'
+        ? moveSteps(
+            { ...policy, verifyBy: isDirect ? 'nodes' : 'balancer' },
+            diagnosed.state,
+            kind,
+            maps.length > 0,
+          )
+        : REBUILD_STEPS,
+    notCarried: notCarried(path, maps),
+    against: way.against,
+    answer,
+    caveats: [
+      ...(byItself?.path === 'repair'
+        ? [`by itself Quorate would repair it in place: ${byItself.because}`]
+        : []),
+      ...forecast.caveats,
+      ...verificationCaveats(verification),
+      ...caveatsOf(look),
+    ],
+  };
+};
+
+/** Without a verification rule the request reaches the active group, so it predicts a failover only while that is healthy. */
+const predictVerification = (look: FleetEvaluation): BalancerCheck | null => {
+  const { routing, previews = [] } = look.observation.move ?? {};
+  if (look.policy.verifyBy === 'nodes' || routing?.ok !== true) return null;
+  const check = judgeRequests(routing.value, previews);
+  return check.result === 'failed' && look.stepped.cluster.condition !== 'Quorate' ? null : check;
+};
+
+const verificationCaveats = (check: BalancerCheck | null): readonly string[] => {
+  if (check === null || check.result === 'passed') return [];
+  return check.result === 'direct'
+    ? [`the new nodes will be verified directly, because ${check.reason}`]
+    : [
+        `the verification request fails on the active group, and a failover is rolled back if it fails on the new group too: ${check.reason}`,
+      ];
+};
+
+const withObstacle = (
+  answer: FailoverReport['answer'],
+  obstacle: string | null,
+): FailoverReport['answer'] =>
+  answer.status === 'accepted' && obstacle !== null
+    ? { status: 'refused', detail: `the switchover would be rolled back: ${obstacle}` }
+    : answer;
+
+const answerTo = (look: FleetEvaluation, kind: FailoverReport['kind']): Answer =>
+  answerIn(stepWithCommand(look, { kind, instanceId: null }), 'the cluster could not be read');
+
+/** What happens in which order. */
+const moveSteps = (
+  { verifyBy, vault }: Policy,
+  state: State,
+  kind: FailoverReport['kind'],
+  isCarried: boolean,
+): readonly string[] => {
+  const [old, new_] = [state.active, oppositeGroup(state.active)];
+  const size = activeGroupState(state).seats.length;
+  const isolates = kind === 'failover' && activeGroupState(state).loss !== null;
+  return [
+    `launch: ${size} instances start in the ${new_} group; Auto Scaling health checks are suspended in both groups`,
+    'form: the new members form a separate cluster',
+    ...(isCarried ? [`copy: all sessions are copied from ${old} to ${new_}`] : []),
+    ...(isolates
+      ? [
+          `isolate: unhealthy members of the ${old} group are killed, unless a safety rule protects them`,
+        ]
+      : []),
+    ...(isCarried ? ['level: session replication catches up'] : []),
+    ...(vault !== null && activeGroupState(state).cluster === 'Down'
+      ? [`restore: the latest session snapshot is restored to the ${new_} group`]
+      : []),
+    verifyBy === 'balancer'
+      ? `verify: a request through the load balancer succeeds on the ${new_} group`
+      : `verify: requests succeed on most nodes of the ${new_} group`,
+    `switch: all traffic is routed to the ${new_} group`,
+    `drain: requests on the ${old} group finish`,
+    `retire: the ${old} group is terminated, unless it holds sessions that were not copied; health checks resume`,
+  ];
+};
+
+const REBUILD_STEPS: readonly string[] = [
+  'replace: failed members are replaced; Auto Scaling health checks are suspended',
+  'form: the new members join the remaining ones',
+  'settle: Auto Scaling health checks resume',
+];
+
+/** What is in memory and stays behind. */
+const notCarried = (path: Failover['path'], maps: readonly string[]): readonly string[] => {
+  if (path === 'rebuild') return [];
+  const others = 'queues, topics, locks, sets, lists, multimaps and counters';
+  return maps.length === 0
+    ? [`every map: the fleets file names none in sessions`, others]
+    : [`every map but ${maps.join(', ')}`, others];
+};

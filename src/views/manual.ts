@@ -1,0 +1,207 @@
+/** What an operator can do by hand in shadow mode: the decision of mode `act`, as AWS CLI commands. */
+import * as v from 'valibot';
+import type { FleetEvaluation } from '../controller/evaluate-once.ts';
+import type { CliWriter } from '../controller/ports.ts';
+import { withReachedPort } from '../controller/reached-port.ts';
+import { type Act, blocksOf, type SafetyBlock } from '../core/model/actions.ts';
+import type { Diagnosis } from '../core/model/diagnosis.ts';
+import type { Observation } from '../core/model/observation.ts';
+import { isSame, type Target } from '../core/model/observed/identity.ts';
+import { FAILOVER_PROCESSES } from '../core/remediation/reversible/suspensions.ts';
+import { withFacts } from '../core/safety/facts/compute.ts';
+import { blocksDestruction } from '../core/safety/gate.ts';
+import { describeBlock } from '../core/safety/names.ts';
+import { refusalsOf } from '../core/safety/permit.ts';
+import { type StepResult, step } from '../core/step.ts';
+import { list } from './list.ts';
+
+const ManualStep = v.object({ what: v.string(), commands: list(v.string()) });
+type ManualStep = v.InferOutput<typeof ManualStep>;
+
+export const ManualPlan = v.object({
+  summary: v.string(),
+  /** For one `bash -e`, in this order. Empty: the summary says what to do. */
+  steps: list(ManualStep),
+  /** The first step fails after this time, and hosts refuse the kill. */
+  validUntilMs: v.number(),
+  /** What to do when the steps have had their effect. */
+  afterwards: list(ManualStep),
+  notes: list(v.string()),
+});
+export type ManualPlan = v.InferOutput<typeof ManualPlan>;
+
+/** Time to read and paste. No final check precedes a manual kill, so an older diagnosis must not be acted on. */
+const VALID_MS = 300_000;
+/** For the target groups and their health. */
+const DEADLINE_MS = 4_000;
+
+interface Decision {
+  readonly summary: string;
+  readonly acts?: readonly Act[];
+  readonly afterwards?: readonly Act[];
+  readonly notes?: readonly string[];
+}
+
+/** @returns `null` in mode `act`, and when Quorate would do nothing that an operator could do instead */
+export const manualPlanOf = async (
+  look: FleetEvaluation,
+  cli: CliWriter | undefined,
+): Promise<ManualPlan | null> => {
+  const decision = look.policy.mode === 'shadow' ? decide(look) : null;
+  if (decision === null || cli === undefined) return null;
+  const { summary, acts = [], afterwards = [], notes = [] } = decision;
+  const { active, following } = look.stepped.state;
+  const validUntilMs = look.observation.nowMs + VALID_MS;
+  const signal = AbortSignal.timeout(DEADLINE_MS);
+  const stepOf = async (given: Act): Promise<ManualStep> => {
+    const act = given.kind === 'kill' ? { ...given, notAfterMs: validUntilMs } : given;
+    const commands = await cli.commandsOf(
+      withReachedPort(act, look.stepped.state),
+      active,
+      signal,
+      following?.group,
+    );
+    return commands.ok
+      ? { what: describe(act), commands: commands.value }
+      : { what: `${describe(act)}: left out (${commands.error})`, commands: [] };
+  };
+  const check = { what: 'Stop if this plan is out of date', commands: cli.checks(validUntilMs) };
+  return {
+    summary,
+    steps: acts.length === 0 ? [] : [check, ...(await Promise.all(acts.map(stepOf)))],
+    validUntilMs,
+    afterwards: await Promise.all(afterwards.map(stepOf)),
+    notes: [
+      ...notes,
+      ...(look.policy.restart === true && acts.some(({ kind }) => kind === 'replace')
+        ? [NO_RESTART]
+        : []),
+      ...look.stepped.nodes.flatMap((node) => stoppedNote(node, acts)),
+    ],
+  };
+};
+
+/**
+ * Only two things are assumed away: shadow mode, and the approval of `failover: tell`, which the operator gives by running the
+ * commands. Every other safety rule applies, a pause included. The lighter remedies are left out: each needs a second step at the right
+ * moment, which nobody would take.
+ */
+const decide = (look: FleetEvaluation): Decision | null => {
+  const {
+    deregisterAfterMs: _drain,
+    restart: _restart,
+    witnessedToleranceMs: _witness,
+    ...rest
+  } = look.policy;
+  const policy = { ...rest, mode: 'act', failover: 'act' } as const;
+  const observation = { ...withSuspendedProcesses(look.observation), orders: [] };
+  const stepped = step(policy, look.before, observation);
+  const { plan, state, learnt, nodes, cluster } = stepped;
+  const situation = withFacts({ policy, state: learnt, observation, nodes, cluster });
+  const acts = plan.kind === 'act' ? plan.acts : [];
+  if (state.failover?.path === 'move') return { summary: FAILOVER };
+  if (state.failover !== null && acts.some(({ kind }) => kind === 'replace')) {
+    return rebuild(look, stepped, acts);
+  }
+  const [first] = acts.filter((act) => act.kind === 'kill' || act.kind === 'fence');
+  if (first !== undefined && state.failover === null) {
+    const { instanceId } = first.target;
+    const blocks = refusalsOf(situation, { kind: 'replace', purpose: 'nextStep', instanceId });
+    return eviction(stepped, acts, first.target, blocks);
+  }
+  if (state.retirement !== null) return { summary: graceful(state.retirement) };
+  // A plan does not list the restart grace as a block.
+  const waits = state.aside.flatMap(({ instanceId }) => blocksDestruction(situation, instanceId));
+  const blocks = [...new Set([...blocksOf(plan), ...waits].map(describeCause))];
+  return blocks.length === 0 ? null : { summary: `no commands: blocked by ${blocks.join('; ')}` };
+};
+
+/** Leaves out the command that overrides the block, which shadow mode refuses. */
+const describeCause = (block: SafetyBlock): string =>
+  describeBlock({ ...block, reason: block.override?.cause ?? block.reason });
+
+/** A rebuild replaces members only after it sees the processes suspended, which the first command does. */
+const withSuspendedProcesses = (observation: Observation): Observation => {
+  if (!observation.inventory.ok) return observation;
+  const { value } = observation.inventory;
+  const suspended = [...value.suspended, ...FAILOVER_PROCESSES];
+  return { ...observation, inventory: { ok: true, value: { ...value, suspended } } };
+};
+
+/** A script stops at a kill that is not confirmed, so it has none for a host that cannot run commands. */
+const isFeasible = ({ nodes }: StepResult, act: Act): boolean =>
+  act.kind !== 'kill' || nodes.find(isSame(act.target))?.hostSilent !== true;
+
+const eviction = (
+  stepped: StepResult,
+  planned: readonly Act[],
+  target: Target,
+  blocks: readonly SafetyBlock[],
+): Decision => {
+  const own = planned.filter((act) => 'target' in act && isSame(target)(act.target));
+  const first = own.filter(({ kind }) => kind === 'deregister' || kind === 'kill');
+  if (first.length === 0) return { summary: `${target.instanceId} is gone. ${NO_FENCE}` };
+  const isKilled = first.every((act) => isFeasible(stepped, act));
+  const removal: readonly Act[] = [
+    { kind: 'replace', target, shrink: false },
+    ...(isKilled ? [] : [{ kind: 'terminate', target } as const]),
+  ];
+  return {
+    summary: `evict ${target.instanceId}`,
+    acts: [
+      ...first.filter((act) => isFeasible(stepped, act)),
+      ...(blocks.length > 0 ? [] : removal),
+    ],
+    notes: [
+      ...blocks.map((block) => `Its termination is blocked by ${describeBlock(block)}.`),
+      ...(isKilled ? [] : [`Its host cannot run the kill. ${NO_FENCE}`]),
+    ],
+  };
+};
+
+const rebuild = (
+  { observation: { inventory } }: FleetEvaluation,
+  stepped: StepResult,
+  planned: readonly Act[],
+): Decision => {
+  const { active: side, failover } = stepped.state;
+  // Processes that others have suspended must stay suspended.
+  const suspended = inventory.ok ? inventory.value.suspended : [];
+  const processes = FAILOVER_PROCESSES.filter((each) => !suspended.includes(each));
+  const ofGroup = (kind: 'suspend' | 'unsuspend'): readonly Act[] =>
+    processes.length === 0 ? [] : [{ kind, side, processes }];
+  const removals = planned.filter(({ kind }) => kind === 'kill' || kind === 'replace');
+  return {
+    summary: `rebuild the cluster (expected loss: ${failover?.expected ?? 'unknown'})`,
+    acts: [...ofGroup('suspend'), ...removals.filter((act) => isFeasible(stepped, act))],
+    afterwards: ofGroup('unsuspend'),
+  };
+};
+
+/** In mode `act` the host would report a service that was stopped on purpose, and that would block the action (I5). */
+const stoppedNote = (node: Diagnosis, acts: readonly Act[]): readonly string[] =>
+  node.condition === 'Dead' && acts.some((act) => 'target' in act && isSame(node)(act.target))
+    ? [`Not checked: whether somebody stopped ${node.instanceId} on purpose. If so, start it.`]
+    : [];
+
+const NO_RESTART =
+  'In mode act Quorate restarts a member on its host where it can. These commands replace the instance instead.';
+const NO_FENCE =
+  'Quorate would have its peers fence it, which is not safe by hand. They wait for it until their heartbeat timeout.';
+const FAILOVER =
+  'Quorate would fail over to the standby group, which no AWS CLI command can do. Set mode: act, run npx --no-install quorate deploy and then npx --no-install quorate failover --reason "why". Or rebuild in place: see "Act by hand" in the runbook.';
+
+const graceful = ({ instanceId }: Pick<Target, 'instanceId'>): string =>
+  `Quorate would replace ${instanceId} gracefully, which takes more than commands. Set mode: act and deploy, or replace the instance as your deployments do.`;
+
+const WORDS: Partial<Record<Act['kind'], string>> = {
+  deregister: 'Deregister ID from the load balancer',
+  kill: 'Kill the member on ID, and stop unless its host confirms that',
+  replace: 'Terminate ID through Auto Scaling, which replaces it',
+  terminate: 'Force the termination of ID',
+  suspend: 'Suspend Auto Scaling health checks while the cluster forms',
+  unsuspend: 'When all targets are healthy, or if you give up, resume the health checks',
+};
+
+const describe = (act: Act): string =>
+  (WORDS[act.kind] ?? act.kind).replace('ID', 'target' in act ? act.target.instanceId : '');

@@ -1,0 +1,525 @@
+/** What a message says for each topic. message.ts lays it out. */
+
+import type { Report } from '../controller/ports.ts';
+import { mainBlock } from '../core/alerting/alerts.ts';
+import { lostPercent } from '../core/alerting/data-loss.ts';
+import { type ImpactKind, impactOf } from '../core/alerting/impact.ts';
+import { failureOf, isFullyRecovered } from '../core/alerting/incident.ts';
+import type { Message } from '../core/alerting/message.ts';
+import { expectedLossOf } from '../core/failover/copy-problems.ts';
+import { unfinishedRestarts } from '../core/model/restarts.ts';
+import { activeGroupState, evictionsOf, type State } from '../core/model/state.ts';
+import type { NodeCondition } from '../core/model/stored/group.ts';
+import { ruleName } from '../core/safety/names.ts';
+import { seconds } from '../core/seconds.ts';
+import { describeUnserved, IMPACT_WORDS, lossHeadline, UNROUTED_WORDS } from '../text/impact.ts';
+import {
+  describeOperation,
+  describeProblem,
+  FAILOVER_PHASES,
+  refreshCommands,
+} from '../text/operations.ts';
+import { describeCause, outsiderWords } from '../text/tick.ts';
+import { type Command, INVESTIGATE, RETIRE, replaceSlow } from './advisory.ts';
+import type { Section } from './runbook.ts';
+
+export type Told = Pick<
+  Report,
+  'fleet' | 'atMs' | 'mode' | 'cluster' | 'nodes' | 'symptoms' | 'isScaledToZero' | 'incident'
+>;
+
+export interface Words {
+  readonly title: string;
+  readonly section: Section;
+  readonly why: readonly string[];
+  /** What users notice. While the probes show failing requests, their estimate is shown instead. */
+  readonly users: string;
+  /** What users suffer besides. */
+  readonly besides?: string;
+  readonly quorate: string;
+  /** Absent: the advice that `status` gives. */
+  readonly you?: Command;
+  /** Alternative commands of the AWS CLI, in place of `you`. */
+  readonly aws?: readonly [string, string];
+}
+
+export const WORDS: Readonly<
+  Record<Exclude<Message['topic'], 'over'>, (told: Told, message: Message) => Words>
+> = {
+  lost: (told, message) => {
+    const { cluster, nodes } = told;
+    const quorate = responseWords(told, message);
+    if (cluster.isStalled === true) {
+      const stalled = nodes.filter(({ suspicion }) => suspicion !== null);
+      const isEveryMember = cluster.core.length === 0;
+      return {
+        title: 'quorum lost: the cluster is stalled',
+        section: 'stalled-cluster',
+        why: [
+          isEveryMember
+            ? 'all members respond and all are waiting'
+            : `${stalled.map(({ instanceId }) => instanceId).join(', ')} respond but are waiting, in a deadlock or for a shared dependency`,
+        ],
+        users: 'requests hang',
+        besides: 'the members still hold their data',
+        quorate,
+      };
+    }
+    const unhealthy = nodes.filter(({ instanceId }) => !cluster.core.includes(instanceId));
+    const why = [cluster.because, ...unhealthy.map(({ instanceId }) => howIs(told, instanceId))];
+    if (cluster.condition === 'Split') {
+      return {
+        title: 'split-brain: no partition has quorum',
+        section: 'split-brain',
+        why,
+        users: 'each partition serves its own copy of the data',
+        besides: 'sessions differ between requests',
+        quorate,
+      };
+    }
+    return {
+      title: 'quorum lost',
+      section: 'quorum-lost',
+      why,
+      users: 'requests may fail or hang',
+      ...(message.state.incident?.loss === undefined && {
+        besides: 'sessions that only the missing members hold are lost unless they return',
+      }),
+      quorate,
+    };
+  },
+  member: (told, message) => ({
+    title: `${message.victims[0]} is unhealthy and still affects requests${message.victims.length > 1 ? `, like ${message.victims.length - 1} more` : ''}`,
+    section: 'unhealthy-member',
+    why: message.victims.map((id) => howIs(told, id)),
+    users: harmBy(told, message.victims, message.state),
+    quorate: responseWords(told, message),
+  }),
+  blind: ({ cluster }) => ({
+    title: IMPACT_WORDS.blind,
+    section: 'blind',
+    why: [cluster.because],
+    users: 'unknown',
+    quorate: 'takes no action until it can see the cluster again',
+  }),
+  unrouted: (_, { state }) => {
+    const routedTo = impactOf(state.summary, 'unrouted')?.routedTo;
+    return {
+      title: IMPACT_WORDS.unrouted,
+      section: 'no-listener',
+      why: [
+        routedTo === undefined
+          ? 'the load balancer reports every target of the group as unused: a deployment or Terraform may have changed the listener'
+          : `the listener forwards to the ${routedTo} group, but ${state.active} is active: Terraform may have reverted a failover`,
+      ],
+      users: UNROUTED_WORDS,
+      quorate: `does not change the listener, which should forward to the ${state.active} group`,
+    };
+  },
+  network: (told) => {
+    const severed = told.nodes.filter(({ condition }) => condition === 'Severed');
+    return {
+      title: IMPACT_WORDS.network,
+      section: 'network-cut',
+      why:
+        severed.length > 0
+          ? severed.map(({ instanceId }) => howIs(told, instanceId))
+          : ['members respond to only one prober, and their peers cannot reach them'],
+      users: 'requests that need data from the other side of the cut wait or fail',
+      quorate: 'cannot fix this, because the members on both sides are healthy',
+    };
+  },
+  errors: (_, { state: { summary } }) => {
+    const { errors = 0, requests = 0 } = summary?.counts?.at(-1) ?? {};
+    return {
+      title: IMPACT_WORDS.errors,
+      section: 'load-balancer-errors',
+      why: [
+        'CloudWatch counts errors that the probers do not see; they may come from the application',
+      ],
+      users: `${errors} of ${requests} requests failed with a 5xx in the latest counted minute`,
+      quorate: 'takes no action on these counts, and does not page for them',
+    };
+  },
+  backups: () => ({
+    title: IMPACT_WORDS.backups,
+    section: 'backups-not-in-sync',
+    why: ['members have reported for over 4 min that some partitions lack a backup'],
+    users: 'are served, but losing one more member may lose sessions',
+    quorate: 'cannot fix this',
+  }),
+  launch: (told, message) => {
+    const ids = affectedBy(message, 'launch');
+    return {
+      title: IMPACT_WORDS.launch,
+      section: 'missing-members',
+      why:
+        ids.length === 0
+          ? ["no instance has joined within the startup grace: see the group's scaling activities"]
+          : ids.map((id) => `${id} did not join the cluster within its startup grace`),
+      users:
+        told.cluster.core.length === 0
+          ? 'no member serves them'
+          : 'are served by the other members',
+      quorate: responseWords(told, message),
+    };
+  },
+  slow: ({ nodes, cluster }, { state }) => {
+    const slow = nodes.filter((node) => node.slow !== undefined);
+    const isShared = slow.length > 1 && slow.length >= cluster.core.length;
+    return {
+      title: isShared
+        ? 'all members are slow'
+        : `slow responses from ${slow.map(({ instanceId }) => instanceId).join(', ')}`,
+      section: 'slow-members',
+      why: slow.map(
+        ({ instanceId, slow: late }) => `${instanceId} took ${late?.tookMs} ms to answer a read`,
+      ),
+      users: 'are served, but slowly',
+      quorate: 'does not evict a member for being slow',
+      you: replaceSlow(state),
+    };
+  },
+  sessions: (_, { state: { incident, failover } }) =>
+    failover?.copyProblem === undefined
+      ? {
+          title: incident?.loss === undefined ? 'sessions were lost' : lossHeadline(incident.loss),
+          section: 'sessions-lost',
+          why: [incident?.loss?.detail ?? ''],
+          users: 'have to log in again if their session was lost',
+          quorate: 'cannot restore them',
+          you: { command: 'history', why: 'shows what happened' },
+        }
+      : {
+          title: 'traffic was switched without a verified copy of the sessions',
+          section: 'unverified-copy',
+          why: [failover.copyProblem],
+          users: `are served by the ${failover.to} group`,
+          besides: 'how many lost their session is unknown',
+          quorate: `keeps the ${failover.from} group running if any of its members responds`,
+          you: { command: 'history', why: 'shows what happened' },
+        },
+  departure: (_, { state: { handover } }) => {
+    const { leavers = [], members = 0 } = handover ?? {};
+    const percent = lostPercent(leavers.length, members);
+    return {
+      title: `AWS is taking ${leavers.length} of ${members} members away`,
+      section: 'members-are-leaving-together',
+      why: [
+        `${leavers.join(', ')} will be ended together`,
+        handover ? describeProblem(handover) : '',
+      ],
+      users: 'are served for now',
+      besides: `expected loss: ${percent === 100 ? 'every session' : `about ${percent} % of the sessions`}, unless the members shut down gracefully`,
+      quorate:
+        handover?.problem === 'late' ? 'stops as many as it can' : 'cannot hand their data over',
+    };
+  },
+  refresh: (told, { state: { refreshHold } }) => ({
+    title: 'the instance refresh is halted: its new members do not join',
+    section: 'instance-refresh-halted',
+    why: (refreshHold?.failed ?? []).map(
+      (id) => `${howIs(told, id)}, and has not joined the cluster`,
+    ),
+    users: 'are served by the old members',
+    quorate:
+      'keeps the refresh suspended, because it would terminate the members that hold the data',
+    ...(refreshHold && { aws: refreshCommands(refreshHold) }),
+  }),
+  rollback: ({ cluster }, { state: { failover } }) => ({
+    title: `the ${failover?.path === 'rebuild' ? 'rebuild' : 'failover'} failed`,
+    section: 'failover-failed',
+    why: [failureOf(failover) ?? ''],
+    users: `stay on the ${failover?.from} group: ${cluster.because}`,
+    quorate: 'is rolling back its changes',
+    you: { command: 'failover --dry-run', why: 'shows what another attempt would do' },
+  }),
+  paused: ({ atMs }, { pause }) => ({
+    title: 'Quorate is still paused',
+    section: 'reminders',
+    why: [`${pause?.by} paused it ${seconds(atMs - (pause?.atMs ?? atMs))} ago: ${pause?.reason}`],
+    users: 'are not protected from a failing member',
+    quorate: 'monitors and notifies, but takes no action',
+  }),
+  retained: ({ atMs }, { state: { retained } }) => ({
+    title: `the old ${retained?.side} group is still running`,
+    section: 'reminders',
+    why: [
+      `the failover ${seconds(atMs - (retained?.sinceMs ?? atMs))} ago could not verify a copy of its sessions`,
+    ],
+    users: 'are served by the new group',
+    quorate: `keeps the old group running${retained?.processes.length ? `, with ${retained.processes.join(', ')} suspended,` : ''} until you retire it`,
+    you: RETIRE,
+  }),
+  suspended: (_, { state: { still } }) => ({
+    title: 'Auto Scaling health checks are still suspended',
+    section: 'reminders',
+    why: ['Auto Scaling would terminate members that respond and may hold the only copy of data'],
+    users: 'may be affected, because Auto Scaling replaces no instance',
+    quorate: `resumes ${still?.processes.join(' and ')} when those members are healthy or gone`,
+    you: INVESTIGATE,
+  }),
+  deployment: (_, { state: { following } }) => ({
+    title: 'Quorate cannot follow the deployment',
+    section: 'reminders',
+    why: [following?.doubt ?? ''],
+    users: 'are not protected from a failing member',
+    quorate: `monitors only ${following?.group}`,
+    you: { command: 'status', why: 'then finish the deployment, or remove the old group' },
+  }),
+  held: (told, { holds, state }) => {
+    const ids = holds.flatMap(({ instanceId }) => instanceId ?? []);
+    const sick = told.nodes.flatMap(({ instanceId, suspicion }) =>
+      (ids.length === 0 ? suspicion !== null : ids.includes(instanceId)) ? instanceId : [],
+    );
+    return {
+      title: `${sick.length === 0 ? 'action' : `eviction of ${sick.length === 1 ? sick[0] : named(sick)}`} blocked: ${ruleName(mainBlock(holds, state)?.rail ?? '')}`,
+      section: 'blocked-actions',
+      why: sick.map((id) => howIs(told, id)),
+      users: harmBy(told, sick, state),
+      quorate: blockedWords(holds, state, told.atMs),
+    };
+  },
+  eviction: (told, { planned, state }) => {
+    const evictions = evictionsOf(planned).filter(({ evictedAtMs }) => evictedAtMs === null);
+    const ids = evictions.map(({ instanceId }) => instanceId);
+    const ordered = planned.orders.filter(({ id }) =>
+      evictions.some(({ orderId }) => orderId === id),
+    );
+    // A person may order it of one that works.
+    const areSick = told.nodes.some(
+      ({ instanceId, condition }) => condition !== 'Healthy' && ids.includes(instanceId),
+    );
+    const who = areSick ? named(ids) : ids.join(', ');
+    return {
+      title: `${verb(told, 'evicting', 'would evict')} ${who}`,
+      section: 'progress-messages',
+      why: [
+        ...evictions.map(({ instanceId: id, because }) =>
+          because === undefined ? howIs(told, id) : `${id} ${because}`,
+        ),
+        ...ordered.map(({ by }) => `${by} requested it`),
+      ],
+      users: harmBy(told, ids, planned),
+      quorate: `is removing it from the cluster and ${state.summary?.restarting ? 'restarting it on its host' : 'replacing its instance'}`,
+    };
+  },
+  restart: (told, { planned, victims }) => ({
+    title: `${verb(told, 'restarting', 'would restart')} ${victims.join(', ')}`,
+    section: 'progress-messages',
+    why: unfinishedRestarts(planned).map(({ instanceId, cause }) =>
+      cause === 'commanded'
+        ? `an operator requested the restart of ${instanceId}`
+        : howIs(told, instanceId),
+    ),
+    users: harmBy(told, [], planned),
+    quorate: 'starts the service again on the same host, and replaces the instance if that fails',
+  }),
+  failover: (told, { planned: { failover } }) => ({
+    title:
+      failover?.path === 'rebuild'
+        ? `${verb(told, 'rebuilding', 'would rebuild')} the cluster in place`
+        : `${verb(told, 'failing over', 'would fail over')} to the standby group`,
+    section: 'progress-messages',
+    why: [failover?.because ?? ''],
+    users: failover?.isPlanned === true ? 'are served' : 'requests fail until it is done',
+    besides: `expected loss: ${failover === null ? 'unknown' : expectedLossOf(failover)}`,
+    quorate: `is ${FAILOVER_PHASES[failover?.phase ?? 'launch']}`,
+  }),
+  replacement: (told, { planned: { retirement } }) => ({
+    title: `${verb(told, 'replacing', 'would replace')} ${retirement?.instanceId} gracefully`,
+    section: 'progress-messages',
+    why: [retirement?.because ?? ''],
+    users: 'are served',
+    quorate: 'starts a new instance first, then stops this one',
+  }),
+  users: (told, message) => {
+    const { symptoms, nodes } = told;
+    const { state } = message;
+    const unserved = describeUnserved(state.summary);
+    const sick = nodes.filter(({ suspicion }) => suspicion !== null);
+    const about = {
+      section: 'requests-are-failing',
+      users: isRoutedAround(state) ? 'are served by the other members' : 'requests fail',
+    } as const;
+    if (unserved !== null || sick.length > 0 || told.cluster.core.length === 0) {
+      const causes = [unserved ?? [], sick.map(({ instanceId }) => howIs(told, instanceId))].flat();
+      return {
+        ...about,
+        title: IMPACT_WORDS.requests,
+        ...(impactOf(state.summary, 'quorum') && { section: 'quorum-lost' as const }),
+        ...(sick.length > 0 && {
+          users: harmBy(
+            told,
+            sick.map(({ instanceId }) => instanceId),
+            state,
+          ),
+        }),
+        why: causes.length > 0 ? causes : [told.cluster.because],
+        quorate: responseWords(told, message),
+      };
+    }
+    const outsiders = outsiderWords(state);
+    return {
+      ...about,
+      title:
+        outsiders.length === 0
+          ? 'requests are failing, but all members are healthy'
+          : 'requests are failing; check the members outside the group',
+      why: [unexplainedWords(symptoms, state), ...outsiders],
+      quorate: 'takes no action, because replacing a member would not help',
+    };
+  },
+  left: (told) => {
+    const sick = told.nodes.filter(({ suspicion }) => suspicion !== null);
+    return {
+      title: 'requests are failing; resumed Auto Scaling health checks',
+      section: 'health-checks-resumed',
+      why: [
+        'requests have failed on several members for 5 min, and no eviction has helped',
+        ...sick.map(({ instanceId }) => howIs(told, instanceId)),
+      ],
+      users: 'requests fail on every unhealthy target',
+      quorate: 'resumed Auto Scaling health checks, which will replace every unhealthy target',
+    };
+  },
+  memory: (told, { victims }) => ({
+    title: `${victims.join(', ')} is running out of memory`,
+    section: 'progress-messages',
+    why: victims.map((id) => howIs(told, id)),
+    users: 'are served',
+    quorate: 'will replace it gracefully before it runs out of memory',
+  }),
+  release: (told, { victims }) => {
+    // What all of them keep on the heap may as well be what users have put into the cluster.
+    const isHeap = told.nodes.some(({ shortage }) => shortage?.of === 'heap');
+    return {
+      title: isHeap
+        ? 'members are running out of heap'
+        : 'members are running out of memory since the last release',
+      section: 'running-out-of-memory',
+      why: victims.map((id) => howIs(told, id)),
+      users: 'are served',
+      quorate: `replaces them gracefully, one at a time, ${isHeap ? 'at 85 % heap usage' : 'before they run out'}. That only gains time`,
+    };
+  },
+  short: (told, { state }) => {
+    const severed = told.nodes.filter(({ condition }) => condition === 'Severed');
+    if (severed.length === 0 && isFullyRecovered(told, state)) {
+      return {
+        title: `the application fails on ${told.symptoms.join(', ')}`,
+        section: 'requests-are-failing',
+        why: ['it has failed for 10 min, although every member is healthy'],
+        users: 'are served by the others',
+        quorate:
+          'replaces none of them: it may be the last release. If not, run quorate replace for one member at a time',
+      };
+    }
+    return severed.length > 0
+      ? {
+          title: 'members cannot reach each other',
+          section: 'network-cut',
+          why: severed.map(({ instanceId }) => howIs(told, instanceId)),
+          users: 'requests between these members fail',
+          quorate: 'takes no action, because both members are healthy',
+        }
+      : {
+          title: 'a member is missing',
+          section: 'missing-members',
+          why: [`${told.cluster.because}, and no new member has joined for 10 min`],
+          users: 'are served, but one more failure may cause an outage',
+          quorate: 'is waiting for Auto Scaling',
+        };
+  },
+};
+
+const unexplainedWords = (symptoms: readonly string[], state: State): string => {
+  if (symptoms.length > 0)
+    return `the application fails on ${symptoms.join(', ')}, although every member is healthy`;
+  return activeGroupState(state).usersFail == null
+    ? 'members answer late or only some of the time, without exceeding a tolerance'
+    : 'the load balancer reports no healthy target, although every member is healthy';
+};
+
+/** The load balancer sends no traffic to the members that fail. */
+const isRoutedAround = ({ summary }: State): boolean =>
+  impactOf(summary, 'requests')?.pageAtMs === null;
+
+const affectedBy = ({ state }: Message, kind: ImpactKind): readonly string[] =>
+  impactOf(state.summary, kind)?.instanceIds ?? [];
+
+/** What Quorate does about an impact, or why it does nothing. */
+const responseWords = ({ atMs, nodes }: Told, { state, holds }: Message): string => {
+  const { failover } = state;
+  if (failover !== null) {
+    const what =
+      failover.path === 'move' ? `failing over to ${failover.to}` : 'rebuilding in place';
+    return `is ${what} (${FAILOVER_PHASES[failover.phase]}). Expected loss: ${expectedLossOf(failover)}`;
+  }
+  const restarts = unfinishedRestarts(state).map(({ instanceId }) => instanceId);
+  if (restarts.length > 0 && holds.every(({ rail }) => rail === 'I15' || rail === 'I2'))
+    return `is restarting ${restarts.join(', ')}`;
+  const eviction = evictionsOf(state).findLast(({ evictedAtMs }) => evictedAtMs === null);
+  // An eviction goes on while its actions back off.
+  const isRetrying = eviction !== undefined && holds.every(({ rail }) => rail === 'I16');
+  if (holds.length > 0 && !isRetrying) return blockedWords(holds, state, atMs);
+  if (eviction !== undefined) {
+    const failed = eviction.rungs.filter(({ outcome }) => outcome === 'failed');
+    const steps = [...new Set(failed.map(({ rung }) => rung))].join(', ');
+    const detail = failed[0]?.detail ? ` (${failed[0].detail})` : '';
+    if (failed.length > 0)
+      return `${describeOperation({ kind: 'eviction', record: eviction })}; failed steps: ${steps}${detail}`;
+    const backOff = mainBlock(holds, state);
+    return `${describeOperation({ kind: 'eviction', record: eviction })}${backOff ? `; ${describeCause(backOff, atMs)}` : ''}`;
+  }
+  const [suspect, ...others] = state.summary?.suspects ?? [];
+  if (suspect !== undefined) {
+    const left = seconds(Math.max(1, Math.ceil((suspect.ripeAtMs - atMs) / 1_000)) * 1_000);
+    return others.length === 0 && impactOf(state.summary, 'quorum') === undefined
+      ? `evicts ${suspect.instanceId} in ${left} unless it recovers or a safety rule blocks that`
+      : `gives the failing members ${left} to recover`;
+  }
+  if (nodes.some(({ condition }) => condition === 'Starting'))
+    return 'is waiting for new members to start';
+  return activeGroupState(state).seats.some(({ instanceId }) => instanceId === null)
+    ? 'is waiting for a new instance'
+    : 'has no safe automatic action';
+};
+
+const verb = ({ mode }: Told, does: string, would: string): string =>
+  mode === 'act' ? does : would;
+
+const named = (ids: readonly string[]): string =>
+  ids.length === 1 ? `unhealthy member ${ids[0]}` : `${ids.length} unhealthy members`;
+
+/** `explain` shows the other blocks. The command that overrides this one has a line of its own. */
+const blockedWords = (holds: Message['holds'], state: State, nowMs: number): string => {
+  const block = mainBlock(holds, state);
+  return block === undefined ? 'takes no action' : `is blocked by ${describeCause(block, nowMs)}`;
+};
+
+export const howIs = ({ nodes }: Told, id: string): string => {
+  const node = nodes.find(({ instanceId }) => instanceId === id);
+  return node === undefined ? id : `${id} (${node.address}) ${node.because}`;
+};
+
+const WAIT = 'requests for its data hang until it leaves the cluster';
+/** The worst first. */
+const HARM: readonly (readonly [NodeCondition, string])[] = [
+  ['Zombie', WAIT],
+  ['Stuck', WAIT],
+  ['Ghost', WAIT],
+  ['Island', 'requests that reach it see stale or missing sessions'],
+];
+
+const harmBy = ({ nodes, symptoms }: Told, ids: readonly string[], state: State): string => {
+  const harmful = nodes.filter(({ instanceId }) => ids.includes(instanceId));
+  const harm = HARM.find(([worst]) => harmful.some(({ condition }) => condition === worst));
+  if (harmful.some(({ isLeftToPeople }) => isLeftToPeople)) return WAIT;
+  const others = nodes.filter(({ condition }) => condition === 'Healthy');
+  // A path that was never right in the fleets file says nothing of users.
+  const areServed =
+    activeGroupState(state).usersFail === undefined ||
+    others.some(({ instanceId }) => !symptoms.includes(instanceId));
+  return harm?.[1] ?? (areServed ? 'are served by the other members' : 'requests fail');
+};

@@ -1,0 +1,190 @@
+/**
+ * Lays out a message (core/alerting/notifications.ts): what users suffer, why, what Quorate does, and what is left to do. A page has at
+ * most ten short lines and one command, because most people read it on a telephone.
+ */
+
+import type { Advice } from '../controller/ports.ts';
+import { mainBlock } from '../core/alerting/alerts.ts';
+import { isRehearsal } from '../core/alerting/incident.ts';
+import type { Message } from '../core/alerting/message.ts';
+import { TOLD_ONCE } from '../core/alerting/notifications.ts';
+import { restartOf } from '../core/model/restarts.ts';
+import { activeGroupState, type State } from '../core/model/state.ts';
+import { seconds } from '../core/seconds.ts';
+import { isoSecond } from '../incidents/report/units.ts';
+import { describeData, describeLoss, describeOutage, lossHeadline } from '../text/impact.ts';
+import { printable } from '../text/printable.ts';
+import { adviceWords, INVESTIGATE, RETIRE, situationOf } from './advisory.ts';
+import { howIs, type Told, WORDS, type Words } from './message-texts.ts';
+import { firstStepOf } from './runbook.ts';
+
+export interface Written {
+  /** As Amazon SNS takes it: ASCII, and less than 100 characters. */
+  readonly subject: string;
+  /** Lines, with `\n` between them. */
+  readonly text: string;
+  /** The URL of the runbook's section for this message. Absent without `deploy.runbookUrl`. */
+  readonly link?: string;
+}
+
+const SUBJECT_MAX = 99;
+/** Three lines on a telephone held sideways. Commands and links are never cut. */
+const LINE_MAX = 220;
+
+/** @param flags what a command needs to mean this fleet */
+export const writeMessage = (
+  told: Told,
+  message: Message,
+  flags: string,
+  runbookUrl?: string,
+): Written => {
+  const { fleet, mode, incident } = told;
+  const { moment, topic, holds, state } = message;
+  const label = incident !== undefined && isRehearsal(incident) ? ' (rehearsal)' : '';
+  const subjectOf = (title: string): string =>
+    `${fleet}${CALLS[moment]}: ${title}${mode === 'shadow' ? ' (shadow mode)' : label}`;
+  if (topic === 'over') {
+    const report = [incident ?? []]
+      .flat()
+      .map(
+        ({ sinceMs }) => `Report: npx --no-install quorate report ${isoSecond(sinceMs)} ${flags}`,
+      );
+    const lines = [...overLines(told, message, flags), ...report];
+    return writeAdvice({ subject: subjectOf(overTitle(message)), lines, command: 'status' }, flags);
+  }
+  const words = WORDS[topic](told, message);
+  const subject = subjectOf(words.title);
+  const lines = linesOf(told, message, words, flags);
+  const rule = topic === 'held' ? mainBlock(holds, state)?.rail.toLowerCase() : undefined;
+  const link = `${runbookUrl ?? 'docs/runbook.md'}#${rule ?? words.section}`;
+  const written = isForPerson(message)
+    ? asWritten(subject, [...lines, `Runbook: ${link}`])
+    : writeAdvice({ subject, lines, command: 'status' }, flags);
+  return runbookUrl === undefined ? written : { ...written, link };
+};
+
+const isForPerson = ({ moment, isFollowUp }: Message): boolean =>
+  moment === 'person' || moment === 'reminder' || isFollowUp === true;
+
+const asWritten = (subject: string, lines: readonly string[]): Written => ({
+  subject: printable(subject, SUBJECT_MAX).replaceAll(/[^ -~]/g, '?'),
+  text: lines.map((line) => printable(line)).join('\n'),
+});
+
+export const writeAdvice = ({ subject, lines, command }: Advice, flags: string): Written =>
+  asWritten(subject, [...lines, `More: npx --no-install quorate ${command} ${flags}`]);
+
+/** @param by who asked for it */
+export const writeTest = (fleet: string, by: string, flags: string): Written => ({
+  subject: `${fleet}: this is only a test`,
+  text: [
+    `Why: ${by} asked for it.`,
+    'Users: nothing is wrong.',
+    'You: nothing to do. If it has paged you, resolve it by hand.',
+    'Next: messages about incidents arrive the same way.',
+    `More: npx --no-install quorate status ${flags}`,
+  ]
+    .map((line) => printable(line))
+    .join('\n'),
+});
+
+const CALLS: Readonly<Record<Message['moment'], string>> = {
+  begun: '',
+  person: ' needs you',
+  reminder: ' still needs you',
+  over: '',
+  advice: '',
+};
+
+const linesOf = (told: Told, message: Message, words: Words, flags: string): readonly string[] => {
+  const { fleet, atMs: nowMs, mode } = told;
+  const { moment, topic, state, pause } = message;
+  const { why, besides, quorate, section, you: own } = words;
+  const situation = situationOf({ fleet, nowMs, state, pause, lease: null, orders: [] });
+  const you = own ?? situation.you ?? (isForPerson(message) ? INVESTIGATE : null);
+  const step = firstStepOf(section);
+  const isLeft = mode === 'shadow' || moment !== 'begun' || own !== undefined || step !== undefined;
+  const users = describeOutage(state.summary) ?? words.users;
+  const more = why.length > 2 ? ` (and ${why.length - 2} more)` : '';
+  const sentences = [
+    `Users: ${users}${besides === undefined ? '' : `; ${besides}`}.`,
+    ...why.slice(0, 2).map((each, at) => `Why: ${each}${at === 1 ? more : ''}.`),
+    ...lossLines(message),
+    `Quorate: ${mode === 'act' ? quorate : 'takes no action in shadow mode'}.`,
+    ...(topic === 'suspended' ? [] : suspensionLines(state)),
+    ...(step === undefined ? [] : [`First step: ${step}.`]),
+  ];
+  return [
+    ...sentences.map((line) => printable(line, LINE_MAX)),
+    ...(words.aws === undefined
+      ? [`You: ${toDo(you === null ? null : adviceWords({ you }, flags), isLeft)}`]
+      : [`You: ${words.aws[0]}`, `Or: ${words.aws[1]}`]),
+    `Next: ${nextWords(mode, message)}.`,
+  ];
+};
+
+/** A failover to the standby may still restore the sessions, and states its own expected loss. */
+const lossLines = ({ topic, state: { incident, failover } }: Message): readonly string[] =>
+  topic === 'lost' && incident?.loss !== undefined && failover?.path !== 'move'
+    ? [`Data: ${describeLoss(incident.loss)}.`]
+    : [];
+
+const nextWords = (mode: Told['mode'], { moment, topic }: Message): string => {
+  if (moment === 'advice') return 'a reminder every 4 h while this lasts';
+  const isRepeated = mode === 'act' && !TOLD_ONCE.includes(topic) && moment !== 'begun';
+  return `a message when it is over${isRepeated ? ', and a reminder every 15 min' : ''}`;
+};
+
+const suspensionLines = ({ still }: State): readonly string[] =>
+  still === null || still.processes.length === 0
+    ? []
+    : [
+        `Auto Scaling: ${still.processes.join(' and ')} stay suspended, so it replaces no instance.`,
+      ];
+
+/** @param isLeft to a person; else Quorate goes on by itself, and the command is for who wants something else */
+const toDo = (command: string | null, isLeft: boolean): string => {
+  if (command === null) return 'nothing to do.';
+  return isLeft ? command : `nothing to do, or ${command}`;
+};
+
+const overTitle = ({ state: { incident } }: Message): string => {
+  const costs = [
+    ...(incident?.loss === undefined ? [] : [lossHeadline(incident.loss)]),
+    ...(incident?.failoverFailure === undefined ? [] : ['a failover failed']),
+  ];
+  return costs.length === 0 ? 'recovered' : `recovered, but ${costs.join(' and ')}`;
+};
+
+const dataWords = (state: State): string => {
+  const { incident = {} } = state;
+  const words = describeData(incident);
+  return activeGroupState(state).resync === null || 'loss' in incident
+    ? words
+    : `${words}; the members have not confirmed that backups are in sync`;
+};
+
+const overLines = (told: Told, message: Message, flags: string): readonly string[] => {
+  const { sinceMs, victims, state } = message;
+  const { atMs, cluster, nodes, isScaledToZero = false } = told;
+  const failure = state.incident?.failoverFailure;
+  const check = { command: 'failover --dry-run', why: 'the next failover may fail as well' };
+  const you = state.retained === undefined ? (failure === undefined ? null : check) : RETIRE;
+  const left = nodes.filter(({ condition }) => condition !== 'Healthy');
+  // Members that a failover left running were not replaced.
+  const isOldGroupRunning = state.retained !== undefined && state.retained.sinceMs >= sinceMs;
+  return [
+    `${isScaledToZero ? 'The group was scaled to 0' : cluster.because}. It took ${seconds(Math.round((atMs - sinceMs) / 1_000) * 1_000)}.`,
+    `Data: ${isScaledToZero ? 'an empty group holds no sessions' : dataWords(state)}.`,
+    ...(failure === undefined ? [] : [`Failover: failed and was rolled back: ${failure}.`]),
+    ...(isScaledToZero || isOldGroupRunning ? [] : victims).map((id) =>
+      nodes.some(({ instanceId, condition }) => instanceId === id && condition === 'Healthy')
+        ? `${id} ${(restartOf(state, id)?.startedAtMs ?? 0) >= sinceMs ? 'was restarted' : 'has recovered'}.`
+        : `${id} was replaced by a new instance.`,
+    ),
+    // The status is `Degraded` until these have ended as well, which may take minutes.
+    ...left.map(({ instanceId }) => `Still: ${howIs(told, instanceId)}.`),
+    ...suspensionLines(state),
+    `You: ${toDo(you === null ? null : adviceWords({ you }, flags), true)}`,
+  ];
+};

@@ -1,0 +1,91 @@
+/** What happens to a node next, and when. Derived from the plan, so that it cannot disagree with what is done. */
+
+import type { FleetEvaluation } from '../controller/evaluate-once.ts';
+import type { Plan, SafetyBlock } from '../core/model/actions.ts';
+import { type Diagnosis, EVICTABLE } from '../core/model/diagnosis.ts';
+import { type InstanceId, isSame } from '../core/model/observed/identity.ts';
+import { evictionsOf } from '../core/model/state.ts';
+import { operationsOf } from '../core/operations.ts';
+import { seconds } from '../core/seconds.ts';
+import { describeOperation } from '../text/operations.ts';
+import { describeAside, describeFailover, heldWords } from '../text/tick.ts';
+import { asTyped } from './commands.ts';
+
+export const whatIsNext = (
+  look: FleetEvaluation,
+  node: Diagnosis,
+  holds: readonly SafetyBlock[],
+): string => {
+  const { before, observation, stepped } = look;
+  const { instanceId } = node;
+  // A kill that the host has decided on becomes an eviction without an action.
+  const eviction = evictionsOf(before.witnessedKill ? stepped.state : before).find(isSame(node));
+  // What is still done about a member that is out, such as to keep its peers from taking it back, is no news.
+  const acts = eviction?.evictedAtMs == null ? actsOn(stepped.plan, instanceId) : null;
+  if (acts !== null) return acts;
+  if (eviction !== undefined) {
+    const then =
+      stepped.state.summary?.restarting?.includes(instanceId) === true
+        ? '; then it is restarted on its host'
+        : '';
+    return `${describeOperation({ kind: 'eviction', record: eviction })}${then}${heldBack(holds, observation.nowMs)}`;
+  }
+  // A replacement that only this evaluation would begin is not in progress yet.
+  const operation = operationsOf({ ...stepped.state, retirement: before.retirement }).find(
+    (each) => each.kind !== 'eviction' && each.instanceId === instanceId,
+  );
+  // Only a graceful replacement waits for the blocks against the member's removal.
+  if (operation !== undefined)
+    return `${describeOperation(operation)}${heldBack(operation.kind === 'replacement' ? holds : [], observation.nowMs)}`;
+  if (before.failover !== null) {
+    return `${describeFailover(before.failover, before.sides, { carried: null, nowMs: observation.nowMs })}${heldBack(holds, observation.nowMs)}`;
+  }
+  const aside = stepped.state.aside.find((each) => each.instanceId === instanceId);
+  if (aside?.isEarly === true && node.suspicion !== null)
+    return `${describeAside(aside, observation.nowMs)}; ${ripening(look, node, holds)}`;
+  if (aside !== undefined) {
+    return `${describeAside(aside, observation.nowMs)}${heldBack(
+      holds.filter(({ rail }) => rail !== 'I15'),
+      observation.nowMs,
+    )}`;
+  }
+  const order = observation.orders.find(
+    (each) =>
+      asTyped(each).instanceId === instanceId &&
+      before.orders.every((record) => record.id !== each.id),
+  );
+  return order === undefined
+    ? ripening(look, node, holds)
+    : `the command to ${asTyped(order).kind} it is decided at the next tick`;
+};
+
+const actsOn = (plan: Plan, instanceId: InstanceId): string | null => {
+  if (plan.kind !== 'act') return null;
+  const kinds = plan.acts
+    .filter((act) => 'target' in act && act.target.instanceId === instanceId)
+    .map((act) => ('ifSilentAtMs' in act ? 'kill if it stays silent' : act.kind));
+  if (kinds.length === 0) return null;
+  const unless = plan.lastLook ? ', unless the final check finds it healthy' : '';
+  return `at the next tick: ${kinds.join(' and ')}${unless}`;
+};
+
+/** For a node without an act: when its tolerance is over, and which rails would hold an eviction then. */
+const ripening = (
+  { observation, stepped }: FleetEvaluation,
+  { suspicion, condition }: Diagnosis,
+  holds: readonly SafetyBlock[],
+): string => {
+  const { nowMs } = observation;
+  const again = `checked again in ${seconds(Math.max(0, stepped.plan.nextCheckAtMs - nowMs))}`;
+  if (suspicion === null) return `nothing, ${again}`;
+  const leftMs = suspicion.ripeAtMs - nowMs;
+  if (leftMs > 0 && condition !== 'Starting') {
+    return `in ${seconds(leftMs)} its tolerance is over; if it still fails then and a second source confirms it, it is evicted${heldBack(holds, nowMs)}`;
+  }
+  return holds.length === 0 || !EVICTABLE.includes(condition)
+    ? `nothing while it is ${condition}, ${again}`
+    : `nothing${heldBack(holds, nowMs)}`;
+};
+
+const heldBack = (holds: readonly SafetyBlock[], nowMs: number): string =>
+  holds.length === 0 ? '' : `; blocked by ${heldWords(holds, nowMs).join('; ')}`;

@@ -1,0 +1,189 @@
+/** `plan`: what the next tick would do, and which rails hold what. One look, of which nothing is kept. */
+
+import * as v from 'valibot';
+import type { FleetEvaluation } from '../controller/evaluate-once.ts';
+import { blocksOf, type Plan } from '../core/model/actions.ts';
+import { type Diagnosis, EVICTABLE } from '../core/model/diagnosis.ts';
+import { targetOf } from '../core/model/observed/identity.ts';
+import { CLUSTER_CONDITIONS } from '../core/model/stored/group.ts';
+import { operationsOf, remediationsOf } from '../core/operations.ts';
+import { isPaused } from '../core/safety/operator-intent.ts';
+import { step } from '../core/step.ts';
+import { describeOperation } from '../text/operations.ts';
+import { describeSuspicion, describeTick, describeVault } from '../text/tick.ts';
+import { Held, railsAgainst } from './blocks.ts';
+import { caveatsOf } from './caveats.ts';
+import { list } from './list.ts';
+import { ManualPlan } from './manual.ts';
+import { Verdict, verdictOfCluster } from './verdict.ts';
+
+const Step = v.object({
+  /** In this order; empty: nothing would be done. */
+  acts: list(
+    v.object({
+      kind: v.string(),
+      /** What it is done to: an instance with its address, or a side. */
+      instanceId: v.nullable(v.string()),
+      address: v.nullable(v.string()),
+      side: v.nullable(v.string()),
+      /** Of a kill that the host decides on at this time. */
+      ifSilentAtMs: v.optional(v.number()),
+    }),
+  ),
+  reason: v.string(),
+  /** The victim is probed once more first, and left alone if it works again. */
+  lastLook: v.boolean(),
+  holds: list(Held),
+});
+export type Step = v.InferOutput<typeof Step>;
+
+const Trouble = v.object({
+  instanceId: v.string(),
+  address: v.string(),
+  condition: v.string(),
+  because: v.string(),
+  /** While its tolerance runs: what it is suspected of, and for how long. */
+  suspected: v.optional(v.string()),
+  /** Of its tolerance; `null` when no tolerance runs, 0 when it is over. */
+  leftMs: v.nullable(v.number()),
+  holds: list(Held),
+});
+
+export const PlanReport = v.object({
+  fleet: v.string(),
+  atMs: v.number(),
+  mode: v.picklist(['shadow', 'act']),
+  verdict: Verdict,
+  cluster: v.object({ condition: v.string(), meaning: v.string(), because: v.string() }),
+  next: Step,
+  /** What would be done if the fleet were in mode `act` and not paused; `null` when it is. */
+  unheld: v.nullable(Step),
+  /** In shadow mode, what an operator can do instead; `null`: nothing. */
+  manual: v.optional(v.nullable(ManualPlan), null),
+  /** Nodes that misbehave, acted on or not. */
+  troubles: list(Trouble),
+  /** How the vault stands; `null`: the fleet has none. */
+  vault: v.nullable(v.string()),
+  nextCheckAtMs: v.number(),
+  sentence: v.string(),
+  caveats: list(v.string()),
+});
+export type PlanReport = v.InferOutput<typeof PlanReport>;
+
+export const planOf = (look: FleetEvaluation, manual: ManualPlan | null = null): PlanReport => {
+  const { fleet, policy, observation, stepped } = look;
+  const { cluster, plan, nodes, symptoms, state } = stepped;
+  const { nowMs, inventory, move } = observation;
+  return {
+    fleet,
+    atMs: nowMs,
+    mode: policy.mode,
+    verdict: verdictOf(look),
+    cluster: {
+      condition: cluster.condition,
+      meaning: CLUSTER_CONDITIONS[cluster.condition],
+      because: cluster.because,
+    },
+    next: stepOf(stepped),
+    unheld: unheldOf(look),
+    manual,
+    troubles: nodes.filter(isTrouble).map((node) => troubleOf(look, node)),
+    vault: describeVault(state.vault, nowMs),
+    nextCheckAtMs: plan.nextCheckAtMs,
+    sentence: describeTick({
+      nowMs,
+      inventory,
+      cluster,
+      nodes,
+      symptoms,
+      state,
+      carried: move?.courier.ok === true ? move.courier.value : null,
+      plan,
+      outcome: null,
+    }),
+    caveats: caveatsOf(look),
+  };
+};
+
+/** Quorate and nothing to do is fine. */
+const verdictOf = ({ stepped }: FleetEvaluation): Verdict => {
+  const verdict = verdictOfCluster(stepped.cluster.condition);
+  const { plan, state } = stepped;
+  const isBusy = (plan.kind !== 'watch' && !isUpkeep(plan)) || remediationsOf(state).length > 0;
+  return verdict === 'fine' && isBusy ? 'unhealthy' : verdict;
+};
+
+const stepOf = ({
+  plan,
+  cluster,
+  nodes,
+  state,
+}: Pick<FleetEvaluation['stepped'], 'plan' | 'cluster' | 'nodes' | 'state'>): Step => {
+  switch (plan.kind) {
+    case 'watch': {
+      const isBlind = verdictOfCluster(cluster.condition) === 'unknown';
+      const reason = isBlind
+        ? 'the cluster cannot be evaluated'
+        : operationsOf(state).map(describeOperation).join('; ') || 'no step is due';
+      return { acts: [], reason, lastLook: false, holds: [] };
+    }
+    case 'hold':
+      return { acts: [], reason: 'blocked', lastLook: false, holds: plan.holds };
+    case 'act':
+      return {
+        acts: plan.acts.map((act) =>
+          'target' in act
+            ? {
+                kind: act.kind,
+                ...targetOf(act.target),
+                side: null,
+                ...('ifSilentAtMs' in act && { ifSilentAtMs: act.ifSilentAtMs }),
+              }
+            : { kind: act.kind, instanceId: null, address: null, side: act.side },
+        ),
+        reason: reasonOf(plan, nodes),
+        lastLook: plan.lastLook,
+        holds: blocksOf(plan),
+      };
+  }
+};
+
+/** An eviction says of itself only that it is one. */
+const reasonOf = (
+  { acts, reason }: Extract<Plan, { kind: 'act' }>,
+  nodes: readonly Diagnosis[],
+): string => {
+  const victim = nodes.find(
+    ({ instanceId, condition }) =>
+      EVICTABLE.includes(condition) &&
+      acts.some((act) => 'target' in act && act.target.instanceId === instanceId),
+  );
+  return victim === undefined ? reason : `${reason}: it ${victim.because}`;
+};
+
+/** New fleets are in shadow so that people can compare: what would it have done? */
+const unheldOf = ({ policy, before, observation }: FleetEvaluation): Step | null => {
+  if (policy.mode === 'act' && !isPaused(observation)) return null;
+  return stepOf(step({ ...policy, mode: 'act' }, before, { ...observation, pause: null }));
+};
+
+const isTrouble = ({ condition, suspicion }: Diagnosis): boolean =>
+  suspicion !== null || (condition !== 'Healthy' && condition !== 'Starting');
+
+const troubleOf = (look: FleetEvaluation, node: Diagnosis): v.InferOutput<typeof Trouble> => {
+  const { instanceId, address, condition, because, suspicion } = node;
+  const suspected = describeSuspicion(node, look.observation.nowMs);
+  return {
+    instanceId,
+    address,
+    condition,
+    because,
+    ...(suspected === null ? {} : { suspected }),
+    leftMs: suspicion === null ? null : Math.max(0, suspicion.ripeAtMs - look.observation.nowMs),
+    holds: railsAgainst(look, instanceId),
+  };
+};
+
+/** Nothing is wrong, and nothing of the cluster changes. */
+const isUpkeep = (plan: Plan): boolean =>
+  plan.kind === 'act' && plan.acts.every(({ kind }) => kind === 'keep');

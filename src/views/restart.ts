@@ -1,0 +1,51 @@
+/** `restart --dry-run`: whether the command would be accepted now, and what it would do. Nothing is stored. */
+import * as v from 'valibot';
+import type { FleetEvaluation } from '../controller/evaluate-once.ts';
+import { RESTART_MEMBER } from '../core/model/observed/commands.ts';
+import { type InstanceId, isSame } from '../core/model/observed/identity.ts';
+import { evictionLoss } from '../core/safety/expected-loss.ts';
+import { withFacts } from '../core/safety/facts/compute.ts';
+import { Answer, answerIn, stepWithCommand, VERDICTS } from './dry-run.ts';
+import { Verdict } from './verdict.ts';
+
+export const RestartReport = v.object({
+  fleet: v.string(),
+  atMs: v.number(),
+  /** `fine`: the command would be accepted. */
+  verdict: Verdict,
+  cluster: v.object({ condition: v.string(), because: v.string() }),
+  instanceId: v.string(),
+  answer: Answer,
+  /** `null` unless the command would be accepted. */
+  plan: v.nullable(v.object({ isGraceful: v.boolean(), expectedLoss: v.string() })),
+});
+export type RestartReport = v.InferOutput<typeof RestartReport>;
+
+/** @returns `null` when the fleet has no such node */
+export const restartReport = (
+  look: FleetEvaluation,
+  instanceId: InstanceId,
+): RestartReport | null => {
+  const { fleet, policy, observation, stepped } = look;
+  if (observation.inventory.ok && !stepped.nodes.some(isSame({ instanceId }))) return null;
+  const about = { kind: 'replace', instanceId: RESTART_MEMBER, member: instanceId } as const;
+  const commanded = stepWithCommand(look, about);
+  const answer = answerIn(
+    commanded,
+    'the command would wait until the cluster can be evaluated, or a short block has ended',
+  );
+  const { condition, because } = stepped.cluster;
+  const plan = {
+    isGraceful: !commanded.state.evictions.some(isSame({ instanceId })),
+    expectedLoss: evictionLoss(withFacts({ ...stepped, policy, observation }), instanceId),
+  };
+  return {
+    fleet,
+    atMs: observation.nowMs,
+    verdict: VERDICTS[answer.status],
+    cluster: { condition, because },
+    instanceId,
+    answer,
+    plan: answer.status === 'accepted' ? plan : null,
+  };
+};

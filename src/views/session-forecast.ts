@@ -1,0 +1,51 @@
+/** What the dry run of a failover says about sessions, from the read-only check of session replication. */
+import { EMPTY_MAPS_REMEDY } from '../core/failover/copy-problems.ts';
+import { describeWrongMapNames, type MapSize } from '../core/model/map-sizes.ts';
+import type { Reading } from '../core/model/observed/fallible.ts';
+import type { ReplicationCheck } from '../core/model/replication-check.ts';
+
+export interface SessionForecast {
+  /** `null`: the maps could not be listed. */
+  readonly maps: readonly MapSize[] | null;
+  /** The expected loss, where the check contradicts or cannot confirm the plan. */
+  readonly expected: string | null;
+  /** Why a planned switchover would be rolled back. */
+  readonly obstacle: string | null;
+  readonly caveats: readonly string[];
+}
+
+export const NO_FORECAST: SessionForecast = {
+  maps: null,
+  expected: null,
+  obstacle: null,
+  caveats: [],
+};
+
+export const forecastSessions = (
+  check: Reading<ReplicationCheck>,
+  allowsEmptyMaps = false,
+): SessionForecast => {
+  if (!check.ok) {
+    const expected = `unknown: session replication was not checked: ${check.error}`;
+    return { ...NO_FORECAST, expected };
+  }
+  const { row, member, bucket, maps } = check.value;
+  const caveats =
+    bucket?.ok === false
+      ? [`session replication cannot reach the snapshot bucket: ${bucket.error}`]
+      : [];
+  const known = { ...NO_FORECAST, maps: maps.ok ? maps.value : null, caveats };
+  if (!row.ok) {
+    const obstacle = `session replication cannot reach DynamoDB (${row.error}): its subnets need a gateway endpoint`;
+    return { ...known, expected: `every session: ${obstacle}`, obstacle };
+  }
+  if (!member.ok) {
+    const obstacle = `session replication cannot reach the cluster: ${member.error}`;
+    return { ...known, expected: `every session: ${obstacle}`, obstacle };
+  }
+  if (!maps.ok) return { ...known, expected: `unknown: ${maps.error}` };
+  const wrongNames = describeWrongMapNames(maps.value);
+  if (wrongNames === null) return known;
+  const obstacle = allowsEmptyMaps ? null : `${wrongNames}. ${EMPTY_MAPS_REMEDY}`;
+  return { ...known, expected: `unknown, possibly every session: ${wrongNames}`, obstacle };
+};

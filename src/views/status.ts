@@ -1,0 +1,55 @@
+/** `status`: what the last tick knew. It needs the row alone, so it works while everything else is down. */
+
+import { isLive } from '../controller/lease.ts';
+import { withMemoryTrends } from '../controller/memory-trends.ts';
+import type { Row, StateStore } from '../controller/ports.ts';
+import { activeGroupState, type State } from '../core/model/state.ts';
+import { memoryCaveats } from './caveats.ts';
+import { type OrderStory, ordersOf } from './commands.ts';
+
+/** Each minute an invocation starts and watches for two: after this long, at least two were lost. */
+const STALE_AFTER_MS = 150_000;
+
+export interface Status {
+  readonly fleet: string;
+  readonly nowMs: number;
+  /** `null`: the fleet has not been watched yet. */
+  readonly state: State | null;
+  readonly pause: Row['pause'];
+  readonly lease: Row['lease'];
+  readonly orders: readonly OrderStory[];
+  /** Memory that is not watched, and why. Absent: that was not asked. */
+  readonly unwatched?: readonly string[];
+}
+
+export const statusOf = (fleet: string, row: Row, nowMs: number): Status => {
+  const { state, pause, lease } = row;
+  return {
+    fleet,
+    nowMs,
+    state: state === null ? null : withOwnSummary(state),
+    // An expired pause and an expired lease are not shown.
+    pause: pause?.untilMs != null && pause.untilMs <= nowMs ? null : pause,
+    lease: isLive(lease, nowMs) ? lease : null,
+    orders: ordersOf(fleet, row).orders,
+  };
+};
+
+/** With what the note beside the row says of members' memory. */
+export const withUnwatched = async (
+  told: Status,
+  store: Pick<StateStore, 'notes'>,
+): Promise<Status> => {
+  if (told.state === null) return told;
+  const state = await withMemoryTrends(store, told.fleet, told.state);
+  if (state === null) return { ...told, unwatched: ["the note on members' memory cannot be read"] };
+  const side = activeGroupState(state);
+  return { ...told, unwatched: memoryCaveats(side, side.lastTickMs) };
+};
+
+/** Without the summary of an earlier tick. */
+const withOwnSummary = ({ summary, ...state }: State): State =>
+  summary?.atMs === activeGroupState(state).lastTickMs ? { ...state, summary } : state;
+
+export const isStale = ({ state, nowMs }: Pick<Status, 'state' | 'nowMs'>): boolean =>
+  state === null || nowMs - activeGroupState(state).lastTickMs > STALE_AFTER_MS;

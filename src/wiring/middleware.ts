@@ -1,0 +1,104 @@
+/** The middy stack around every Lambda handler: log context, event parsing, errors and the early timeout (ADR 0014). */
+// oxlint-disable-next-line import/no-named-as-default -- middy's types declare only the default export
+import middy, { type MiddlewareObj } from '@middy/core';
+import type { Context } from 'aws-lambda';
+import { isChecksAlias } from '../config/checks-alias.ts';
+import type { FunctionLog } from '../system/log.ts';
+import { printable, printableIn } from '../text/printable.ts';
+
+/** Characters of an event that are logged. This is longer than any valid request: a reason has 200. */
+const EVENT_MAX = 1_000;
+/** Time to write one log line before Lambda ends the process, with a tenth of a CPU. */
+const TIMEOUT_WARNING_MS = 200;
+
+/** A parsed event, or the answer that the caller gets instead. */
+export type Understood<Event, Answer> = { readonly event: Event } | { readonly answer: Answer };
+
+type Log = Pick<FunctionLog, 'begin' | 'info' | 'error'>;
+
+type Middleware = MiddlewareObj<unknown, unknown, Error, Context, { rawEvent?: unknown }>;
+
+interface Around<Event, Answer> {
+  /** @throws where no caller waits for an answer, so that Lambda puts the event into the dead-letter queue */
+  readonly read: (event: unknown) => Understood<Event, Answer>;
+  /** The probers have no log: they are invoked every second, and only Quorate reads their answers. */
+  readonly log?: Log;
+  /** The log message for each answer. Without it, answers are not logged. */
+  readonly told?: string;
+  /** Which events the function answers through its alias `checks`. Without it, none. */
+  readonly isCheck?: (event: unknown) => boolean;
+}
+
+const ONLY_CHECKS = {
+  ok: false,
+  why: 'refused',
+  message: 'the alias checks answers only checks: invoke the function without it',
+} as const;
+
+/** For handlers whose work parses the event itself, because the command line calls it too. */
+export const asItIs = (event: unknown): { readonly event: unknown } => ({ event });
+
+export const handled = <Event, Answer>(
+  { read, log, told, isCheck = () => false }: Around<Event, Answer>,
+  work: (event: Event, context: Context) => Promise<Answer>,
+): ((event: unknown, context: Context) => Promise<Answer>) => {
+  const stack = middy<unknown, Answer>({
+    timeoutEarlyInMillis: TIMEOUT_WARNING_MS,
+    timeoutEarlyResponse: async () => await reportTimeout(log),
+  });
+  if (log !== undefined) stack.use([logContext(log), logAnswer(log, told), logError(log)]);
+  return stack.use(parseEvent(read, isCheck)).handler(async (event, context) => {
+    // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- parseEvent has replaced the event
+    const understood = event as Understood<Event, Answer>;
+    return 'answer' in understood ? understood.answer : await work(understood.event, context);
+  });
+};
+
+/** A refusal is passed on as the event, not as an early response, which would skip `logAnswer`. */
+const parseEvent = (
+  read: (event: unknown) => unknown,
+  isCheck: (event: unknown) => boolean,
+): Middleware => ({
+  before: (request) => {
+    request.internal.rawEvent = request.event;
+    const isRefused = isChecksAlias(request.context.invokedFunctionArn) && !isCheck(request.event);
+    request.event = isRefused ? { answer: ONLY_CHECKS } : read(request.event);
+  },
+});
+
+const logContext = (log: Log): Middleware => ({
+  before: ({ context }) => {
+    log.begin(context.awsRequestId);
+  },
+});
+
+const eventText = (event: unknown): string =>
+  printable(JSON.stringify(event) ?? 'nothing', EVENT_MAX);
+
+/** Answers can contain text from members and hosts, so control characters are removed from them. */
+const logAnswer = (log: Log, message: string | undefined): Middleware => ({
+  after: (request) => {
+    request.response = printableIn(request.response);
+    if (message === undefined) return;
+    log.info(message, { event: eventText(request.internal.rawEvent), reply: request.response });
+  },
+});
+
+/** The error stays unhandled, so that Lambda counts it and keeps the event. */
+const logError = (log: Log): Middleware => ({
+  onError: ({ error, internal }) => {
+    log.error('the invocation failed', {
+      event: eventText(internal.rawEvent),
+      error: { name: error?.name, message: error?.message, stack: error?.stack?.split('\n') },
+    });
+  },
+});
+
+/**
+ * Logs the timeout and never answers, so that Lambda ends the process. After an answer Lambda would only freeze it, and the
+ * unfinished work would continue during the next invocation, with stale observations.
+ */
+const reportTimeout = async (log: Log | undefined): Promise<never> => {
+  log?.error('the invocation is about to time out', {});
+  return await new Promise<never>(() => {});
+};

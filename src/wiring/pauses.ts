@@ -1,0 +1,28 @@
+/** What pausing needs: the state table and nothing else. Apart from `controller.ts`, which has everything that acts on AWS. */
+import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
+import { answerPause, type PauseReply } from '../api/pauses.ts';
+import { createDynamoStore } from '../aws/store/dynamo-store.ts';
+import { bundledFleets } from '../config/bundled-fleets.ts';
+import { readTable } from '../config/settings.ts';
+import { systemClock } from '../system/clock.ts';
+
+/** The CLI waits for this function for 3 s (cli/operate/pause-client.ts): two tries of a second each. */
+const DYNAMO = {
+  maxAttempts: 2,
+  requestHandler: { connectionTimeout: 500, requestTimeout: 1_000, throwOnRequestTimeout: true },
+};
+
+/** @returns one invocation: never rejects. @throws ConfigInvalid when its environment is wrong. */
+export const composePauses = (): ((event: unknown) => Promise<PauseReply>) => {
+  const dynamo = new DynamoDBClient(DYNAMO);
+  const clients = { once: { dynamo }, retried: { dynamo } };
+  const store = createDynamoStore({ table: readTable(), clients });
+  /** One that is deployed and was never watched cannot be paused. */
+  const watched = async (): Promise<readonly string[]> => {
+    const rows = await Promise.all(
+      bundledFleets.map(async ({ name }) => ({ name, row: await store.load(name) })),
+    );
+    return rows.filter(({ row }) => row.version > 0).map(({ name }) => name);
+  };
+  return async (event) => await answerPause(event, watched, { store, clock: systemClock });
+};

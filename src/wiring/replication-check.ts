@@ -1,0 +1,40 @@
+/** The courier's read-only check of everything that a failover needs from it. */
+import { type CourierTable, createCourierRow } from '../aws/store/replication-row.ts';
+import type { Fleet } from '../config/fleet.ts';
+import type { Reading } from '../core/model/observed/fallible.ts';
+import type { ReplicationCheck } from '../core/model/replication-check.ts';
+import { checkSide } from '../sessions/hazelcast/connect.ts';
+import { sideOf } from '../sessions/hazelcast/endpoints.ts';
+import type { End } from '../sessions/replication/event.ts';
+import type { ComposedVault } from './snapshots.ts';
+
+interface CheckParts {
+  readonly own: CourierTable;
+  readonly vault: ComposedVault;
+}
+
+/** Never rejects. The three checks run in parallel, each with its own deadline. */
+export const checkReplication = async (
+  fleet: Fleet,
+  end: End,
+  { own, vault }: CheckParts,
+): Promise<ReplicationCheck> => {
+  const [row, bucket, cluster] = await Promise.all([
+    createCourierRow(own).read(),
+    vault.list(fleet),
+    checkCluster(fleet, end),
+  ]);
+  return { row: withoutValue(row), bucket: bucket && withoutValue(bucket), ...cluster };
+};
+
+const checkCluster = async (fleet: Fleet, end: End): ReturnType<typeof checkSide> => {
+  const side = end.nodes.length === 0 ? NO_MEMBERS : sideOf(fleet, end);
+  return side.ok
+    ? await checkSide(side.value, fleet.sessions?.maps ?? [])
+    : { member: side, maps: side };
+};
+
+const NO_MEMBERS = { ok: false, error: 'there is no healthy member to connect to' } as const;
+
+const withoutValue = (reading: Reading<unknown>): ReplicationCheck['row'] =>
+  reading.ok ? { ok: true } : { ok: false, error: reading.error };
