@@ -5,12 +5,12 @@ import { placeOf, watchUntilMs } from '../src/controller/invocation.ts';
 import { systemClock } from '../src/system/clock.ts';
 import { createFunctionLog } from '../src/system/log.ts';
 import { composeFleets } from '../src/wiring/controller.ts';
-import { asItIs, handled } from '../src/wiring/middleware.ts';
+import { asItIs, withMiddleware } from '../src/wiring/middleware.ts';
 
 const fleets = composeFleets();
 const log = createFunctionLog();
 
-export const handler = handled(
+export const handler = withMiddleware(
   { read: asItIs, log, told: 'the alarm is dealt with' },
   async (event, context) =>
     await wake(event, {

@@ -5,7 +5,7 @@ import { answerExercise } from '../src/doctor/exercises.ts';
 import { systemClock } from '../src/system/clock.ts';
 import { createFunctionLog } from '../src/system/log.ts';
 import { composeFleets } from '../src/wiring/controller.ts';
-import { asItIs, handled } from '../src/wiring/middleware.ts';
+import { asItIs, withMiddleware } from '../src/wiring/middleware.ts';
 
 /** The caller waits for the answer: ten ticks of the loop. After that it should ask again. */
 const DECIDE_MS = 25_000;
@@ -17,7 +17,7 @@ const isCheck = (event: unknown): boolean => v.is(Exercise, event);
 
 const fleets = composeFleets();
 
-export const handler = handled(
+export const handler = withMiddleware(
   { read: asItIs, log: createFunctionLog(), told: 'a command is answered', isCheck },
   async (event, { awsRequestId: id }) =>
     isCheck(event)

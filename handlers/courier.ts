@@ -9,7 +9,7 @@ import { type CourierRequest, readCourierRequest } from '../src/sessions/replica
 import { sliceUntilMs } from '../src/sessions/replication/slice.ts';
 import { systemClock } from '../src/system/clock.ts';
 import { createFunctionLog } from '../src/system/log.ts';
-import { handled, type Understood } from '../src/wiring/middleware.ts';
+import { withMiddleware, type Understood } from '../src/wiring/middleware.ts';
 import { composeCourier, type Worked } from '../src/wiring/replication.ts';
 
 interface Job {
@@ -34,7 +34,7 @@ const isCheck = (event: unknown): boolean => {
 
 const work = composeCourier();
 
-export const handler = handled(
+export const handler = withMiddleware(
   { read, log: createFunctionLog(), told: 'a courier is done', isCheck },
   async ({ fleet, asked }, context) => {
     const untilMs = sliceUntilMs(systemClock.nowMs(), context.getRemainingTimeInMillis());

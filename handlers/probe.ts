@@ -5,7 +5,7 @@
 
 import { bundledFleets, fleetsSource } from '../src/config/bundled-fleets.ts';
 import { type Fleet, fleetOn } from '../src/config/fleet.ts';
-import { judgedLook } from '../src/prober/evaluated-round.ts';
+import { evaluatedRound } from '../src/prober/evaluated-round.ts';
 import { preview } from '../src/prober/preview.ts';
 import {
   type PreviewReply,
@@ -13,9 +13,9 @@ import {
   REFUSED,
   readRequest,
 } from '../src/prober/protocol.ts';
-import { handled, type Understood } from '../src/wiring/middleware.ts';
+import { withMiddleware, type Understood } from '../src/wiring/middleware.ts';
 
-type Reply = Awaited<ReturnType<typeof judgedLook>> | PreviewReply;
+type Reply = Awaited<ReturnType<typeof evaluatedRound>> | PreviewReply;
 interface Question {
   readonly fleet: Fleet;
   readonly question: ProberQuestion;
@@ -43,9 +43,9 @@ const read = (event: unknown): Understood<Question, Reply> => {
 const unknown = (fleet: string, side: string): string =>
   `its fleets (${fleetsSource}) have no ${fleet}${side === 'blue' ? '' : ` with a ${side} side`}: deploy it again`;
 
-export const handler = handled({ read }, async ({ fleet, question }): Promise<Reply> => {
+export const handler = withMiddleware({ read }, async ({ fleet, question }): Promise<Reply> => {
   const { signal } = new AbortController();
   return 'preview' in question
     ? await preview(fleet, question.preview, signal)
-    : await judgedLook(fleet, question, signal);
+    : await evaluatedRound(fleet, question, signal);
 });

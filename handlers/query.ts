@@ -3,11 +3,11 @@
 import { answerQuery } from '../src/api/query.ts';
 import { createFunctionLog } from '../src/system/log.ts';
 import { composeFleets } from '../src/wiring/controller.ts';
-import { asItIs, handled } from '../src/wiring/middleware.ts';
+import { asItIs, withMiddleware } from '../src/wiring/middleware.ts';
 
 const fleets = composeFleets();
 
-export const handler = handled(
+export const handler = withMiddleware(
   { read: asItIs, log: createFunctionLog() },
   async (event) => await answerQuery(event, fleets),
 );

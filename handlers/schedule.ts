@@ -3,10 +3,10 @@ import * as v from 'valibot';
 import { fleetsSource } from '../src/config/bundled-fleets.ts';
 import { fileInvalid } from '../src/controller/errors.ts';
 import { isStale, watchUntilMs } from '../src/controller/invocation.ts';
-import { type Watched, watch } from '../src/controller/loop.ts';
+import { type Watched, runLoop } from '../src/controller/loop.ts';
 import { createFunctionLog } from '../src/system/log.ts';
 import { composeFleets } from '../src/wiring/controller.ts';
-import { handled } from '../src/wiring/middleware.ts';
+import { withMiddleware } from '../src/wiring/middleware.ts';
 
 const Tick = v.object({ fleet: v.string(), scheduledAt: v.pipe(v.string(), v.isoTimestamp()) });
 
@@ -20,13 +20,13 @@ const read = (event: unknown) => {
   return { event: { fleet, scheduledAtMs: Date.parse(scheduledAt) } };
 };
 
-export const handler = handled(
+export const handler = withMiddleware(
   { read, log: createFunctionLog() },
   async ({ fleet, scheduledAtMs }, context): Promise<Watched | 'stale'> => {
     const { deps, policy, name } = fleet;
     const nowMs = deps.clock.nowMs();
     if (isStale(nowMs, scheduledAtMs)) return 'stale';
     const untilMs = watchUntilMs(nowMs, context.getRemainingTimeInMillis());
-    return await watch(deps, { fleet: name, policy, id: context.awsRequestId, untilMs });
+    return await runLoop(deps, { fleet: name, policy, id: context.awsRequestId, untilMs });
   },
 );

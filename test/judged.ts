@@ -12,10 +12,10 @@ import type { Eviction } from '../src/core/model/stored/eviction.ts';
 import type { GroupState } from '../src/core/model/stored/group.ts';
 import type { Policy } from '../src/core/policy.ts';
 import * as steps from '../src/core/step.ts';
-import type { SightedRound } from '../src/prober/evaluate/responses.ts';
+import type { RawRound } from '../src/prober/evaluate/responses.ts';
 import { judgedRound } from '../src/prober/evaluate/results.ts';
 
-export type Round = SightedRound | JudgedRound;
+export type Round = RawRound | JudgedRound;
 type Move = NonNullable<seen.Observation['move']>;
 type Other = NonNullable<Move['other']>;
 export interface Observation extends Omit<seen.Observation, 'rounds' | 'move'> {

@@ -7,9 +7,9 @@ import { fork } from 'node:child_process';
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:net';
 import { parseArgs } from 'node:util';
-import type { Target } from '../src/core/model/observed/identity.ts';
+import type { InstanceRef } from '../src/core/model/observed/identity.ts';
 import type { MemberProbeHistory } from '../src/core/model/observed/probes.ts';
-import { judgedLook } from '../src/prober/evaluated-round.ts';
+import { evaluatedRound } from '../src/prober/evaluated-round.ts';
 import { createMember } from '../test/adapters/client-member.ts';
 import { fleetAt } from '../test/adapters/nodes.ts';
 import { NO_QUESTIONS } from '../test/questions.ts';
@@ -26,7 +26,7 @@ const PAUSE_MS = 50;
 
 interface Wanted {
   readonly name: string;
-  readonly members: readonly Target[];
+  readonly members: readonly InstanceRef[];
   readonly port: number;
   readonly rounds: number;
 }
@@ -54,7 +54,7 @@ const measure = async ({ name, members, port, rounds }: Wanted): Promise<void> =
   let bytes = 0;
   for (let turn = 0; turn < WARM_UP + rounds; turn += 1) {
     const [begunMs, begunCpuMs] = [performance.now(), cpuMs()];
-    const reply = await judgedLook(
+    const reply = await evaluatedRound(
       fleet,
       {
         fleet: fleet.name,
@@ -98,7 +98,7 @@ const uuidOf = (n: number): string => `2c4e64a8-7a2d-453f-ad8d-${n.toString(16).
 /** Members that answer REST and clients as real ones do; each tenth takes connections and says nothing. */
 const standIns = async (
   count: number,
-): Promise<{ members: Target[]; port: number; readonly stop: () => void }> => {
+): Promise<{ members: InstanceRef[]; port: number; readonly stop: () => void }> => {
   const all = Array.from({ length: count }, (_, n) => ({
     host: `127.${NET + 2}.${Math.floor(n / 250)}.${(n % 250) + 1}`,
     uuid: uuidOf(n),

@@ -7,7 +7,7 @@
 import { StoreUnavailable } from '../controller/errors.ts';
 import { loadRow, type Watchable } from '../controller/evaluate-once.ts';
 import { isLive } from '../controller/lease.ts';
-import { watch } from '../controller/loop.ts';
+import { runLoop } from '../controller/loop.ts';
 import type { Row } from '../controller/ports.ts';
 import { inFlightOf } from '../core/model/evictions.ts';
 import type { OperatorCommand } from '../core/model/observed/commands.ts';
@@ -58,7 +58,7 @@ const createStandIn = (
   const failures: unknown[] = [];
   const run = async (): Promise<void> => {
     try {
-      await watch(deps, { fleet: name, policy, id, untilMs, signal: ending.signal });
+      await runLoop(deps, { fleet: name, policy, id, untilMs, signal: ending.signal });
     } catch (error) {
       failures.push(error);
     }

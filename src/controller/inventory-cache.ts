@@ -6,8 +6,8 @@ import { knownOf } from '../core/diagnosis/process.ts';
 import { type Followed, hasTrafficLeft } from '../core/group-by-tag.ts';
 import type { Observation } from '../core/model/observation.ts';
 import type { OperatorCommand } from '../core/model/observed/commands.ts';
-import type { Reading } from '../core/model/observed/fallible.ts';
-import type { Address, GroupColor, InstanceId, Target } from '../core/model/observed/identity.ts';
+import type { Fallible } from '../core/model/observed/fallible.ts';
+import type { Address, GroupColor, InstanceId, InstanceRef } from '../core/model/observed/identity.ts';
 import type { Inventory } from '../core/model/observed/inventory.ts';
 import type { ExtraProbes, Round } from '../core/model/observed/probes.ts';
 import type { GroupState } from '../core/model/stored/group.ts';
@@ -53,7 +53,7 @@ interface WantedGroup {
 
 /** Caches the last inventory of each group between ticks. */
 export class InventoryCache {
-  readonly #inventories = new Map<GroupColor, Reading<Inventory>>();
+  readonly #inventories = new Map<GroupColor, Fallible<Inventory>>();
   /** The groups that have not been read since the last action. */
   readonly #changed = new Set<GroupColor>();
   /** When the last round of each group began. `lastTickMs` is its end, which may lie in the next interval of the metrics schedule. */
@@ -63,7 +63,7 @@ export class InventoryCache {
     { deps }: ObserveContext,
     { side, nodes, followed }: WantedGroup,
     maxAgeMs: number,
-  ): Promise<Reading<Inventory>> {
+  ): Promise<Fallible<Inventory>> {
     const known = this.#inventories.get(side);
     const nowMs = deps.clock.nowMs();
     const isFresh =
@@ -90,7 +90,7 @@ export class InventoryCache {
   }
 
   /** The last reading, however old. */
-  known(side: GroupColor): Reading<Inventory> {
+  known(side: GroupColor): Fallible<Inventory> {
     return this.#inventories.get(side) ?? { ok: false, error: 'it was not read yet' };
   }
 
@@ -106,7 +106,7 @@ export class InventoryCache {
   async look(
     { fleet, deps, isSingleLook = false }: ObserveContext,
     side: GroupColor,
-    nodes: readonly Target[],
+    nodes: readonly InstanceRef[],
     { before, ...asked }: ProbeOptions,
   ): Promise<readonly Round[]> {
     // A prober that reaches no member uses these addresses to test its own connectivity.
@@ -143,9 +143,9 @@ export class InventoryCache {
  * lost. No action is taken in that time.
  */
 export const targetsOf = (
-  inventory: Reading<Inventory>,
+  inventory: Fallible<Inventory>,
   { nodes }: Pick<GroupState, 'nodes'>,
-): readonly Target[] =>
+): readonly InstanceRef[] =>
   inventory.ok
     ? inventory.value.instances.map(({ instanceId, address }) => ({ instanceId, address }))
     : Object.entries(nodes).map(([instanceId, { address }]) => ({ instanceId, address }));

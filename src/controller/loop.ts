@@ -15,7 +15,7 @@ import { StateUnreadable, StoreUnavailable } from './errors.ts';
 import { InventoryCache } from './inventory-cache.ts';
 import { isLive } from './lease.ts';
 import { createMemoryTrendStore } from './memory-trends.ts';
-import type { Deps, Report, Row } from './ports.ts';
+import type { Deps, TickReport, Row } from './ports.ts';
 import { Rechecks } from './rechecks.ts';
 import { type LeasedRow, tick, tickWithoutStore } from './tick.ts';
 
@@ -42,7 +42,7 @@ const REPORT_DEADLINE_MS = 2_000;
 /** With a tick interval of at least this, each invocation runs one tick and returns. */
 const SINGLE_TICK_INTERVAL_MS = 60_000;
 
-export const watch = async (deps: Deps, options: WatchOptions): Promise<Watched> => {
+export const runLoop = async (deps: Deps, options: WatchOptions): Promise<Watched> => {
   try {
     return await runTicks(deps, options);
   } finally {
@@ -155,7 +155,7 @@ const leasedRowFrom = (row: Row, held: LeasedRow | null, id: string): LeasedRow 
  * means that the loop did not get to run.
  * @returns when the next tick is due
  */
-const sendReport = async ({ reporter, clock }: Deps, report: Report): Promise<number> => {
+const sendReport = async ({ reporter, clock }: Deps, report: TickReport): Promise<number> => {
   await reporter.report(report, AbortSignal.timeout(REPORT_DEADLINE_MS));
   return Math.max(report.plan.nextCheckAtMs, clock.nowMs());
 };

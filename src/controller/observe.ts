@@ -14,7 +14,7 @@ import { followedIn, withFollowedGroup } from '../core/group-by-tag.ts';
 import type { FailoverObservation, Observation } from '../core/model/observation.ts';
 import type { CommandResult } from '../core/model/observed/commands.ts';
 import type { Preview } from '../core/model/observed/failover.ts';
-import type { Reading } from '../core/model/observed/fallible.ts';
+import type { Fallible } from '../core/model/observed/fallible.ts';
 import { type GroupColor, oppositeGroup } from '../core/model/observed/identity.ts';
 import { INVENTORY_MAX_AGE_MS, type Inventory } from '../core/model/observed/inventory.ts';
 import type { Round } from '../core/model/observed/probes.ts';
@@ -23,7 +23,7 @@ import type { FailoverPhase } from '../core/model/stored/failover.ts';
 import { GONE_AFTER_MS, type GroupState } from '../core/model/stored/group.ts';
 import { operationsOf } from '../core/operations.ts';
 import { type ObserveContext, targetsOf } from './inventory-cache.ts';
-import type { MoveReader } from './ports.ts';
+import type { FailoverReader } from './ports.ts';
 
 /** While a member is suspect or an operation is in progress, AWS's data serves as evidence and must be fresh. */
 const INVENTORY_SUSPECT_AGE_MS = 3_000;
@@ -136,10 +136,10 @@ const COURIER_DEADLINE_MS = 2_000;
 const PREVIEW_MARGIN_MS = 4_000;
 
 interface FailoverReads {
-  readonly reader: MoveReader;
+  readonly reader: FailoverReader;
   readonly needs: RequiredFailoverReads;
   /** The other group's inventory, as read in this tick. */
-  readonly inventory: Reading<Inventory>;
+  readonly inventory: Fallible<Inventory>;
   readonly startedAtMs: number;
 }
 
@@ -161,7 +161,7 @@ const readForFailover = async (
 const probeOtherGroup = async (
   { cache, policy, ...context }: ObserveContext,
   state: State,
-  inventory: Reading<Inventory>,
+  inventory: Fallible<Inventory>,
   startedAtMs: number,
 ): Promise<readonly Round[]> => {
   const side = oppositeGroup(state.active);

@@ -2,7 +2,7 @@
 
 import type { Message } from '../core/alerting/message.ts';
 import type { Followed } from '../core/group-by-tag.ts';
-import type { Act, Change, HostQuery, Outcome, Performed, Plan } from '../core/model/actions.ts';
+import type { Action, Change, HostQuery, PlanOutcome, ActionResult, Plan } from '../core/model/actions.ts';
 import type { ClusterDiagnosis, Diagnosis } from '../core/model/diagnosis.ts';
 import type { Observation } from '../core/model/observation.ts';
 import type { CommandResult, OperatorCommand, Pause } from '../core/model/observed/commands.ts';
@@ -12,8 +12,8 @@ import type {
   Routing,
   SnapshotReport,
 } from '../core/model/observed/failover.ts';
-import type { Reading } from '../core/model/observed/fallible.ts';
-import type { Address, GroupColor, InstanceId, Target } from '../core/model/observed/identity.ts';
+import type { Fallible } from '../core/model/observed/fallible.ts';
+import type { Address, GroupColor, InstanceId, InstanceRef } from '../core/model/observed/identity.ts';
 import type { Inventory } from '../core/model/observed/inventory.ts';
 import type { ExtraProbes, MemberProbeHistory, Round } from '../core/model/observed/probes.ts';
 import type { ReplicationCheck } from '../core/model/replication-check.ts';
@@ -23,7 +23,7 @@ import type { Failover, SnapshotState } from '../core/model/stored/failover.ts';
 import type { BalancerCounts, Incident, Summary } from '../core/model/stored/history.ts';
 import type { Restart } from '../core/model/stored/restart.ts';
 import type { Policy } from '../core/policy.ts';
-import type { SightedRound } from '../prober/evaluate/responses.ts';
+import type { RawRound } from '../prober/evaluate/responses.ts';
 
 export interface Clock {
   nowMs(): number;
@@ -43,17 +43,17 @@ export interface InventoryReader {
     signal: AbortSignal,
     known?: readonly InstanceId[],
     followed?: Followed,
-  ): Promise<Reading<Inventory>>;
+  ): Promise<Fallible<Inventory>>;
 }
 
 /** What a failover reads besides the two groups. `null` in `Deps`: the fleet has no routing to change. */
-export interface MoveReader {
+export interface FailoverReader {
   /** Where the load balancer routes traffic. Never rejects. */
-  routing(signal: AbortSignal): Promise<Reading<Routing>>;
+  routing(signal: AbortSignal): Promise<Fallible<Routing>>;
   /** The status row of session replication. Never rejects. */
-  courier(signal: AbortSignal): Promise<Reading<ReplicationReport | null>>;
+  courier(signal: AbortSignal): Promise<Fallible<ReplicationReport | null>>;
   /** The latest report on session snapshots. Never rejects. */
-  vault(signal: AbortSignal): Promise<Reading<SnapshotReport | null>>;
+  vault(signal: AbortSignal): Promise<Fallible<SnapshotReport | null>>;
 }
 
 /** The load balancer's own metrics. */
@@ -66,20 +66,20 @@ export interface BalancerMetrics {
     side: GroupColor,
     signal: AbortSignal,
     followed?: string,
-  ): Promise<Reading<readonly BalancerCounts[]>>;
+  ): Promise<Fallible<readonly BalancerCounts[]>>;
 }
 
 /** Runs the read-only check of session replication against these members. Never rejects; an error means "not checked". */
 export type ReplicationChecker = (
   side: GroupColor,
-  members: readonly Target[],
-) => Promise<Reading<ReplicationCheck>>;
+  members: readonly InstanceRef[],
+) => Promise<Fallible<ReplicationCheck>>;
 
-export interface LookRequest {
+export interface ProbeRequest {
   readonly fleet: string;
   /** The group that the members belong to. Each group has its own cluster name. */
   readonly side: GroupColor;
-  readonly nodes: readonly Target[];
+  readonly nodes: readonly InstanceRef[];
   /** The load balancer's addresses, which the prober uses for its self-test. */
   readonly balancerAddresses: readonly Address[];
   /** Deadline of each probe, in ms. */
@@ -90,13 +90,13 @@ export interface LookRequest {
 }
 
 /** A prober in one zone. */
-export interface Observer {
+export interface Prober {
   readonly name: string;
   /**
    * Runs one probe round. Never rejects: a prober that does not respond gives a `failed` round. A prober that does not
    * evaluate its round returns the raw responses.
    */
-  look(request: LookRequest, signal: AbortSignal): Promise<Round | SightedRound>;
+  look(request: ProbeRequest, signal: AbortSignal): Promise<Round | RawRound>;
   /**
    * Sends one request through the load balancer, with the header that routes it to the group being verified. Never
    * rejects.
@@ -116,12 +116,12 @@ export interface Actuator {
    * another. Never rejects: a rejected call is `failed`, and a lost response is `unknown`. `signal` aborts before the
    * lease expires. `followed` names the group of a fleet that selects it by tag.
    */
-  perform(act: Act, side: GroupColor, signal: AbortSignal, followed?: string): Promise<Performed>;
+  perform(act: Action, side: GroupColor, signal: AbortSignal, followed?: string): Promise<ActionResult>;
   /**
    * Sends a host query (the action `ask`, which `perform` never gets). The host's answer is the result of the SSM
    * command. Absent: hosts cannot be queried.
    */
-  ask?(question: HostQuery, side: GroupColor, signal: AbortSignal): Promise<Performed>;
+  ask?(question: HostQuery, side: GroupColor, signal: AbortSignal): Promise<ActionResult>;
   /** The result of an SSM command on each of its hosts. Never rejects. */
   commandResults(command: AskedHosts, signal: AbortSignal): Promise<readonly CommandResult[]>;
 }
@@ -132,11 +132,11 @@ export interface CliWriter {
   checks(untilMs: number): readonly string[];
   /** Takes the arguments of `Actuator.perform`. Never rejects; an error says why the action is left out. */
   commandsOf(
-    act: Act,
+    act: Action,
     side: GroupColor,
     signal: AbortSignal,
     followed?: string,
-  ): Promise<Reading<readonly string[]>>;
+  ): Promise<Fallible<readonly string[]>>;
 }
 
 /** An SSM command and the hosts that it was sent to. */
@@ -152,7 +152,7 @@ export interface Lease {
 }
 
 /** The newest invocation that has registered to watch. The current lease holder hands over to it. */
-export interface Watcher {
+export interface Successor {
   readonly id: string;
   readonly sinceMs: number;
 }
@@ -162,7 +162,7 @@ export interface Row {
   readonly version: number;
   readonly state: State | null;
   readonly lease: Lease | null;
-  readonly watcher: Watcher | null;
+  readonly watcher: Successor | null;
   readonly pause: Pause | null;
   /** Operator commands, oldest first. */
   readonly orders: readonly OperatorCommand[];
@@ -215,7 +215,7 @@ export interface StateStore {
     signal?: AbortSignal,
   ): Promise<{ version: number } | 'conflict'>;
   /** Registers `watcher` as successor unless a newer one is registered. @returns whether it is now the newest. */
-  register(fleet: string, watcher: Watcher, signal?: AbortSignal): Promise<boolean>;
+  register(fleet: string, watcher: Successor, signal?: AbortSignal): Promise<boolean>;
   /**
    * Sets or clears the pause. With `expectedVersion` the write is conditional, so that no pause overwrites another.
    * @returns `conflict` if the row has another version; nothing was written.
@@ -239,7 +239,7 @@ export interface StateWrite {
 }
 
 /** The result of one tick, for logs, events and notifications. */
-export interface Report {
+export interface TickReport {
   readonly fleet: string;
   readonly atMs: number;
   readonly tookMs: number;
@@ -265,7 +265,7 @@ export interface Report {
   readonly plan: Plan;
   /** The blocks of the previous tick, even if another invocation ran it. Absent: no previous tick is known. */
   readonly heldBefore?: Summary['holds'];
-  readonly outcome: Outcome | null;
+  readonly outcome: PlanOutcome | null;
   /** The incident that is open, or that ended in this tick. */
   readonly incident?: Incident;
   /** A one-sentence summary of the tick. */
@@ -280,7 +280,7 @@ export interface Report {
 
 export interface Reporter {
   /** Sends events, metrics and log lines. Never rejects and never changes a decision. */
-  report(report: Report, signal: AbortSignal): Promise<void>;
+  report(report: TickReport, signal: AbortSignal): Promise<void>;
   /**
    * Sends a test notification through the same channel as all others. Absent: this reporter sends no notifications.
    * @param by who requested the test
@@ -310,7 +310,7 @@ export interface TickRecord {
   readonly observation: Observation;
   /** What `step` returned. The report's plan differs from it while the store is unavailable. */
   readonly stepped: { readonly state: State; readonly plan: Plan };
-  readonly report: Report;
+  readonly report: TickReport;
 }
 
 /** The flight recorder. Neither method throws, and no decision depends on it. */
@@ -324,8 +324,8 @@ export interface Recorder {
 export interface Deps {
   readonly clock: Clock;
   readonly inventory: InventoryReader;
-  readonly move: MoveReader | null;
-  readonly observers: readonly Observer[];
+  readonly move: FailoverReader | null;
+  readonly observers: readonly Prober[];
   readonly actuator: Actuator;
   readonly store: StateStore;
   readonly reporter: Reporter;

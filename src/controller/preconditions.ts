@@ -2,7 +2,7 @@
 
 import { followedIn, followingOf } from '../core/group-by-tag.ts';
 import {
-  type Act,
+  type Action,
   type GroupAction,
   groupOfAction,
   type HostQuery,
@@ -11,8 +11,8 @@ import {
   type SafetyBlock,
 } from '../core/model/actions.ts';
 import type { Routing } from '../core/model/observed/failover.ts';
-import type { Reading } from '../core/model/observed/fallible.ts';
-import { type GroupColor, oppositeGroup, type Target } from '../core/model/observed/identity.ts';
+import type { Fallible } from '../core/model/observed/fallible.ts';
+import { type GroupColor, oppositeGroup, type InstanceRef } from '../core/model/observed/identity.ts';
 import { type Inventory, withOwnStandby } from '../core/model/observed/inventory.ts';
 import { isDraining, isLeaving } from '../core/model/observed/lifecycle.ts';
 import { activeGroupState, type State } from '../core/model/state.ts';
@@ -25,8 +25,8 @@ export type Refusal = Pick<SafetyBlock, 'rail' | 'reason'>;
 
 /** The fresh readings. Only what the actions depend on is read. */
 export interface FreshReadings {
-  readonly sides: Readonly<Record<GroupColor, Reading<Inventory>>>;
-  readonly routing: Reading<Routing>;
+  readonly sides: Readonly<Record<GroupColor, Fallible<Inventory>>>;
+  readonly routing: Fallible<Routing>;
 }
 
 /** The same deadline as for the routing in observe.ts. */
@@ -37,7 +37,7 @@ const UNREAD = { ok: false, error: 'it was not read again' } as const;
 export const readAgain = async (
   context: ObserveContext,
   state: State,
-  acts: readonly Act[],
+  acts: readonly Action[],
 ): Promise<FreshReadings> => {
   const { active, sides } = state;
   const known = followedIn(state);
@@ -45,7 +45,7 @@ export const readAgain = async (
   const needed = new Set(
     acts.flatMap((act) => ('target' in act ? [groupOfAction(act, active)] : sidesOf(act))),
   );
-  const side = async (name: GroupColor): Promise<Reading<Inventory>> =>
+  const side = async (name: GroupColor): Promise<Fallible<Inventory>> =>
     needed.has(name)
       ? await context.cache.inventory(
           context,
@@ -80,7 +80,7 @@ export const refusalFor = (
 
 /** A deployment may have begun or ended since the tick read the inventory. The next tick then decides again. */
 const refusalForDeployment = (
-  inventory: Reading<Inventory>,
+  inventory: Fallible<Inventory>,
   { following }: State,
 ): Refusal | null => {
   if (!inventory.ok) return null;
@@ -91,7 +91,7 @@ const refusalForDeployment = (
 };
 
 const refusalForNode = (
-  inventory: Reading<Inventory>,
+  inventory: Fallible<Inventory>,
   state: State,
   act: MemberAction | HostQuery,
   isFirst: boolean,
@@ -109,7 +109,7 @@ const refusalForNode = (
   );
 };
 
-const DISRUPTIVE_ACTIONS: readonly Act['kind'][] = [
+const DISRUPTIVE_ACTIONS: readonly Action['kind'][] = [
   'kill',
   'stop',
   'start',
@@ -131,13 +131,13 @@ const isDisruptive = (act: MemberAction | HostQuery, { fences }: State): boolean
 
 /** An operator may have tagged the instance as protected a moment ago. */
 const refusalForProtected = (
-  inventory: Reading<Inventory>,
-  nodes: readonly Pick<Target, 'instanceId'>[],
+  inventory: Fallible<Inventory>,
+  nodes: readonly Pick<InstanceRef, 'instanceId'>[],
 ): Refusal | null =>
   nodes.flatMap(({ instanceId }) => blocksKept(inventory, instanceId)).at(0) ?? null;
 
 /** Actions that restore a setting, or end something that Quorate started. They harm no member. */
-const RESTORING_ACTIONS: readonly Act['kind'][] = [
+const RESTORING_ACTIONS: readonly Action['kind'][] = [
   'markHealthy',
   'unsuspend',
   'endPreview',
@@ -148,7 +148,7 @@ const RESTORING_ACTIONS: readonly Act['kind'][] = [
  * These actions run even if others in the same plan are refused: a group that cannot be read must not keep the other
  * group's Auto Scaling processes suspended.
  */
-export const isRestoringAction = ({ kind }: Act): boolean => RESTORING_ACTIONS.includes(kind);
+export const isRestoringAction = ({ kind }: Action): boolean => RESTORING_ACTIONS.includes(kind);
 
 /** The groups that an action affects; none for an action that only restores. */
 const sidesOf = (act: GroupAction): readonly GroupColor[] => {
@@ -173,15 +173,15 @@ const refusalForSide = ({ sides, routing }: FreshReadings, act: GroupAction): Re
 /** The instances that an action terminates. */
 const terminatedBy = (
   act: GroupAction,
-  inventory: Reading<Inventory>,
-): readonly Pick<Target, 'instanceId'>[] => {
+  inventory: Fallible<Inventory>,
+): readonly Pick<InstanceRef, 'instanceId'>[] => {
   if (act.kind === 'dismiss') return [act.node];
   const isEmptied = act.kind === 'scale' && act.desired === 0 && inventory.ok;
   return isEmptied ? inventory.value.instances : [];
 };
 
 /** The members that an action names, each with the group that it must be in. */
-const nodesOf = (act: GroupAction): readonly (readonly [GroupColor, Target])[] => {
+const nodesOf = (act: GroupAction): readonly (readonly [GroupColor, InstanceRef])[] => {
   if (act.kind === 'dismiss') return [[act.side, act.node]];
   if (act.kind === 'restore') return act.to.map((node) => [act.side, node] as const);
   if (act.kind === 'keep') return act.nodes.map((node) => [act.side, node] as const);
@@ -193,10 +193,10 @@ const nodesOf = (act: GroupAction): readonly (readonly [GroupColor, Target])[] =
   ];
 };
 
-const refusalForMember = (inventory: Reading<Inventory>, node: Target): Refusal | null =>
+const refusalForMember = (inventory: Fallible<Inventory>, node: InstanceRef): Refusal | null =>
   inventory.ok ? refusalForTarget(inventory.value, node, false) : null;
 
-const refusalForGroup = (side: GroupColor, inventory: Reading<Inventory>): Refusal | null => {
+const refusalForGroup = (side: GroupColor, inventory: Fallible<Inventory>): Refusal | null => {
   if (!inventory.ok) return { rail: 'I2', reason: `the ${side} group: ${inventory.error}` };
   if (inventory.value.groupTagged) return null;
   const [reason = 'the group is not tagged'] = notOptedIn(inventory.value);
@@ -207,7 +207,7 @@ const refusalForGroup = (side: GroupColor, inventory: Reading<Inventory>): Refus
  * Traffic must go to one of the two groups, or Quorate's own switch must be in progress. Otherwise somebody else is
  * changing the routing.
  */
-const routingRefusals = (routing: Reading<Routing>): readonly Refusal[] => {
+const routingRefusals = (routing: Fallible<Routing>): readonly Refusal[] => {
   if (!routing.ok) return [{ rail: 'I2', reason: `the routing: ${routing.error}` }];
   return routing.value.side === null && routing.value.isHalf !== true
     ? [{ rail: 'I5', reason: 'the routing of the load balancer was changed from outside' }]
@@ -216,7 +216,7 @@ const routingRefusals = (routing: Reading<Routing>): readonly Refusal[] => {
 
 const refusalForTarget = (
   inventory: Inventory,
-  { instanceId, address }: Target,
+  { instanceId, address }: InstanceRef,
   isFirst: boolean,
 ): Refusal | null => {
   const [problem] = ownershipProblems(inventory, instanceId);

@@ -14,21 +14,21 @@ import { finalCheckQuestions } from '../core/diagnosis/extra-probes.ts';
 import { finalCheckVerdict } from '../core/diagnosis/final-check.ts';
 import { requestsFailingSince } from '../core/diagnosis/request-failures.ts';
 import {
-  type Act,
+  type Action,
   type ActionOutcome,
   blocksOf,
   type HostQuery,
-  type Outcome,
-  type Performed,
+  type PlanOutcome,
+  type ActionResult,
   type Plan,
   type SafetyBlock,
 } from '../core/model/actions.ts';
 import { finishingOf, inFlightOf } from '../core/model/evictions.ts';
 import type { Observation } from '../core/model/observation.ts';
-import type { InstanceId, Target } from '../core/model/observed/identity.ts';
+import type { InstanceId, InstanceRef } from '../core/model/observed/identity.ts';
 import { activeGroupState, type State } from '../core/model/state.ts';
 import type { Policy } from '../core/policy.ts';
-import { settle } from '../core/record-outcome.ts';
+import { recordOutcome } from '../core/record-outcome.ts';
 import { withQueryCommandIds } from '../core/remediation/host-queries.ts';
 import { withAttempts } from '../core/safety/back-off.ts';
 import { type StepResult, step } from '../core/step.ts';
@@ -37,7 +37,7 @@ import type { CountsPoller } from './counts-poller.ts';
 import { StoreUnavailable } from './errors.ts';
 import type { InventoryCache } from './inventory-cache.ts';
 import { observe } from './observe.ts';
-import type { Actuator, Deps, Lease, Report } from './ports.ts';
+import type { Actuator, Deps, Lease, TickReport } from './ports.ts';
 import { isRestoringAction, type Refusal, readAgain, refusalFor } from './preconditions.ts';
 import { withReachedPort } from './reached-port.ts';
 
@@ -66,7 +66,7 @@ export interface TickContext {
 export interface TickResult {
   /** `null` after a write conflict: the row must be loaded again. */
   readonly held: LeasedRow | null;
-  readonly report: Report;
+  readonly report: TickReport;
 }
 
 /** The duration of a lease. A holder that crashed is replaced after this. */
@@ -95,7 +95,7 @@ export const tick = async (context: TickContext, held: LeasedRow): Promise<TickR
       ? { state: stepped.state, message: null }
       : tellPeople(telling, stepped.state);
   const committed = await commit(context, held, { plan, state: next.state });
-  const report = (outcome: Outcome | null, state: State, message: Message | null): Report => {
+  const report = (outcome: PlanOutcome | null, state: State, message: Message | null): TickReport => {
     const ending = { outcome, before: held.state, message };
     const result = reportOf(context, observation, { ...stepped, state }, ending);
     deps.recorder?.record({ policy, before: held.state, observation, stepped, report: result });
@@ -116,7 +116,7 @@ export const tick = async (context: TickContext, held: LeasedRow): Promise<TickR
   const isNew = held.state.evictions.every(({ fence }) => fence !== inFlight?.fence);
   const outcome = await act(context, isNew, committed, plan);
   const state = withQueryCommandIds(committed.state, await asking);
-  const settled = settle(policy, state, outcome, deps.clock.nowMs());
+  const settled = recordOutcome(policy, state, outcome, deps.clock.nowMs());
   const told = tellPeople(telling, withAttempts(settled, plan, outcome, observation.nowMs));
   const saved = await saveOutcome(context, committed, told.state);
   return { held: saved, report: report(outcome, told.state, saved === null ? null : told.message) };
@@ -130,7 +130,7 @@ export const tickWithoutStore = async (
   context: TickContext,
   before: State,
   reason: string,
-): Promise<{ readonly report: Report; readonly state: State }> => {
+): Promise<{ readonly report: TickReport; readonly state: State }> => {
   const observation = await observe(context, before);
   const stepped = step(context.policy, before, observation);
   const hold: SafetyBlock = { rail: 'I6', instanceId: null, reason, untilMs: null };
@@ -218,17 +218,17 @@ const saveOutcome = async (
 };
 
 const prevented = (
-  rail: Extract<Outcome, { kind: 'prevented' }>['rail'],
+  rail: Extract<PlanOutcome, { kind: 'prevented' }>['rail'],
   reason: string,
   untouched: boolean,
-): Outcome => ({ kind: 'prevented', rail, reason, untouched });
+): PlanOutcome => ({ kind: 'prevented', rail, reason, untouched });
 
 const act = async (
   context: TickContext,
   untouched: boolean,
   { lease, state }: LeasedRow,
   plan: Extract<Plan, { kind: 'act' }>,
-): Promise<Outcome> => {
+): Promise<PlanOutcome> => {
   const [first] = plan.acts;
   if (first === undefined) return { kind: 'acted', confirmed: false, outcomes: [] };
   const [fresh, look] = await Promise.all([
@@ -275,7 +275,7 @@ const leaseRemainingMs = ({ deps }: TickContext, { untilMs }: Lease): number =>
 const runFinalCheck = async (
   context: TickContext,
   state: State,
-  target: Target,
+  target: InstanceRef,
 ): Promise<ReturnType<typeof finalCheckVerdict>> => {
   const { cache, policy, deps } = context;
   const victim = { ...target, condition: inFlightOf(state)?.condition ?? ('Unknown' as const) };
@@ -293,7 +293,7 @@ const runFinalCheck = async (
 
 /** The actions to perform, and the refusal from the fresh AWS readings, if any. */
 interface CheckedActions {
-  readonly acts: readonly Act[];
+  readonly acts: readonly Action[];
   readonly refusal: Refusal | null;
 }
 
@@ -326,16 +326,16 @@ const perform = async (
 
 const performOne = async (
   actuator: Actuator,
-  each: Act,
+  each: Action,
   { active: side, following }: State,
   signal: AbortSignal,
-): Promise<Performed> => {
+): Promise<ActionResult> => {
   if (each.kind !== 'ask') return await actuator.perform(each, side, signal, following?.group);
   const asked = await actuator.ask?.(each, side, signal);
   return asked ?? { ...deferredOutcome(each, 0, 'hosts cannot be asked'), outcome: 'skipped' };
 };
 
-const deferredOutcome = ({ kind }: Act, nowMs: number, detail: string): Performed => ({
+const deferredOutcome = ({ kind }: Action, nowMs: number, detail: string): ActionResult => ({
   kind,
   startedAtMs: nowMs,
   finishedAtMs: nowMs,
@@ -345,7 +345,7 @@ const deferredOutcome = ({ kind }: Act, nowMs: number, detail: string): Performe
 });
 
 interface TickEnding {
-  readonly outcome: Outcome | null;
+  readonly outcome: PlanOutcome | null;
   readonly before: State;
   readonly message: Message | null;
 }
@@ -355,7 +355,7 @@ const reportOf = (
   observation: Observation,
   { state, nodes, cluster, changes, symptoms, plan }: StepResult,
   { outcome, before, message }: TickEnding,
-): Report => {
+): TickReport => {
   const nowMs = deps.clock.nowMs();
   const courier = observation.move?.courier;
   const carried = courier?.ok === true ? courier.value : null;

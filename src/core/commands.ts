@@ -12,9 +12,9 @@ import {
   blockedBy,
   blockedUnlessEvicted,
   idlePlan,
-  type Planned,
+  type PlanAndState,
   type SafetyBlock,
-  type Tick,
+  type PlanContext,
 } from './model/actions.ts';
 import type { Diagnosis } from './model/diagnosis.ts';
 import { inFlightOf } from './model/evictions.ts';
@@ -36,7 +36,7 @@ import { beginGracefulReplacement, blocksGracefulReplacement } from './remediati
 import { isHostFit, newRestart } from './remediation/restart-begin.ts';
 import { blocksDestruction } from './safety/gate.ts';
 import { describeBlock, ruleName } from './safety/names.ts';
-import { refusalsOf } from './safety/permit.ts';
+import { blocksFor } from './safety/permit.ts';
 
 /** How many results are kept to answer repeated requests. */
 const RESULTS_MAX = 20;
@@ -53,7 +53,7 @@ const STALE = `${ruleName('I2')}: the command is too old to run: try again with 
 const REPLACED = `${ruleName('I1')}: another group receives the traffic, and an action in the previous one has not ended: try again when that is done`;
 
 /** Decides the oldest undecided command. Returns `null` if there is none, or if it waits for a block to clear. */
-export const decideOperatorCommand = (tick: Tick): Planned | null => {
+export const decideOperatorCommand = (tick: PlanContext): PlanAndState | null => {
   const { state, nodes, observation } = tick;
   const order = observation.orders.find(({ id }) => state.orders.every((each) => each.id !== id));
   if (order === undefined) return null;
@@ -86,7 +86,7 @@ export const decideOperatorCommand = (tick: Tick): Planned | null => {
 };
 
 const blocksRestartCommand = (
-  tick: Tick,
+  tick: PlanContext,
   instanceId: InstanceId,
   node: Diagnosis | undefined,
 ): readonly SafetyBlock[] => {
@@ -114,12 +114,12 @@ const blocksRestartCommand = (
       ),
     ];
   return node !== undefined && isServing(node)
-    ? refusalsOf(tick, { kind: 'stop', purpose: 'restart', instanceId })
-    : refusalsOf(tick, { kind: 'kill', purpose: 'eviction', instanceId, isCommanded: true });
+    ? blocksFor(tick, { kind: 'stop', purpose: 'restart', instanceId })
+    : blocksFor(tick, { kind: 'kill', purpose: 'eviction', instanceId, isCommanded: true });
 };
 
 /** A member that serves is drained and stopped gracefully. Any other one is killed. */
-const beginRestart = (tick: Tick, node: Diagnosis, orderId: string): Planned => {
+const beginRestart = (tick: PlanContext, node: Diagnosis, orderId: string): PlanAndState => {
   if (!isServing(node))
     return beginEviction(tick, node, { begunBy: 'order', orderId, isRestart: true });
   const fence = tick.state.fence + 1;
@@ -135,7 +135,7 @@ const asOrdered = (state: State, node: Diagnosis, orderId: string): State => {
 };
 
 /** The commands that would be accepted now, so that no page recommends one that would be refused. */
-export const acceptedCommands = (tick: Tick): NonNullable<Summary['accepted']> => {
+export const acceptedCommands = (tick: PlanContext): NonNullable<Summary['accepted']> => {
   const troubled = tick.nodes.filter(
     ({ suspicion, condition, slow }) =>
       suspicion !== null || condition !== 'Healthy' || slow !== undefined,
@@ -153,7 +153,7 @@ export const acceptedCommands = (tick: Tick): NonNullable<Summary['accepted']> =
 };
 
 const blocksFleetCommand = (
-  tick: Tick,
+  tick: PlanContext,
   kind: OperatorCommand['kind'],
   way: RecoveryPath,
 ): readonly SafetyBlock[] => [
@@ -165,7 +165,7 @@ const blocksFleetCommand = (
 const BUSY_FAILOVER = blockedBy('I1', 'a failover is under way: try again when that is done');
 
 /** Decides `failover`, `move` and `abort`. */
-const decideFleetCommand = (tick: Tick, order: OperatorCommand): Planned | null => {
+const decideFleetCommand = (tick: PlanContext, order: OperatorCommand): PlanAndState | null => {
   const { state, observation } = tick;
   if (order.kind === 'abort') return decideAbort(tick, order);
   const kind = activeGroupState(state).loss === null ? 'order' : 'loss';
@@ -187,7 +187,7 @@ const decideFleetCommand = (tick: Tick, order: OperatorCommand): Planned | null 
 
 /** A planned switchover needs a healthy cluster. It never falls back to a rebuild, which would lose the data. */
 const blocksSwitchCommand = (
-  { policy, state, cluster }: Tick,
+  { policy, state, cluster }: PlanContext,
   kind: OperatorCommand['kind'],
   way: RecoveryPath,
 ): readonly SafetyBlock[] => {
@@ -212,7 +212,7 @@ const NO_SESSIONS =
   'the fleets file names no session maps to replicate: all users would be logged out';
 const NO_STANDBY = 'the fleets file names no standby group';
 
-const decideAbort = (tick: Tick, order: OperatorCommand): Planned => {
+const decideAbort = (tick: PlanContext, order: OperatorCommand): PlanAndState => {
   const { failover } = tick.state;
   if (failover === null) return refused(tick, order, `${ruleName('I1')}: no failover is under way`);
   const state = withRecord(tick, order, { status: 'done', detail: 'it is being rolled back' });
@@ -230,7 +230,7 @@ const isServing = ({ condition, suspicion }: Diagnosis): boolean =>
 type MemberCommand = Pick<OperatorCommand, 'kind'> & { readonly instanceId: string };
 
 const blocksMemberCommand = (
-  tick: Tick,
+  tick: PlanContext,
   order: MemberCommand,
   node: Diagnosis | undefined,
 ): readonly SafetyBlock[] => {
@@ -244,7 +244,7 @@ const blocksMemberCommand = (
   if (instanceId === RETAINED_GROUP) return blocksRetiringGroup(tick);
   if (order.kind === 'evict' && node !== undefined && awaitsOperator(tick, node)) {
     const isBegun = evictionsOf(state).find(isSame(node))?.confirmedAtMs != null;
-    return refusalsOf(tick, { ...kill, purpose: isBegun ? 'nextStep' : 'eviction' });
+    return blocksFor(tick, { ...kill, purpose: isBegun ? 'nextStep' : 'eviction' });
   }
   if (busy !== null) {
     const reason = `${busy.instanceId} is being removed: try again when that is done`;
@@ -253,11 +253,11 @@ const blocksMemberCommand = (
   if (order.kind === 'replace' && node !== undefined && isServing(node)) {
     return blocksGracefulReplacement(tick, instanceId, true);
   }
-  return refusalsOf(tick, { ...kill, purpose: 'eviction' });
+  return blocksFor(tick, { ...kill, purpose: 'eviction' });
 };
 
 /** Only an operator can take this member's removal further. */
-const awaitsOperator = (tick: Tick, node: Diagnosis): boolean => {
+const awaitsOperator = (tick: PlanContext, node: Diagnosis): boolean => {
   const instance = instanceIn(tick.observation, node.instanceId);
   const isDetachedVictim =
     instance !== undefined && isDetached(instance) && evictionsOf(tick.state).some(isSame(node));
@@ -268,7 +268,7 @@ const awaitsOperator = (tick: Tick, node: Diagnosis): boolean => {
  * The gate blocks this member's removal, and no other eviction is in flight. A graceful replacement that waits for such
  * a member does not block the command.
  */
-const isStoppedAtGate = (tick: Tick, node: Diagnosis): boolean => {
+const isStoppedAtGate = (tick: PlanContext, node: Diagnosis): boolean => {
   const isDue = node.suspicion !== null || tick.state.retirement?.phase === 'stop';
   return (
     (evictionsOf(tick.state).some(isSame(node)) || (isDue && inFlightOf(tick.state) === null)) &&
@@ -281,16 +281,16 @@ const describeBlocks = (holds: readonly SafetyBlock[]): string =>
 
 const reasonOf = ({ by, reason }: OperatorCommand): string => `asked for by ${by}: ${reason}`;
 
-const accepted = (tick: Tick, order: OperatorCommand, what: string): Tick => ({
+const accepted = (tick: PlanContext, order: OperatorCommand, what: string): PlanContext => ({
   ...tick,
   state: withRecord(tick, order, { status: 'accepted', detail: `${what} begun` }),
 });
 
-const refused = (tick: Tick, order: OperatorCommand, detail: string): Planned =>
+const refused = (tick: PlanContext, order: OperatorCommand, detail: string): PlanAndState =>
   idlePlan(tick, withRecord(tick, order, { status: 'refused', detail }));
 
 const withRecord = (
-  { state, observation }: Tick,
+  { state, observation }: PlanContext,
   { id, kind, instanceId, member, by }: OperatorCommand,
   decided: Pick<OperatorCommandRecord, 'status' | 'detail'>,
 ): State => {

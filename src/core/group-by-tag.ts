@@ -3,7 +3,7 @@
  * names the one group that is monitored and acted on. That group changes only between actions, or when it has been deleted.
  */
 import { blockedBy, type SafetyBlock } from './model/actions.ts';
-import type { Reading } from './model/observed/fallible.ts';
+import type { Fallible } from './model/observed/fallible.ts';
 import { isSame } from './model/observed/identity.ts';
 import type { Inventory } from './model/observed/inventory.ts';
 import type { State } from './model/state.ts';
@@ -36,13 +36,13 @@ const isOnlyDraining = (eviction: Eviction): boolean =>
   eviction.evictedAtMs !== null && evictionStepOf(eviction, 'replace')?.outcome === 'done';
 
 /** Whether another group than the described one clearly receives the traffic. */
-export const hasTrafficLeft = (inventory: Reading<Inventory>): boolean => {
+export const hasTrafficLeft = (inventory: Fallible<Inventory>): boolean => {
   const following = inventory.ok ? inventory.value.following : undefined;
   return following?.traffic.ok === true && following.traffic.value !== following.group;
 };
 
 /** I2: while it is not clear which group receives traffic, any action might disturb a deployment. */
-export const blocksUnclearGroup = (inventory: Reading<Inventory>): readonly SafetyBlock[] => {
+export const blocksUnclearGroup = (inventory: Fallible<Inventory>): readonly SafetyBlock[] => {
   const traffic = inventory.ok ? inventory.value.following?.traffic : undefined;
   return traffic?.ok === false ? [blockedBy('I2', traffic.error)] : [];
 };
@@ -57,7 +57,7 @@ export const followingOf = ({ following }: Inventory): State['following'] => {
 };
 
 /** Records the group that the inventory describes. After a changeover, the state describes the new group from scratch. */
-export const withFollowedGroup = (stored: State, inventory: Reading<Inventory>): State => {
+export const withFollowedGroup = (stored: State, inventory: Fallible<Inventory>): State => {
   if (!inventory.ok) return stored;
   const following = followingOf(inventory.value);
   const { following: known, ...state } = stored;

@@ -15,7 +15,7 @@
 
 import { decideOperatorCommand } from './commands.ts';
 import { planQuorumLoss, withServing } from './failover/begin.ts';
-import { planMove } from './failover/phases.ts';
+import { planStandbyFailover } from './failover/phases.ts';
 import { planRebuild } from './failover/rebuild.ts';
 import { maintainRetainedGroup } from './failover/retained.ts';
 import { planSessionSnapshot, withSnapshotReport } from './failover/sessions.ts';
@@ -28,9 +28,9 @@ import {
   idlePlan,
   type MaintenanceActions,
   type Plan,
-  type Planned,
-  type Situation,
-  type Tick,
+  type PlanAndState,
+  type Assessment,
+  type PlanContext,
   withBlocks,
 } from './model/actions.ts';
 import { type Diagnosis, isEvictable } from './model/diagnosis.ts';
@@ -62,12 +62,12 @@ import {
   withBackOff,
   withoutOldAttempts,
 } from './safety/back-off.ts';
-import { refusalsOf, withPermit } from './safety/permit.ts';
+import { blocksFor, withPermit } from './safety/permit.ts';
 import { withJoins } from './safety/rate-limit.ts';
 import { blocksAnyAction } from './safety/rules.ts';
 
 /** Every plan must pass the permit. */
-export const planNext = (situation: Situation): Planned => {
+export const planNext = (situation: Assessment): PlanAndState => {
   const { nowMs } = situation.observation;
   const tick = tickOf({
     ...situation,
@@ -77,13 +77,13 @@ export const planNext = (situation: Situation): Planned => {
   return { plan: withBlocks(plan, blocksOfBackOff(state, nowMs)), state };
 };
 
-export const tickOf = (situation: Situation): Tick => ({
+export const tickOf = (situation: Assessment): PlanContext => ({
   ...situation,
   nextCheckAtMs: nextCheck(situation),
   holds: blocksAnyAction(situation),
 });
 
-const planAll = (seen: Tick): Planned => {
+const planAll = (seen: PlanContext): PlanAndState => {
   const { fences, acts: kept } = maintainFences(seen);
   const vault = withSnapshotReport(seen.state.vault, seen.observation);
   const tick = { ...seen, state: { ...seen.state, fences, vault } };
@@ -99,13 +99,13 @@ const planAll = (seen: Tick): Planned => {
 };
 
 /** The retained group is never urgent, and a refusal that concerns it must not cancel an action on the active group. */
-const withRetained = (tick: Tick, planned: Planned): Planned => {
+const withRetained = (tick: PlanContext, planned: PlanAndState): PlanAndState => {
   if (planned.plan.kind === 'act') return planned;
   const kept = maintainRetainedGroup(tick, planned.state);
   return { state: kept.state, plan: withUpkeep(planned.plan, kept) };
 };
 
-const withReversibleChanges = (tick: Tick, given: Planned): Planned =>
+const withReversibleChanges = (tick: PlanContext, given: PlanAndState): PlanAndState =>
   // A final check concerns one victim, and can cancel all actions of its plan, so nothing is added to that plan.
   // In the tick of a traffic switch, the observation still describes the old group as the active one.
   (given.plan.kind === 'act' && given.plan.lastLook) || given.state.active !== tick.state.active
@@ -119,14 +119,14 @@ const withReversibleChanges = (tick: Tick, given: Planned): Planned =>
       );
 
 const planOwnRestarts = (
-  tick: Tick,
-  { state }: Planned,
-): MaintenanceActions & Pick<Planned, 'state'> => planRestarts(tick, state);
+  tick: PlanContext,
+  { state }: PlanAndState,
+): MaintenanceActions & Pick<PlanAndState, 'state'> => planRestarts(tick, state);
 
 const planOwnDuties = (
-  tick: Tick,
-  { state }: Planned,
-): MaintenanceActions & Pick<Planned, 'state'> => ({
+  tick: PlanContext,
+  { state }: PlanAndState,
+): MaintenanceActions & Pick<PlanAndState, 'state'> => ({
   ...planTakeover(tick, state),
   state,
 });
@@ -141,7 +141,7 @@ const withUpkeep = (plan: Plan, { acts, reason, holds = [] }: MaintenanceActions
 };
 
 /** Operators' commands come first, then the fleet as a whole (failover), then single members. */
-const planFleet = (given: Tick): Planned => {
+const planFleet = (given: PlanContext): PlanAndState => {
   const commanded = decideOperatorCommand(given);
   if (commanded !== null) return withFirstFailoverStep(given, commanded);
   const other = { ...given, state: withoutHandover(given.state) };
@@ -163,10 +163,10 @@ const planFleet = (given: Tick): Planned => {
 };
 
 /** In a group that a deployment has replaced, actions in progress are completed and no other begins. */
-const planRunningActions = (tick: Tick): Planned => {
+const planRunningActions = (tick: PlanContext): PlanAndState => {
   const { state } = tick;
   const inFlight = inFlightOf(state);
-  const replacement = (): Planned =>
+  const replacement = (): PlanAndState =>
     state.retirement === null ? idlePlan(tick, state) : planReplacement(tick);
   const planned = inFlight === null ? replacement() : planEviction(tick, inFlight);
   if (planned.plan.kind === 'act') return planned;
@@ -175,14 +175,14 @@ const planRunningActions = (tick: Tick): Planned => {
 };
 
 /** A new failover takes its first actions in the same tick. Its record is committed before any of them runs. */
-const withFirstFailoverStep = (tick: Tick, begun: Planned): Planned => {
+const withFirstFailoverStep = (tick: PlanContext, begun: PlanAndState): PlanAndState => {
   const { failover } = begun.state;
   const isNew = failover !== null && tick.state.failover === null;
   return isNew ? planFailover({ ...tick, state: begun.state }, failover) : begun;
 };
 
-const planFailover = (tick: Tick, failover: Failover): Planned => {
-  const planned = failover.path === 'move' ? planMove(tick, failover) : planRebuild(tick, failover);
+const planFailover = (tick: PlanContext, failover: Failover): PlanAndState => {
+  const planned = failover.path === 'move' ? planStandbyFailover(tick, failover) : planRebuild(tick, failover);
   const next = planned.state.failover;
   // This tick's diagnosis describes the group that was active when the tick began.
   const hasSwapped = planned.state.active !== tick.state.active;
@@ -200,7 +200,7 @@ const planFailover = (tick: Tick, failover: Failover): Planned => {
   return { ...node, state: { ...node.state, failover: { ...next, courier } } };
 };
 
-const planMembers = (given: Tick): Planned => {
+const planMembers = (given: PlanContext): PlanAndState => {
   const tick = releaseInFlightSlot(trackRestarts(given));
   const planned = planMember(tick);
   // A final check concerns one victim, and can cancel all actions of its plan, so nothing is added to that plan.
@@ -214,7 +214,7 @@ const planMembers = (given: Tick): Planned => {
 };
 
 /** Continues the eviction in flight, or starts the next one, or else plans a graceful replacement. */
-const planMember = (given: Tick): Planned => {
+const planMember = (given: PlanContext): PlanAndState => {
   const handover = planHandover(given);
   if (handover?.plan.kind === 'act') return handover;
   const tick = { ...given, state: handover?.state ?? withoutHandover(given.state) };
@@ -230,7 +230,7 @@ const planMember = (given: Tick): Planned => {
     .sort((a, b) => sinceMs(a) - sinceMs(b) || (a.instanceId < b.instanceId ? -1 : 1));
   const judged = evictable.map((node) => ({
     node,
-    holds: refusalsOf(tick, { kind: 'kill', purpose: 'eviction', instanceId: node.instanceId }),
+    holds: blocksFor(tick, { kind: 'kill', purpose: 'eviction', instanceId: node.instanceId }),
   }));
   // An eviction that backs off is not begun, and the next member has its turn.
   let waiting = state;
@@ -270,7 +270,7 @@ const isStoppedForRestart = (state: State, { instanceId, suspicion }: Diagnosis)
 const sinceMs = ({ suspicion }: Diagnosis): number => suspicion?.sinceMs ?? 0;
 
 /** A member that fails during its graceful replacement is evicted. That also completes the operator's command. */
-const startEviction = (tick: Tick, node: Diagnosis): Planned => {
+const startEviction = (tick: PlanContext, node: Diagnosis): PlanAndState => {
   const { retirement } = tick.state;
   const isRetiring = retirement?.instanceId === node.instanceId;
   return beginEviction(tick, node, {
@@ -284,7 +284,7 @@ const startEviction = (tick: Tick, node: Diagnosis): Planned => {
  * unresponsive member takes a full probe timeout, so the deciding tick is timed for its probe round to end exactly when
  * the tolerance does.
  */
-const nextCheck = (situation: Situation): number => {
+const nextCheck = (situation: Assessment): number => {
   const { policy, nodes, state, observation } = situation;
   const { startedAtMs, nowMs } = observation;
   const suspicions = nodes.flatMap(({ suspicion }) => suspicion ?? []);
@@ -308,7 +308,7 @@ const nextCheck = (situation: Situation): number => {
 };
 
 /** The two tick times that confirm quorum loss without delay: one for a round that times out, one for a fast round. */
-const lossConfirmationTicksMs = ({ policy, state }: Situation): readonly number[] => {
+const lossConfirmationTicksMs = ({ policy, state }: Assessment): readonly number[] => {
   const { confirmMs, probeDeadlineMs } = policy;
   const sureSinceMs =
     state.failover === null ? (activeGroupState(state).loss?.sureSinceMs ?? null) : null;

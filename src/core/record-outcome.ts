@@ -3,7 +3,7 @@
 import { runTimers, STOPPED_TIMERS } from './diagnosis/timers.ts';
 import { withRoutingOutcome } from './failover/balancer-check.ts';
 import { withReplicationOutcome } from './failover/sessions.ts';
-import type { ActionOutcome, Outcome } from './model/actions.ts';
+import type { ActionOutcome, PlanOutcome } from './model/actions.ts';
 import { inFlightOf, withEviction, withoutEviction } from './model/evictions.ts';
 import { isSame } from './model/observed/identity.ts';
 import { withRestartOutcome } from './model/restarts.ts';
@@ -21,7 +21,7 @@ import { withWitnessedOutcome } from './remediation/witnessed-kill.ts';
 import { withKill } from './safety/rate-limit.ts';
 
 /** @param policy sets how long the kill history is kept for the rate limit */
-export const settle = (policy: Policy, state: State, outcome: Outcome, nowMs: number): State => {
+export const recordOutcome = (policy: Policy, state: State, outcome: PlanOutcome, nowMs: number): State => {
   switch (outcome.kind) {
     case 'prevented':
       return outcome.untouched ? withoutPlan(state) : withoutUnsentFences(state);
@@ -69,7 +69,7 @@ const afterCancellation = (
 const afterActions = (
   policy: Policy,
   state: State,
-  { confirmed, outcomes }: Extract<Outcome, { kind: 'acted' }>,
+  { confirmed, outcomes }: Extract<PlanOutcome, { kind: 'acted' }>,
   nowMs: number,
 ): State => {
   const fences = state.fences.map((fence) => outcomes.reduce(withOutcome, fence));

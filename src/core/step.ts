@@ -25,8 +25,8 @@ import {
   type Change,
   type HostQuery,
   type Plan,
-  type Planned,
-  type Situation,
+  type PlanAndState,
+  type Assessment,
 } from './model/actions.ts';
 import { type ClusterDiagnosis, type Diagnosis, toleratedSuspicion } from './model/diagnosis.ts';
 import type { Observation } from './model/observation.ts';
@@ -51,7 +51,7 @@ export interface StepResult {
   readonly learnt: State;
   readonly plan: Plan;
   /** In shadow mode, when the plan is blocked: the plan in mode `act` and without a pause. Otherwise `null`. */
-  readonly unheld: Planned | null;
+  readonly unheld: PlanAndState | null;
   /** Read-only queries to hosts, sent in addition to the plan. */
   readonly questions: readonly HostQuery[];
   readonly nodes: readonly Diagnosis[];
@@ -147,7 +147,7 @@ const changesSince = (
   return [...ofNodes, ofCluster].filter(({ from, to }) => from !== to);
 };
 
-const summaryOf = (situation: Situation, plan: Plan): Summary => {
+const summaryOf = (situation: Assessment, plan: Plan): Summary => {
   const { policy, cluster, nodes, state, observation } = situation;
   const holds = blocksOf(plan);
   const mayNeedOperator =

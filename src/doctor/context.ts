@@ -15,11 +15,11 @@ import { type Check, notChecked } from './report.ts';
 import type { ExerciseRequest, Trigger } from './request.ts';
 
 /** A deployed fleet, with the adapters that reach it. */
-export interface Patient extends FleetParts {
+export interface DeployedFleet extends FleetParts {
   readonly deps: Deps;
 }
 
-export interface Doctor extends Patient {
+export interface Doctor extends DeployedFleet {
   readonly own: DoctorSettings;
   /** `deploy` of the deployed fleets file. */
   readonly deployment: Deployment;
@@ -27,7 +27,7 @@ export interface Doctor extends Patient {
   readonly exercise: (request: ExerciseRequest, signal: AbortSignal) => Promise<readonly Check[]>;
 }
 
-export interface Examination extends Doctor {
+export interface CheckContext extends Doctor {
   readonly trigger: Trigger;
   readonly row: Row;
   readonly side: GroupColor;

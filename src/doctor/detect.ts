@@ -3,13 +3,13 @@
 import type { Fleet } from '../config/fleet.ts';
 import { observeOnce } from '../controller/evaluate-once.ts';
 import type { Instance } from '../core/model/observed/inventory.ts';
-import type { Finding, Probe, Round } from '../core/model/observed/probes.ts';
+import type { ProbeResult, Probe, Round } from '../core/model/observed/probes.ts';
 import { UNRESERVED_WARNING } from '../deploy/concurrency.ts';
 import { networksOf } from '../prober/networks.ts';
 import { isStale } from '../views/status.ts';
 import { listed } from './audit/part.ts';
 import { readProberPlaces } from './aws/subnets.ts';
-import { attemptAll, count, type Examination } from './context.ts';
+import { attemptAll, count, type CheckContext } from './context.ts';
 import { openNodePort, REDEPLOY } from './fixes.ts';
 import { type Check, failed, notApplicable, notChecked, orPassed } from './report.ts';
 import { checkSelfTest } from './self-test.ts';
@@ -18,7 +18,7 @@ import { checkSelfTest } from './self-test.ts';
 const ROUNDS_MAX = 3;
 const BETWEEN_ROUNDS_MS = 1_000;
 
-export const checkDetect = async (examination: Examination): Promise<readonly Check[]> => [
+export const checkDetect = async (examination: CheckContext): Promise<readonly Check[]> => [
   ...(await attemptAll({
     probes: checkProbes(examination),
     zones: checkZones(examination),
@@ -29,7 +29,7 @@ export const checkDetect = async (examination: Examination): Promise<readonly Ch
 ];
 
 /** Two probers in one zone share its failures, and would confirm each other's wrong view. @throws CallFailed */
-const checkZones = async (examination: Examination): Promise<readonly Check[]> => {
+const checkZones = async (examination: CheckContext): Promise<readonly Check[]> => {
   const places = await readProberPlaces(examination, examination.signal);
   const zones = places.flatMap(({ subnets }) => subnets.map(({ zone }) => zone));
   if (new Set(zones).size > 1) return [];
@@ -37,7 +37,7 @@ const checkZones = async (examination: Examination): Promise<readonly Check[]> =
   return [failed('zones', `no prober runs outside of zone ${zones[0] ?? 'unknown'}`, fix)];
 };
 
-const controllerProblems = ({ own, row, deps }: Examination): readonly Check[] => {
+const controllerProblems = ({ own, row, deps }: CheckContext): readonly Check[] => {
   // Right after the first deploy there is no state yet. The alarm `silent` covers a controller that never starts.
   if (row.state === null || !isStale({ state: row.state, nowMs: deps.clock.nowMs() })) return [];
   const fix = `read the log of quorate-${own.stage}-schedule, unless its schedule or its function is reported too`;
@@ -57,7 +57,7 @@ interface Sighting extends Problem {
   readonly instanceId: string | null;
 }
 
-const checkProbes = async (examination: Examination): Promise<readonly Check[]> => {
+const checkProbes = async (examination: CheckContext): Promise<readonly Check[]> => {
   const { fleet, members, deps } = examination;
   if (members.length === 0) return [notChecked('probes', 'the group has no instance in service')];
   const outside = members.filter(({ address }) => !networksOf(fleet)(address));
@@ -80,7 +80,7 @@ const checkProbes = async (examination: Examination): Promise<readonly Check[]> 
 };
 
 /** The problems that every round shows. */
-const lastingProblems = async (examination: Examination): Promise<readonly Sighting[]> => {
+const lastingProblems = async (examination: CheckContext): Promise<readonly Sighting[]> => {
   const { fleet, deps, row, signal } = examination;
   const keyOf = ({ id, prober, instanceId }: Sighting): string => `${id} ${prober} ${instanceId}`;
   const probe = async (): Promise<readonly Sighting[]> => {
@@ -109,7 +109,7 @@ const lastingProblems = async (examination: Examination): Promise<readonly Sight
   return lasting;
 };
 
-const sightingsIn = ({ active, members, deps }: Examination, round: Round): readonly Sighting[] => {
+const sightingsIn = ({ active, members, deps }: CheckContext, round: Round): readonly Sighting[] => {
   const prober = round.observer;
   const broken = (what: string): readonly Sighting[] => {
     const fix = `read the log of ${prober}; without any log line, check that its subnet exists and has free addresses`;
@@ -130,7 +130,7 @@ const sightingsIn = ({ active, members, deps }: Examination, round: Round): read
 /** @param isBooting the instance is new, and does not pass the load balancer's health check yet */
 export const problemsIn = (
   fleet: Fleet,
-  finding: Finding,
+  finding: ProbeResult,
   isBooting: boolean,
 ): readonly Problem[] => {
   const { judgement } = finding;
@@ -148,7 +148,7 @@ export const problemsIn = (
   );
 };
 
-const memberProblems = ({ member }: Fleet, finding: Finding): readonly Problem[] => {
+const memberProblems = ({ member }: Fleet, finding: ProbeResult): readonly Problem[] => {
   const { judgement, noList, work, isPortSilent } = finding;
   const id = 'member-port';
   // The judgement alone does not tell a closed port from a hung member while the application answers.
@@ -192,7 +192,7 @@ const endpointProblems = (
 };
 
 const checkOf = async (
-  examination: Examination,
+  examination: CheckContext,
   same: readonly Sighting[],
 ): Promise<readonly Check[]> => {
   const [first] = same;

@@ -6,7 +6,7 @@ import { seconds } from '../core/seconds.ts';
 import { listed } from './audit/part.ts';
 import { checkHosts } from './aws/host-check.ts';
 import { classicBalancerWarnings } from './classic-balancer.ts';
-import { attemptAll, count, type Examination } from './context.ts';
+import { attemptAll, count, type CheckContext } from './context.ts';
 import { quorate } from './fixes.ts';
 import { groupTagProblems, instanceTagProblems, targetGroupTagProblems } from './groups.ts';
 import { AGENT_FIX, evaluateHost, type HostResult } from './hosts.ts';
@@ -14,7 +14,7 @@ import { checkPermissions, evictionNeeds } from './permissions.ts';
 import { type Check, failed, notChecked, orPassed } from './report.ts';
 import { checkSafety } from './safety.ts';
 
-export const checkEvict = async (examination: Examination): Promise<readonly Check[]> => [
+export const checkEvict = async (examination: CheckContext): Promise<readonly Check[]> => [
   ...pauseProblems(examination),
   ...instanceTagProblems(examination),
   ...(examination.inventory.groupTagged ? [] : groupTagProblems(examination, examination.group)),
@@ -27,14 +27,14 @@ export const checkEvict = async (examination: Examination): Promise<readonly Che
   })),
 ];
 
-const pauseProblems = (examination: Examination): readonly Check[] => {
+const pauseProblems = (examination: CheckContext): readonly Check[] => {
   const [pause] = pausesInForce(examination.row.pause, examination.deps.clock.nowMs());
   if (pause === undefined) return [];
   const detail = `the fleet is paused by ${pause.by} (${pause.reason}), so no action runs`;
   return [failed('pause', detail, { fix: 'resume', commands: [quorate(examination, 'resume')] })];
 };
 
-const checkAllHosts = async (examination: Examination): Promise<readonly Check[]> => {
+const checkAllHosts = async (examination: CheckContext): Promise<readonly Check[]> => {
   const { members, fleet } = examination;
   if (members.length === 0) return [notChecked('hosts', 'the group has no instance in service')];
   // SSM refuses the whole command if one host is untagged or has no agent.
@@ -68,7 +68,7 @@ const checkAllHosts = async (examination: Examination): Promise<readonly Check[]
 
 /** One slow delivery is no mistake in the setup, and may be due to a shared command, so slow hosts get a second one. */
 const askTwice = async (
-  { clients, settings, fleet, deps, signal }: Examination,
+  { clients, settings, fleet, deps, signal }: CheckContext,
   ids: readonly InstanceId[],
 ): Promise<ReadonlyMap<InstanceId, HostResult>> => {
   const ask = async (hosts: readonly InstanceId[]) => {

@@ -11,7 +11,7 @@ import { within } from '../aws/sdk/call.ts';
 import { followedIn } from '../core/group-by-tag.ts';
 import type { Inventory } from '../core/model/observed/inventory.ts';
 import { terminateDryRun } from './aws/termination.ts';
-import { attempt, membersOf, type Patient, unread } from './context.ts';
+import { attempt, membersOf, type DeployedFleet, unread } from './context.ts';
 import { incidentIn } from './incident.ts';
 import { type Check, failed, notChecked, passed } from './report.ts';
 import { ExerciseRequest } from './request.ts';
@@ -22,7 +22,7 @@ const STEP_DEADLINE_MS = 5_000;
 
 export const answerExercise = async (
   event: unknown,
-  patients: readonly (Patient & { readonly name: string })[],
+  patients: readonly (DeployedFleet & { readonly name: string })[],
 ): Promise<{ readonly ok: true; readonly checks: readonly Check[] } | Refusal> => {
   const parsed = v.safeParse(ExerciseRequest, event);
   if (!parsed.success) return wrongRequest(parsed.issues);
@@ -32,7 +32,7 @@ export const answerExercise = async (
   return { ok: true, checks: await attempt(request.exercise, exercise(patient, request)) };
 };
 
-const exercise = async (patient: Patient, request: ExerciseRequest): Promise<readonly Check[]> => {
+const exercise = async (patient: DeployedFleet, request: ExerciseRequest): Promise<readonly Check[]> => {
   const { fleet, deps } = patient;
   const { state } = await deps.store.load(fleet.name, within(STEP_DEADLINE_MS));
   const incident = incidentIn(state, deps.clock.nowMs());
@@ -52,7 +52,7 @@ const exercise = async (patient: Patient, request: ExerciseRequest): Promise<rea
 
 /** Shadow mode and missing tags are reported by other checks. */
 const exerciseTermination = async (
-  { fleet, clients }: Patient,
+  { fleet, clients }: DeployedFleet,
   inventory: Inventory,
 ): Promise<readonly Check[]> => {
   const tagged = membersOf(inventory).filter((each) => each.tagged);

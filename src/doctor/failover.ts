@@ -7,7 +7,7 @@ import { type Fleet, fleetOn } from '../config/fleet.ts';
 import { QuorateError } from '../controller/errors.ts';
 import { oppositeGroup } from '../core/model/observed/identity.ts';
 import { type GroupSetup, readGroupSetup } from './aws/group-setup.ts';
-import { attemptAll, type Examination } from './context.ts';
+import { attemptAll, type CheckContext } from './context.ts';
 import { aws, missingRules, quorate, quoted, REDEPLOY, tagBalancing } from './fixes.ts';
 import { groupTagProblems, suspensionProblems, targetGroupTagProblems } from './groups.ts';
 import { checkLastMove } from './last-failover.ts';
@@ -18,7 +18,7 @@ import { type Check, failed, notApplicable, orPassed } from './report.ts';
 const NO_STANDBY =
   'no standby is configured, so a lost cluster is rebuilt in place, without its sessions';
 
-export const checkFailover = async (examination: Examination): Promise<readonly Check[]> => {
+export const checkFailover = async (examination: CheckContext): Promise<readonly Check[]> => {
   const standby = fleetOn(examination.fleet, oppositeGroup(examination.side));
   if (standby === null) return [notApplicable('standby', NO_STANDBY)];
   return await attemptAll({
@@ -28,7 +28,7 @@ export const checkFailover = async (examination: Examination): Promise<readonly 
   });
 };
 
-const checkRouting = async (examination: Examination): Promise<readonly Check[]> => {
+const checkRouting = async (examination: CheckContext): Promise<readonly Check[]> => {
   const { deps, side, group, signal } = examination;
   const router = createRouter({ ...examination, clock: deps.clock });
   const routing = await router?.read(signal).catch((error: unknown) => {
@@ -61,7 +61,7 @@ const checkRouting = async (examination: Examination): Promise<readonly Check[]>
   ];
 };
 
-const checkVerification = async (examination: Examination): Promise<readonly Check[]> => {
+const checkVerification = async (examination: CheckContext): Promise<readonly Check[]> => {
   const { fleet, exercise, trigger, signal, network } = examination;
   const { routing, policy, name } = fleet;
   // The other kinds of routing verify the nodes directly, which is what `detect` checks.
@@ -78,7 +78,7 @@ const checkVerification = async (examination: Examination): Promise<readonly Che
   return checks.map((check) => (isUnanswered(check) ? { ...check, ...fix } : check));
 };
 
-const checkStandby = async (examination: Examination, fleet: Fleet): Promise<readonly Check[]> => {
+const checkStandby = async (examination: CheckContext, fleet: Fleet): Promise<readonly Check[]> => {
   const { clients, signal, group } = examination;
   let standby: GroupSetup;
   try {
@@ -107,7 +107,7 @@ const checkStandby = async (examination: Examination, fleet: Fleet): Promise<rea
   ];
 };
 
-const capacityProblems = (examination: Examination, standby: GroupSetup): readonly Check[] => {
+const capacityProblems = (examination: CheckContext, standby: GroupSetup): readonly Check[] => {
   const { inventory, fleet, group } = examination;
   const { name, max, targetGroups } = standby;
   const resize = `autoscaling update-auto-scaling-group --auto-scaling-group-name ${quoted(name)} --max-size ${inventory.max}`;
@@ -135,7 +135,7 @@ const capacityProblems = (examination: Examination, standby: GroupSetup): readon
   ];
 };
 
-const retainedProblems = (examination: Examination, { name }: GroupSetup): readonly Check[] =>
+const retainedProblems = (examination: CheckContext, { name }: GroupSetup): readonly Check[] =>
   examination.row.state?.retained === undefined
     ? []
     : [

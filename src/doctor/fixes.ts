@@ -2,7 +2,7 @@
 
 import { FLEET_TAG } from '../aws/inventory/group.ts';
 import type { Network, SecurityGroup } from './aws/security-groups.ts';
-import type { Doctor, Examination } from './context.ts';
+import type { Doctor, CheckContext } from './context.ts';
 import type { Fix } from './report.ts';
 
 type Deployment = Pick<Doctor, 'own' | 'fleet'>;
@@ -72,7 +72,7 @@ export const missingRules = (
     : { fix: `open port ${port} from the probers' security group to the ${target}`, commands };
 };
 
-export const openNodePort = async (examination: Examination, port: number): Promise<Fix> => {
+export const openNodePort = async (examination: CheckContext, port: number): Promise<Fix> => {
   const network = await examination.network();
   if (network === null)
     return { fix: `allow TCP port ${port} from the probers' security group to the nodes'` };

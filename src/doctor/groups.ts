@@ -3,14 +3,14 @@
 import { FLEET_TAG } from '../aws/inventory/group.ts';
 import { listed } from './audit/part.ts';
 import type { GroupSetup } from './aws/group-setup.ts';
-import type { Examination } from './context.ts';
+import type { CheckContext } from './context.ts';
 import { aws, quoted, tagBalancing, tagGroup, tagInstances } from './fixes.ts';
 import { type Check, failed } from './report.ts';
 
-const lacksTag = ({ fleet }: Examination): string => `no tag ${FLEET_TAG}=${fleet.name}`;
+const lacksTag = ({ fleet }: CheckContext): string => `no tag ${FLEET_TAG}=${fleet.name}`;
 
 export const groupTagProblems = (
-  examination: Examination,
+  examination: CheckContext,
   { name, tag }: GroupSetup,
 ): readonly Check[] => {
   if (tag === 'propagated') return [];
@@ -21,7 +21,7 @@ export const groupTagProblems = (
   return [failed('group-tag', detail, tagGroup(examination, name))];
 };
 
-export const instanceTagProblems = (examination: Examination): readonly Check[] => {
+export const instanceTagProblems = (examination: CheckContext): readonly Check[] => {
   const ids = examination.members.filter(({ tagged }) => !tagged).map((each) => each.instanceId);
   if (ids.length === 0) return [];
   const detail = `${listed(ids)}: ${lacksTag(examination)}`;
@@ -29,7 +29,7 @@ export const instanceTagProblems = (examination: Examination): readonly Check[] 
 };
 
 export const targetGroupTagProblems = (
-  examination: Examination,
+  examination: CheckContext,
   { targetGroups }: GroupSetup,
 ): readonly Check[] => {
   const untagged = targetGroups.filter(({ isTagged }) => !isTagged);
@@ -43,7 +43,7 @@ export const targetGroupTagProblems = (
 const NEEDED_PROCESSES: readonly string[] = ['Launch', 'Terminate', 'AddToLoadBalancer'];
 
 export const suspensionProblems = (
-  examination: Examination,
+  examination: CheckContext,
   { name, suspended }: GroupSetup,
 ): readonly Check[] => {
   const processes = suspended.filter((each) => NEEDED_PROCESSES.includes(each));

@@ -1,5 +1,5 @@
 /** When traffic last moved to the other group. Only such a move proves that the standby boots and forms a cluster. */
-import type { Examination } from './context.ts';
+import type { CheckContext } from './context.ts';
 import { readRecord } from './record.ts';
 import { type Check, passed } from './report.ts';
 
@@ -15,7 +15,7 @@ export const checkLastMove = async ({
   deps: { store, clock },
   row,
   signal,
-}: Examination): Promise<readonly Check[]> => {
+}: CheckContext): Promise<readonly Check[]> => {
   const nowMs = clock.nowMs();
   const [incidents = [], known] = await Promise.all([
     store.history?.recall(fleet.name, nowMs - HISTORY_MS, nowMs, signal),

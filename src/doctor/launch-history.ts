@@ -3,7 +3,7 @@
 import { seconds } from '../core/seconds.ts';
 import type { GroupSetup } from './aws/group-setup.ts';
 import { readLaunchFailure, readLaunchHooks } from './aws/launch-history.ts';
-import type { Examination } from './context.ts';
+import type { CheckContext } from './context.ts';
 import { aws, quoted } from './fixes.ts';
 import { HOOK_CHECK, readRecord } from './record.ts';
 import { type Check, failed, notChecked, passed } from './report.ts';
@@ -16,7 +16,7 @@ export const PROVE_LAUNCH =
  * launched after doctor first saw the hook. @throws QuorateError
  */
 export const checkHooks = async (
-  examination: Examination,
+  examination: CheckContext,
   group: GroupSetup,
 ): Promise<readonly Check[]> => {
   const { clients, deps, fleet, members, signal } = examination;
@@ -40,7 +40,7 @@ export const checkHooks = async (
 
 /** @throws CallFailed */
 export const checkLastLaunch = async (
-  { clients, signal }: Examination,
+  { clients, signal }: CheckContext,
   { name, isShort }: GroupSetup,
 ): Promise<readonly Check[]> => {
   const reason = await readLaunchFailure(clients, name, signal);

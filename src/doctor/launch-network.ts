@@ -9,7 +9,7 @@ import {
   type SecurityGroup,
 } from './aws/security-groups.ts';
 import { readProberPlaces, type Subnet } from './aws/subnets.ts';
-import type { Examination } from './context.ts';
+import type { CheckContext } from './context.ts';
 import { authorize, aws } from './fixes.ts';
 import { type Check, failed } from './report.ts';
 
@@ -40,7 +40,7 @@ const groupIdsOf = ({ SecurityGroups = [] }: Described): readonly string[] =>
 
 /** @throws CallFailed */
 export const securityGroupProblems = async (
-  examination: Examination,
+  examination: CheckContext,
   next: Next,
 ): Promise<readonly Check[]> => {
   const { clients, signal } = examination;
@@ -79,7 +79,7 @@ export const securityGroupProblems = async (
 
 /** The connections that `model`, a running member, has and the next instance would not. @throws CallFailed */
 const lostConnections = async (
-  examination: Examination,
+  examination: CheckContext,
   group: GroupSetup,
   next: End,
   model: Described,
@@ -135,7 +135,7 @@ const mayEnter = ([from, to, port]: Connection): boolean =>
 const isOpen = (connection: Connection): boolean => mayLeave(connection) && mayEnter(connection);
 
 /** An end without a security group gets no command, because only its owner knows the right range of addresses. */
-const commandsFor = (examination: Examination, connection: Connection): readonly string[] => {
+const commandsFor = (examination: CheckContext, connection: Connection): readonly string[] => {
   const [
     {
       groups: [from],

@@ -13,14 +13,14 @@ import {
 } from './aws/launch-template.ts';
 import { contains } from './aws/security-groups.ts';
 import { readSubnets, type Subnet } from './aws/subnets.ts';
-import { attemptAll, type Examination } from './context.ts';
+import { attemptAll, type CheckContext } from './context.ts';
 import { aws, quoted, REDEPLOY } from './fixes.ts';
 import { checkHooks, checkLastLaunch, PROVE_LAUNCH } from './launch-history.ts';
 import { securityGroupProblems } from './launch-network.ts';
 import { type Check, failed, notChecked, orPassed } from './report.ts';
 
 export const checkLaunch = async (
-  examination: Examination,
+  examination: CheckContext,
   group: GroupSetup,
 ): Promise<readonly Check[]> =>
   await attemptAll({
@@ -31,7 +31,7 @@ export const checkLaunch = async (
 
 /** @throws CallFailed */
 const checkSettings = async (
-  examination: Examination,
+  examination: CheckContext,
   group: GroupSetup,
 ): Promise<readonly Check[]> => {
   const { clients, members, signal } = examination;
@@ -68,7 +68,7 @@ const checkSettings = async (
 };
 
 const subnetProblems = (
-  { fleet }: Examination,
+  { fleet }: CheckContext,
   { name, subnets: ids }: GroupSetup,
   subnets: readonly Subnet[],
 ): readonly Check[] => {
@@ -90,7 +90,7 @@ const subnetProblems = (
 };
 
 const keepTagProblems = (
-  examination: Examination,
+  examination: CheckContext,
   { name, propagated }: GroupSetup,
 ): readonly Check[] => {
   if (!propagated.includes(KEEP_TAG)) return [];

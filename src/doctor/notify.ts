@@ -1,7 +1,7 @@
 /** Notify: somebody receives the notifications, and the last one was delivered. */
 
 import { readingOf } from '../aws/sdk/call.ts';
-import type { Reading } from '../core/model/observed/fallible.ts';
+import type { Fallible } from '../core/model/observed/fallible.ts';
 import { listed } from './audit/part.ts';
 import {
   countDeadLetters,
@@ -41,7 +41,7 @@ const CONFIRM = 'open the link in the mail "AWS Notification - Subscription Conf
 export const checkReceivers = (
   deployment: Deployment,
   { confirmed, pending }: Subscribers,
-  mail: Reading<LastMail | null>,
+  mail: Fallible<LastMail | null>,
 ): Check => {
   const { topic } = deployment.own;
   const { email = [], slack, pagerduty } = deployment.deployment;

@@ -2,17 +2,17 @@
 
 import { listenerOf } from '../config/balancer-arn.ts';
 import { type Denial, type Need, simulate } from './aws/simulation.ts';
-import type { Examination } from './context.ts';
+import type { CheckContext } from './context.ts';
 import { type Check, failed, notChecked, orPassed } from './report.ts';
 
 const SHADOW =
   'shadow mode has no permission to act, so that is not checked: set mode: act and deploy';
 
-const arnOf = ({ own }: Examination, service: string, rest: string): string =>
+const arnOf = ({ own }: CheckContext, service: string, rest: string): string =>
   `arn:aws:${service}:${own.region}:${own.account}:${rest}`;
 
 /** The policies do not tell instances apart, so one stands for all. */
-const instanceOf = (examination: Examination): readonly string[] =>
+const instanceOf = (examination: CheckContext): readonly string[] =>
   examination.members
     .slice(0, 1)
     .map(({ instanceId }) => arnOf(examination, 'ec2', `instance/${instanceId}`));
@@ -22,7 +22,7 @@ const need = (service: string, actions: string, resources: readonly string[]): N
   resources,
 });
 
-export const evictionNeeds = (examination: Examination): readonly Need[] => {
+export const evictionNeeds = (examination: CheckContext): readonly Need[] => {
   const { settings, group, fleet } = examination;
   const start = fleet.policy.restart === true ? ['start-member'] : [];
   const documents = ['kill-member', 'fence-peer', 'stop-member', ...start, 'ask-host'].map((name) =>
@@ -36,7 +36,7 @@ export const evictionNeeds = (examination: Examination): readonly Need[] => {
   ];
 };
 
-export const replacementNeeds = (examination: Examination): readonly Need[] => {
+export const replacementNeeds = (examination: CheckContext): readonly Need[] => {
   const { group, settings } = examination;
   const actions =
     'TerminateInstanceInAutoScalingGroup EnterStandby ExitStandby SetDesiredCapacity SetInstanceHealth SuspendProcesses ResumeProcesses';
@@ -49,7 +49,7 @@ export const replacementNeeds = (examination: Examination): readonly Need[] => {
 
 /** @param groups the ARNs of both groups */
 export const failoverNeeds = (
-  examination: Examination,
+  examination: CheckContext,
   groups: readonly string[],
 ): readonly Need[] => {
   const { fleet, settings } = examination;
@@ -61,7 +61,7 @@ export const failoverNeeds = (
   ];
 };
 
-const routingNeeds = ({ fleet }: Examination, groups: readonly string[]): readonly Need[] => {
+const routingNeeds = ({ fleet }: CheckContext, groups: readonly string[]): readonly Need[] => {
   const { routing } = fleet;
   if (routing === null) return [];
   switch (routing.kind) {
@@ -88,7 +88,7 @@ const routingNeeds = ({ fleet }: Examination, groups: readonly string[]): readon
 
 /** @throws CallFailed */
 export const checkPermissions = async (
-  { fleet, own, clients, signal }: Examination,
+  { fleet, own, clients, signal }: CheckContext,
   needs: readonly Need[],
 ): Promise<readonly Check[]> => {
   if (fleet.policy.mode !== 'act') return [notChecked('permissions', SHADOW)];

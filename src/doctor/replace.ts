@@ -2,14 +2,14 @@
 
 import { listed } from './audit/part.ts';
 import { findProtected } from './aws/termination.ts';
-import { attemptAll, type Examination } from './context.ts';
+import { attemptAll, type CheckContext } from './context.ts';
 import { aws } from './fixes.ts';
 import { groupTagProblems, instanceTagProblems, suspensionProblems } from './groups.ts';
 import { checkLaunch } from './launch.ts';
 import { checkPermissions, replacementNeeds } from './permissions.ts';
 import { type Check, failed, orPassed } from './report.ts';
 
-export const checkReplace = async (examination: Examination): Promise<readonly Check[]> => {
+export const checkReplace = async (examination: CheckContext): Promise<readonly Check[]> => {
   const { group, fleet, exercise, signal } = examination;
   const tags = [...groupTagProblems(examination, group), ...instanceTagProblems(examination)];
   const request = { fleet: fleet.name, exercise: 'replace', changesListener: false } as const;
@@ -26,7 +26,7 @@ export const checkReplace = async (examination: Examination): Promise<readonly C
 };
 
 /** `DryRun` tests permissions only, and does not notice termination protection. */
-const checkProtection = async (examination: Examination): Promise<readonly Check[]> => {
+const checkProtection = async (examination: CheckContext): Promise<readonly Check[]> => {
   const { clients, members, signal } = examination;
   const tagged = members.filter((each) => each.tagged);
   const ids = await findProtected(clients.retried.ec2, tagged, signal);

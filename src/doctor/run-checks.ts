@@ -7,7 +7,7 @@ import { followedIn, followingOf } from '../core/group-by-tag.ts';
 import { activeGroupState, INITIAL_STATE } from '../core/model/state.ts';
 import { readGroupSetup } from './aws/group-setup.ts';
 import { readNetwork } from './aws/security-groups.ts';
-import { attempt, type Doctor, type Examination, membersOf, unread } from './context.ts';
+import { attempt, type Doctor, type CheckContext, membersOf, unread } from './context.ts';
 import { checkDetect } from './detect.ts';
 import { checkEvict } from './evict.ts';
 import { checkFailover } from './failover.ts';
@@ -37,7 +37,7 @@ const REPEAT_UNTIL_MS = 13_000;
 
 type OfGroup = Exclude<CapabilityName, 'notify'>;
 
-const CHECKS: Readonly<Record<OfGroup, (examination: Examination) => Promise<readonly Check[]>>> = {
+const CHECKS: Readonly<Record<OfGroup, (examination: CheckContext) => Promise<readonly Check[]>>> = {
   detect: checkDetect,
   evict: checkEvict,
   replace: checkReplace,
@@ -52,7 +52,7 @@ export const examine = async (doctor: Doctor, trigger: Trigger): Promise<DoctorR
   const signal = within(DEADLINE_MS);
   const row = await deps.store.load(fleet.name, signal);
   const incident = incidentIn(row.state, atMs);
-  let prepared: Promise<Examination | Check> | undefined;
+  let prepared: Promise<CheckContext | Check> | undefined;
   const checksOf = async (name: CapabilityName): Promise<readonly Check[]> => {
     if (name === 'notify') return await checkNotify(doctor, signal);
     // The probers run during an incident anyway, and what they cannot reach may be its cause.
@@ -99,7 +99,7 @@ const TAG_FIX =
 const prepare = async (
   doctor: Doctor,
   run: { readonly trigger: Trigger; readonly row: Row; readonly signal: AbortSignal },
-): Promise<Examination | Check> => {
+): Promise<CheckContext | Check> => {
   const { fleet, deps, clients, settings } = doctor;
   const { row, signal } = run;
   const state = row.state ?? INITIAL_STATE;

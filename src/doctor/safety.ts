@@ -3,22 +3,22 @@ import { KEEP_TAG } from '../aws/inventory/kept-tag.ts';
 import { DEPLOYING_TAG } from '../aws/inventory/other-actors.ts';
 import type { Fleet } from '../config/fleet.ts';
 import { evaluateOnce, type FleetEvaluation } from '../controller/evaluate-once.ts';
-import type { SafetyBlock, Situation } from '../core/model/actions.ts';
+import type { SafetyBlock, Assessment } from '../core/model/actions.ts';
 import { MIN_MEMBERS_FOR_QUORUM } from '../core/model/diagnosis.ts';
 import type { InstanceId } from '../core/model/observed/identity.ts';
 import type { OtherActor } from '../core/model/observed/inventory.ts';
 import { activeGroupState } from '../core/model/state.ts';
 import { withFacts } from '../core/safety/facts/compute.ts';
 import { ruleName } from '../core/safety/names.ts';
-import { refusalsOf } from '../core/safety/permit.ts';
+import { blocksFor } from '../core/safety/permit.ts';
 import { seconds } from '../core/seconds.ts';
 import { describeHold } from '../text/tick.ts';
 import { listed } from './audit/part.ts';
-import { count, type Examination, unread } from './context.ts';
+import { count, type CheckContext, unread } from './context.ts';
 import { aws, quoted, REDEPLOY } from './fixes.ts';
 import { type Check, type Fix, failed, notChecked, orPassed } from './report.ts';
 
-type Subject = Pick<Examination, 'fleet' | 'own' | 'members'> & {
+type Subject = Pick<CheckContext, 'fleet' | 'own' | 'members'> & {
   readonly group: { readonly name: string };
 };
 
@@ -27,7 +27,7 @@ const SETTLING_MS = 600_000;
 const BETWEEN_EVALUATIONS_MS = 1_000;
 
 /** The pause and shadow mode are lifted, because both have a check of their own. @throws QuorateError */
-export const checkSafety = async (examination: Examination): Promise<readonly Check[]> => {
+export const checkSafety = async (examination: CheckContext): Promise<readonly Check[]> => {
   const { fleet, deps, members } = examination;
   if (members.length === 0) return [];
   const ask = async (): Promise<readonly Check[]> =>
@@ -81,7 +81,7 @@ export const safetyChecks = (subject: Subject, evaluation: FleetEvaluation): rea
 /** The member is taken to fail for everybody but still respond. That is the case with the most rules, because its data is protected. */
 const blocksAgainst = (
   fleet: Fleet,
-  situation: Situation,
+  situation: Assessment,
   instanceId: InstanceId,
 ): readonly SafetyBlock[] => {
   const failing = { failingProbers: 2, isCutOff: true, isConfirmed: true };
@@ -95,13 +95,13 @@ const blocksAgainst = (
   );
   const supposed = { ...situation, facts: { ...situation.facts, members } };
   return [
-    ...refusalsOf(supposed, { kind: 'kill', purpose: 'eviction', instanceId }),
-    ...refusalsOf(supposed, { kind: 'replace', purpose: 'nextStep', instanceId }),
+    ...blocksFor(supposed, { kind: 'kill', purpose: 'eviction', instanceId }),
+    ...blocksFor(supposed, { kind: 'replace', purpose: 'nextStep', instanceId }),
   ];
 };
 
 /** What an operator has set is reported even if it expires. The rules that wait for the cluster have no deadline, but a usual time. */
-const endsByItself = (situation: Situation, { rail, untilMs }: SafetyBlock): boolean => {
+const endsByItself = (situation: Assessment, { rail, untilMs }: SafetyBlock): boolean => {
   const { facts, state, observation } = situation;
   if (rail === 'I5') return false;
   if (untilMs !== null) return true;
@@ -136,7 +136,7 @@ const FIXES: Readonly<Partial<Record<SafetyBlock['rail'], string>>> = {
   I13: BACKUPS_FIX,
 };
 
-const fixOf = (subject: Subject, { observation }: Situation, rail: SafetyBlock['rail']): Fix => {
+const fixOf = (subject: Subject, { observation }: Assessment, rail: SafetyBlock['rail']): Fix => {
   if (rail !== 'I5') return { fix: FIXES[rail] ?? `see ${rail} in docs/runbook.md` };
   const kept = subject.members.filter((each) => each.kept !== undefined);
   const ids = kept.map(({ instanceId }) => instanceId).join(' ');

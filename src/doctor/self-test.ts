@@ -3,8 +3,8 @@
  * and without it Quorate takes no action (I2).
  */
 import { SELF_TEST_PORTS } from '../config/self-test-ports.ts';
-import type { Observer } from '../controller/ports.ts';
-import { type Examination, unread } from './context.ts';
+import type { Prober } from '../controller/ports.ts';
+import { type CheckContext, unread } from './context.ts';
 import { missingRules, REDEPLOY } from './fixes.ts';
 import { type Check, failed } from './report.ts';
 
@@ -13,7 +13,7 @@ const TRIES = 3;
 const QUESTIONS = { turn: 0, confirm: {}, isLast: false, crossings: [], safety: false };
 const HTTPS_PORT = 443;
 
-export const checkSelfTest = async (examination: Examination): Promise<readonly Check[]> => {
+export const checkSelfTest = async (examination: CheckContext): Promise<readonly Check[]> => {
   const { fleet, inventory, side, deps, signal } = examination;
   const { routing, policy } = fleet;
   const { balancerAddresses } = inventory;
@@ -25,7 +25,7 @@ export const checkSelfTest = async (examination: Examination): Promise<readonly 
   if (balancerAddresses.length === 0) return [];
   const { probeDeadlineMs } = policy;
   const request = { fleet: fleet.name, side, nodes: [], balancerAddresses, probeDeadlineMs };
-  const isShutOut = async (observer: Observer): Promise<boolean> => {
+  const isShutOut = async (observer: Prober): Promise<boolean> => {
     for (let tries = 0; tries < TRIES; tries += 1) {
       const round = await observer.look({ ...request, questions: QUESTIONS }, signal);
       // The check of the probes reports a prober that fails.

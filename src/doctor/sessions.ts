@@ -2,13 +2,13 @@
 import { byHand } from '../aws/sdk/failure.ts';
 import { describeMapSize, describeWrongMapNames } from '../core/model/map-sizes.ts';
 import type { ReplicationCheck } from '../core/model/replication-check.ts';
-import { type Examination, unread } from './context.ts';
+import { type CheckContext, unread } from './context.ts';
 import { aws, missingRules, quoted, REDEPLOY } from './fixes.ts';
 import { type Check, type Fix, failed, notApplicable, notChecked, passed } from './report.ts';
 
 const NO_MAPS = 'no session maps are configured, so a failover logs every user out';
 
-export const checkSessions = async (examination: Examination): Promise<readonly Check[]> => {
+export const checkSessions = async (examination: CheckContext): Promise<readonly Check[]> => {
   const { deps, side, members } = examination;
   if (deps.checkReplication === undefined) return [notApplicable('maps', NO_MAPS)];
   const reply = await deps.checkReplication(side, members);
@@ -28,7 +28,7 @@ export const checkSessions = async (examination: Examination): Promise<readonly 
   ];
 };
 
-const bucketFailure = async (examination: Examination, error: string): Promise<Check> => {
+const bucketFailure = async (examination: CheckContext, error: string): Promise<Check> => {
   const fix = /NoSuchBucket|AccessDenied|PermanentRedirect|not authorized/.test(error)
     ? `set sessions.vault.bucket to a bucket of this region whose policy admits the courier's role, ${REDEPLOY}`
     : await openService(examination, 's3');
@@ -36,7 +36,7 @@ const bucketFailure = async (examination: Examination, error: string): Promise<C
 };
 
 const checkMaps = async (
-  examination: Examination,
+  examination: CheckContext,
   { member, maps }: ReplicationCheck,
 ): Promise<Check> => {
   const { active, members, network } = examination;
@@ -60,7 +60,7 @@ const checkMaps = async (
     : notChecked('maps', `${sizes}, so the name is unproven: log in once, and run doctor again`);
 };
 
-const openService = async (examination: Examination, service: 'dynamodb' | 's3'): Promise<Fix> => {
+const openService = async (examination: CheckContext, service: 'dynamodb' | 's3'): Promise<Fix> => {
   const name = `com.amazonaws.${examination.own.region}.${service}`;
   const endpoint = `give the probers' subnets a gateway endpoint for ${name}, or a NAT gateway`;
   const network = await examination.network();

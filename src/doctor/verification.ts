@@ -5,7 +5,7 @@ import { judgeRequests } from '../core/failover/balancer-check.ts';
 import type { Preview, Routing } from '../core/model/observed/failover.ts';
 import type { GroupColor } from '../core/model/observed/identity.ts';
 import type { Inventory } from '../core/model/observed/inventory.ts';
-import { type Patient, unread } from './context.ts';
+import { type DeployedFleet, unread } from './context.ts';
 import { REDEPLOY } from './fixes.ts';
 import { type Check, failed, notApplicable, notChecked, passed } from './report.ts';
 import type { ExerciseRequest } from './request.ts';
@@ -17,7 +17,7 @@ const BETWEEN_TRIES_MS = 1_000;
 const DELETE_TRIES = 3;
 
 export const exerciseVerification = async (
-  patient: Patient,
+  patient: DeployedFleet,
   side: GroupColor,
   { balancerAddresses }: Inventory,
   { changesListener, removesLeftover }: ExerciseRequest,
@@ -52,7 +52,7 @@ export const exerciseVerification = async (
 };
 
 const reportLeftover = async (
-  patient: Patient,
+  patient: DeployedFleet,
   side: GroupColor,
   mayDelete: boolean,
 ): Promise<readonly Check[]> => {
@@ -75,7 +75,7 @@ interface Route {
   readonly hasRule: boolean;
 }
 
-const sendRequests = async ({ fleet, deps }: Patient, route: Route): Promise<Check> => {
+const sendRequests = async ({ fleet, deps }: DeployedFleet, route: Route): Promise<Check> => {
   const { balancerAddresses, routing, hasRule } = route;
   const deadlineMs = fleet.policy.probeDeadlineMs;
   const request = { fleet: fleet.name, balancerAddresses, deadlineMs };
@@ -90,7 +90,7 @@ const sendRequests = async ({ fleet, deps }: Patient, route: Route): Promise<Che
 };
 
 const checkOfRequests = (
-  fleet: Patient['fleet'],
+  fleet: DeployedFleet['fleet'],
   { routing, hasRule }: Omit<Route, 'balancerAddresses'>,
   previews: readonly Preview[],
 ): Check => {
@@ -118,7 +118,7 @@ const checkOfRequests = (
 };
 
 /** A failover that began meanwhile has pointed the rule to the other group, and deletes it itself. */
-const deleteRule = async ({ deps }: Patient, side: GroupColor): Promise<readonly Check[]> => {
+const deleteRule = async ({ deps }: DeployedFleet, side: GroupColor): Promise<readonly Check[]> => {
   let reason = '';
   for (let left = DELETE_TRIES; left > 0; left -= 1) {
     const routing = await deps.move?.routing(within(CALL_DEADLINE_MS));

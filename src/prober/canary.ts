@@ -6,11 +6,11 @@
  * to the threads that still run, and a member never holds more than one read per partition and connection.
  */
 
-import type { Target } from '../core/model/observed/identity.ts';
+import type { InstanceRef } from '../core/model/observed/identity.ts';
 import type { ExtraProbes } from '../core/model/observed/probes.ts';
-import { isLine, type Line, PATIENCE_MS } from './client/connection.ts';
+import { isLine, type MemberConnection, PATIENCE_MS } from './client/connection.ts';
 import { createPartitionReads, type PartitionReads } from './client/partition-reads.ts';
-import type { Lines, Place } from './client/pool.ts';
+import type { ConnectionPool, Place } from './client/pool.ts';
 import { SLOW_FROM_MS } from './evaluate/latency.ts';
 import type { Canary, CanaryAbsence } from './evaluate/responses.ts';
 import { within } from './within.ts';
@@ -30,7 +30,7 @@ type CanaryQuestions = Pick<ExtraProbes, 'turn' | 'confirm'>;
 
 /** Never rejects, and takes no longer than the deadline. */
 export type AskCanary = (
-  target: Target,
+  target: InstanceRef,
   questions: CanaryQuestions,
   bounds: CanaryBounds,
 ) => Promise<Canary>;
@@ -58,10 +58,10 @@ interface Member {
   probedAtMs: number;
 }
 
-export const createCanary = (lines: Lines): AskCanary => {
+export const createCanary = (lines: ConnectionPool): AskCanary => {
   // The members are kept in the order of their last probe.
   const members = new Map<string, Member>();
-  const memberOf = ({ instanceId, address }: Target): Member => {
+  const memberOf = ({ instanceId, address }: InstanceRef): Member => {
     // An address may be reused by another instance, which is not to blame for the first one's silence.
     const key = `${instanceId} ${address}`;
     const member = members.get(key) ?? newMember();
@@ -98,13 +98,13 @@ const newMember = (): Member => ({
 });
 
 interface Round {
-  readonly target: Target;
+  readonly target: InstanceRef;
   readonly questions: CanaryQuestions;
   readonly bounds: CanaryBounds;
 }
 
 /** Sends the reads of one round and waits for them. Returns why none could be sent, or `null`. */
-const probe = async (lines: Lines, member: Member, round: Round): Promise<CanaryAbsence | null> => {
+const probe = async (lines: ConnectionPool, member: Member, round: Round): Promise<CanaryAbsence | null> => {
   const { target, bounds } = round;
   const untilMs = performance.now() + bounds.deadlineMs;
   const leftMs = (): number => Math.max(0, untilMs - performance.now());
@@ -147,7 +147,7 @@ const sampleOf = (
 };
 
 /** A connection on which nothing at all is answered may be broken, and is replaced if the member accepts another one. */
-const connect = async (lines: Lines, member: Member, place: Place): Promise<Line | null> => {
+const connect = async (lines: ConnectionPool, member: Member, place: Place): Promise<MemberConnection | null> => {
   const kept = await lines.kept(place);
   if (!isLine(kept)) return null;
   const isSuspect = (): boolean => member.isMute && kept.silentMs() >= PATIENCE_MS;
@@ -161,6 +161,6 @@ const connect = async (lines: Lines, member: Member, place: Place): Promise<Line
 };
 
 /** An answer on the new connection shows that the old one was broken, and the next broken one is replaced without a pause. */
-const allowReconnectOnAnswer = async (member: Member, line: Line): Promise<void> => {
+const allowReconnectOnAnswer = async (member: Member, line: MemberConnection): Promise<void> => {
   if ((await line.state()).says !== 'lost') member.reconnectAfterMs = 0;
 };

@@ -1,10 +1,10 @@
 /** What a member tells a client of Hazelcast: its list and state, where its REST API, which is off by default, does not tell them. */
 import type { Probe } from '../core/model/observed/probes.ts';
 import type { Endpoint } from './attempt.ts';
-import { isLine, type Line, type NoLine, type Word } from './client/connection.ts';
+import { isLine, type MemberConnection, type ConnectFailure, type StateReply } from './client/connection.ts';
 import type { Measured } from './client/measured.ts';
 import { lackOfMemory } from './client/messages.ts';
-import type { Lines } from './client/pool.ts';
+import type { ConnectionPool } from './client/pool.ts';
 import type { ClientSight, MemberHealth } from './evaluate/responses.ts';
 import { type Failure, wrong } from './failure.ts';
 import { readNames, readView, withPorts } from './view.ts';
@@ -25,7 +25,7 @@ const RENEW_MS = 1_000;
  * same connection in this look.
  */
 export const askClient = async (
-  lines: Lines,
+  lines: ConnectionPool,
   { address, port }: Endpoint,
   deadlineMs: number,
   isAgain = false,
@@ -37,7 +37,7 @@ export const askClient = async (
     return { client: { health: probe, view: probe }, uuid: null };
   };
   const place = `${address}:${port}` as const;
-  const open = async (): Promise<Line | NoLine> => {
+  const open = async (): Promise<MemberConnection | ConnectFailure> => {
     const kept = await lines.kept(place);
     return isLine(kept) && kept.silentMs() > RENEW_MS ? await lines.fresh(place) : kept;
   };
@@ -96,7 +96,7 @@ const NO_CLIENT =
   'answers no client either: set member.port in the fleets file to its port for clients, if it wants no certificate';
 
 /** A member that answers a client has joined, unless it says otherwise. */
-const statesOf = (word: Exclude<Word, { says: 'lost' }>): Omit<MemberHealth, 'clusterSize'> => {
+const statesOf = (word: Exclude<StateReply, { says: 'lost' }>): Omit<MemberHealth, 'clusterSize'> => {
   if (word.says === 'state') return { nodeState: 'ACTIVE', clusterState: word.clusterState };
   const nodeState =
     lackOfMemory(word.error) !== null
@@ -112,7 +112,7 @@ const statesOf = (word: Exclude<Word, { says: 'lost' }>): Omit<MemberHealth, 'cl
  * the time that this took counts from then. Never rejects.
  */
 export const askCopies = async (
-  lines: Lines,
+  lines: ConnectionPool,
   { address, port }: Endpoint,
   deadlineMs: number,
 ): Promise<Probe<boolean>> => {

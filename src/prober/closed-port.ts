@@ -6,26 +6,26 @@
  * Where lists have other addresses than EC2 gives, a node is looked for by the one at which its last process listed itself.
  */
 import type { Fleet } from '../config/fleet.ts';
-import type { InstanceId, Target } from '../core/model/observed/identity.ts';
+import type { InstanceId, InstanceRef } from '../core/model/observed/identity.ts';
 import type { MemberProbeHistory } from '../core/model/observed/probes.ts';
 import { healthOf, namesOf, viewOf } from './evaluate/probe-kinds.ts';
-import type { Sight, Sights } from './evaluate/responses.ts';
+import type { ProbeResponses, ResponsesByMember } from './evaluate/responses.ts';
 
 interface Look extends Pick<Fleet, 'member' | 'application'> {
-  readonly nodes: readonly Target[];
+  readonly nodes: readonly InstanceRef[];
   readonly known?: Readonly<Record<InstanceId, MemberProbeHistory>> | undefined;
 }
 
 export const withShutPorts = (
   { member: { port: usual }, application, nodes, known = {} }: Look,
-  sights: Sights,
-): Sights => {
+  sights: ResponsesByMember,
+): ResponsesByMember => {
   if (Object.values(sights).every(isAnswering)) return sights;
   const lists = Object.values(sights).flatMap((sight) => placesIn(sight, usual) ?? []);
   const placesAt = (name: string) => lists.flatMap((list) => list.get(name) ?? []);
   // A name that two nodes claim counts for neither.
   const names = Map.groupBy(nodes, ({ instanceId }) => known[instanceId]?.listedAs ?? '');
-  const shutPort = (sight: Sight, { instanceId, address }: Target): Sight['shut'] => {
+  const shutPort = (sight: ProbeResponses, { instanceId, address }: InstanceRef): ProbeResponses['shut'] => {
     if (isAnswering(sight)) return undefined;
     const asked = sight.port ?? usual;
     const name = known[instanceId]?.listedAs ?? '';
@@ -49,10 +49,10 @@ export const withShutPorts = (
   );
 };
 
-type Place = Pick<NonNullable<Sight['shut']>, 'port' | 'uuid'>;
+type Place = Pick<NonNullable<ProbeResponses['shut']>, 'port' | 'uuid'>;
 
 /** Where a member's list has the others; `null`: it gave none. */
-const placesIn = (sight: Sight, usual: number): ReadonlyMap<string, Place> | null => {
+const placesIn = (sight: ProbeResponses, usual: number): ReadonlyMap<string, Place> | null => {
   const view = viewOf(sight);
   const names = namesOf(sight);
   if (view.answer !== 'ok' && names === undefined) return null;
@@ -66,12 +66,12 @@ const placesIn = (sight: Sight, usual: number): ReadonlyMap<string, Place> | nul
   ]);
 };
 
-const isAnswering = (sight: Sight): boolean => healthOf(sight).answer === 'ok';
+const isAnswering = (sight: ProbeResponses): boolean => healthOf(sight).answer === 'ok';
 
-const isLetInNowhere = ({ health }: Sight): boolean =>
+const isLetInNowhere = ({ health }: ProbeResponses): boolean =>
   health.answer !== 'ok' && ['refused', 'connectTimeout'].includes(health.cause);
 
 /** Whatever it says, a process answers. */
-const isSpeaking = ({ application }: Sight): boolean =>
+const isSpeaking = ({ application }: ProbeResponses): boolean =>
   application.answer === 'ok' ||
   (application.answer === 'wrong' && !['refused', 'closed'].includes(application.cause));

@@ -1,6 +1,6 @@
 /** Connections and open questions of one fleet: what a process keeps between its looks. */
 import type { Fleet } from '../config/fleet.ts';
-import type { Target } from '../core/model/observed/identity.ts';
+import type { InstanceRef } from '../core/model/observed/identity.ts';
 import type { ExtraProbes, PeerCheck } from '../core/model/observed/probes.ts';
 import { type CanaryBounds, createCanary } from './canary.ts';
 import { createOpenQuestions } from './client/open-requests.ts';
@@ -16,14 +16,14 @@ import { type AskUnserved, createUnserved } from './unserved/unserved.ts';
 export interface Witnesses {
   /** Never rejects, and takes no longer than the deadline. */
   readonly canary: (
-    target: Target,
+    target: InstanceRef,
     questions: ExtraProbes,
     bounds: CanaryBounds,
   ) => Promise<Canary>;
   /** `null`: this line of Hazelcast has no client that we could be, or the fleets file wants none. */
-  readonly client: (target: Target, questions: Pick<ExtraProbes, 'isLast'>) => ClientWay | null;
+  readonly client: (target: InstanceRef, questions: Pick<ExtraProbes, 'isLast'>) => ClientWay | null;
   /** Questions of ours hold up some of what else it is asked. */
-  readonly isClogged: (target: Target) => boolean;
+  readonly isClogged: (target: InstanceRef) => boolean;
   /** Never rejects, and takes no longer than the deadline. */
   readonly crossing: (
     pair: ExtraProbes['crossings'][number],

@@ -1,17 +1,17 @@
 /** What a prober answers: its findings, where the controller tells what is known of the nodes; else what it was answered itself. */
 import type { Fleet } from '../config/fleet.ts';
-import type { LookRequest } from '../controller/ports.ts';
+import type { ProbeRequest } from '../controller/ports.ts';
 import { findingsOf } from './evaluate/results.ts';
-import type { LookReply } from './protocol.ts';
+import type { ProbeReply } from './protocol.ts';
 import { packedReply } from './protocol-results.ts';
-import { look } from './round.ts';
+import { probeRound } from './round.ts';
 
-export const judgedLook = async (
+export const evaluatedRound = async (
   fleet: Fleet,
-  request: LookRequest,
+  request: ProbeRequest,
   signal: AbortSignal,
-): Promise<LookReply | ReturnType<typeof packedReply>> => {
-  const reply = await look(fleet, request, signal);
+): Promise<ProbeReply | ReturnType<typeof packedReply>> => {
+  const reply = await probeRound(fleet, request, signal);
   if ('failed' in reply) return reply;
   // An older controller passes over the mark. A newer one asks for findings from the next round on.
   if (request.known === undefined) return { ...reply, judges: true };

@@ -4,7 +4,7 @@ import type { Probe } from '../core/model/observed/probes.ts';
 import { parseJson } from '../text/parse-json.ts';
 import type { Bounds, Endpoint } from './attempt.ts';
 import { HOST_NAMES } from './evaluate/probe-kinds.ts';
-import type { MemberHealth, Sight, View } from './evaluate/responses.ts';
+import type { MemberHealth, ProbeResponses, View } from './evaluate/responses.ts';
 import { wrong } from './failure.ts';
 import { readHealth } from './health.ts';
 import { ask, type Question } from './http-probe.ts';
@@ -39,7 +39,7 @@ const textView = (endpoint: Endpoint): Question<TextView> => ({
 });
 
 /** `view` is `null` when it was not asked yet. */
-export type HealthAnswers = Pick<Sight, 'tcp' | 'health'> & { readonly view: Probe<View> | null };
+export type HealthAnswers = Pick<ProbeResponses, 'tcp' | 'health'> & { readonly view: Probe<View> | null };
 
 /**
  * Never rejects.
@@ -75,7 +75,7 @@ export const askView = async (
   version: HazelcastLine,
   endpoint: Endpoint,
   bounds: Bounds,
-): Promise<Pick<Sight, 'view' | 'names'>> => {
+): Promise<Pick<ProbeResponses, 'view' | 'names'>> => {
   if (version === '2.x' || version === '3.x') {
     return listIn(await ask(endpoint, bounds, textView(endpoint)));
   }
@@ -88,7 +88,7 @@ export const askView = async (
 };
 
 /** Without an IPv4 address a list can be matched by names, or not at all. */
-const listIn = (view: Probe<TextView>): Pick<Sight, 'view' | 'names'> => {
+const listIn = (view: Probe<TextView>): Pick<ProbeResponses, 'view' | 'names'> => {
   if (view.answer !== 'ok') return { view };
   const { hasSelf, names, ...list } = view.value;
   const { tookMs } = view;

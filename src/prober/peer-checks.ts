@@ -1,13 +1,13 @@
 /** The peer witness: can a healthy member reach the suspect? Asked through one connection to it, for a key of the other. */
 
-import type { Target } from '../core/model/observed/identity.ts';
+import type { InstanceRef } from '../core/model/observed/identity.ts';
 import type { PeerCheck } from '../core/model/observed/probes.ts';
 import type { OpenQuestions, Told } from './client/open-requests.ts';
 
 /** Never rejects, and takes no longer than the deadline. */
 export const askCrossing = async (
   { ask }: OpenQuestions,
-  { via, to }: { readonly via: Target; readonly to: Target },
+  { via, to }: { readonly via: InstanceRef; readonly to: InstanceRef },
   {
     turn,
     port,

@@ -2,11 +2,11 @@
 import type { Fleet } from '../config/fleet.ts';
 import type { Address } from '../core/model/observed/identity.ts';
 import type { Bounds } from './attempt.ts';
-import type { Sight } from './evaluate/responses.ts';
+import type { ProbeResponses } from './evaluate/responses.ts';
 import type { Question } from './http-probe.ts';
 import { askSparingLogins } from './login-backoff.ts';
 import { askMemory } from './memory/memory.ts';
-import { type Extras, memberSight, NO_EXTRAS } from './probe-member.ts';
+import { type Extras, probeMember, NO_EXTRAS } from './probe-member.ts';
 
 /** A check that users' traffic depends on is small; one that is not still gets an answer: `tooLarge`. */
 const APPLICATION_BYTES_MAX = 64 * 1024;
@@ -33,9 +33,9 @@ export const sightOf = async (
   address: Address,
   bounds: Bounds,
   extras: NodeExtras = NO_EXTRAS,
-): Promise<Sight> => {
+): Promise<ProbeResponses> => {
   const [member, application, memory] = await Promise.all([
-    memberSight(fleet, address, bounds, extras),
+    probeMember(fleet, address, bounds, extras),
     fleet.application === null
       ? { answer: 'ok' as const, value: null, tookMs: 0 }
       : askSparingLogins(

@@ -13,7 +13,7 @@ import { askSafe } from './backup-safety.ts';
 import type { CanaryBounds } from './canary.ts';
 import type { Heard } from './client-probe.ts';
 import { isUnreadable } from './evaluate/probe-kinds.ts';
-import type { Canary, Sight } from './evaluate/responses.ts';
+import type { Canary, ProbeResponses } from './evaluate/responses.ts';
 import { askHealth, askView, type HealthAnswers } from './member.ts';
 
 /** A member as a client is told of it. No call rejects, or takes longer than its deadline. */
@@ -46,7 +46,7 @@ export const NO_EXTRAS: Extras = {
   isClogged: false,
 };
 
-interface First extends HealthAnswers, Pick<Sight, 'client'> {
+interface First extends HealthAnswers, Pick<ProbeResponses, 'client'> {
   /** Where it was asked. */
   readonly port: number;
   /** Of the process, where a client was told it. */
@@ -62,12 +62,12 @@ interface Place {
   readonly left: () => Bounds;
 }
 
-export const memberSight = async (
+export const probeMember = async (
   { member }: Pick<Fleet, 'member'>,
   address: Address,
   bounds: Bounds,
   extras: Extras,
-): Promise<Omit<Sight, 'application' | 'memory'>> => {
+): Promise<Omit<ProbeResponses, 'application' | 'memory'>> => {
   const begunMs = performance.now();
   const left = (): Bounds => ({
     ...bounds,
@@ -180,7 +180,7 @@ const withClient = async (
 const askList = async (
   { version, endpoint, left }: Place,
   client: ClientWay | null,
-): Promise<Pick<Sight, 'view' | 'names' | 'client'>> => {
+): Promise<Pick<ProbeResponses, 'view' | 'names' | 'client'>> => {
   const listed = await askView(version, endpoint, left());
   if (client === null || !isUnreadable(listed.view) || listed.names !== undefined) return listed;
   return { ...listed, client: (await client.ask(endpoint, left().deadlineMs)).client };

@@ -3,9 +3,9 @@
  * each finding tells which one is its own.
  */
 import * as v from 'valibot';
-import type { Reading } from '../core/model/observed/fallible.ts';
+import type { Fallible } from '../core/model/observed/fallible.ts';
 import type { InstanceId } from '../core/model/observed/identity.ts';
-import type { Finding, ViewMember } from '../core/model/observed/probes.ts';
+import type { ProbeResult, ViewMember } from '../core/model/observed/probes.ts';
 import {
   Address,
   Count,
@@ -17,19 +17,19 @@ import {
   probeOf,
   Uuid,
 } from './evaluate/responses.ts';
-import { Answered, Instance, type LookReply, Rest, read } from './protocol.ts';
+import { Answered, Instance, type ProbeReply, Rest, read } from './protocol.ts';
 
-type Findings = Readonly<Record<InstanceId, Finding>>;
+type Findings = Readonly<Record<InstanceId, ProbeResult>>;
 
 export interface JudgedReply
-  extends Omit<Extract<LookReply, { sighted: boolean }>, 'sights' | 'judges'> {
+  extends Omit<Extract<ProbeReply, { sighted: boolean }>, 'sights' | 'judges'> {
   readonly findings: Findings;
 }
 
 /** `members` is the place of the list among all lists. */
 interface Packed extends Omit<JudgedReply, 'findings'> {
   readonly findings: Readonly<
-    Record<InstanceId, Omit<Finding, 'members'> & { members: number | null }>
+    Record<InstanceId, Omit<ProbeResult, 'members'> & { members: number | null }>
   >;
   readonly lists: readonly (readonly ViewMember[])[];
 }
@@ -125,7 +125,7 @@ const Packed = v.pipe(
   ),
 );
 
-export const readJudged = (value: unknown): Reading<JudgedReply> => {
+export const readJudged = (value: unknown): Fallible<JudgedReply> => {
   const reading = read(Packed, value);
   if (!reading.ok) return reading;
   const { lists, findings, ...rest } = reading.value;

@@ -3,9 +3,9 @@
  * other: the prober reads bytes of sick nodes, and other callers could invoke the prober.
  */
 import * as v from 'valibot';
-import type { LookRequest, PreviewRequest } from '../controller/ports.ts';
+import type { ProbeRequest, PreviewRequest } from '../controller/ports.ts';
 import type { Preview } from '../core/model/observed/failover.ts';
-import type { Reading } from '../core/model/observed/fallible.ts';
+import type { Fallible } from '../core/model/observed/fallible.ts';
 import type { InstanceId } from '../core/model/observed/identity.ts';
 import type { PeerCheck, UnservedData } from '../core/model/observed/probes.ts';
 import {
@@ -15,7 +15,7 @@ import {
   MEMBERS_MAX,
   Milliseconds,
   Partition,
-  Sight,
+  ProbeResponses,
   Words,
 } from './evaluate/responses.ts';
 
@@ -24,10 +24,10 @@ export const SLICE_NODES_MAX = 50;
 /** More than a balancer in three zones has unless it is very large; a self-test needs one. */
 export const BALANCER_ADDRESSES_MAX = 16;
 
-export type LookReply =
+export type ProbeReply =
   | {
       readonly sighted: boolean;
-      readonly sights: Readonly<Record<InstanceId, Sight>>;
+      readonly sights: Readonly<Record<InstanceId, ProbeResponses>>;
       readonly crossings: readonly PeerCheck[];
       readonly unserved?: UnservedData;
       /** Not probed, because their address is outside the fleet's networks or missing. They have no sight. */
@@ -123,7 +123,7 @@ const Reply = v.union([
   v.object({ failed: Words }),
   v.object({
     ...Rest,
-    sights: v.record(Instance, Sight),
+    sights: v.record(Instance, ProbeResponses),
     judges: v.exactOptional(v.literal(true)),
   }),
 ]);
@@ -143,19 +143,19 @@ export interface TokenRequest extends PreviewRequest {
 }
 
 /** What a prober is asked: how nodes look, or how the side in preview answers through the load balancer. */
-export type ProberQuestion = LookRequest | { readonly preview: TokenRequest };
+export type ProberQuestion = ProbeRequest | { readonly preview: TokenRequest };
 
-export const readRequest = (value: unknown): Reading<ProberQuestion> =>
+export const readRequest = (value: unknown): Fallible<ProberQuestion> =>
   isPreview(value) ? read(PreviewQuestion, value) : read(Request, value);
-export const readPreview = (value: unknown): Reading<PreviewReply> => read(PreviewSchema, value);
-export const readReply = (value: unknown): Reading<LookReply> => read(Reply, value);
+export const readPreview = (value: unknown): Fallible<PreviewReply> => read(PreviewSchema, value);
+export const readReply = (value: unknown): Fallible<ProbeReply> => read(Reply, value);
 
 /** Decided before the check, so that a reported problem is about the right kind of request. */
 const isPreview = (value: unknown): boolean =>
   typeof value === 'object' && value !== null && 'preview' in value;
 
 /** The first problem, by the path to it; never the offending value. */
-export const read = <T>(schema: v.GenericSchema<unknown, T>, value: unknown): Reading<T> => {
+export const read = <T>(schema: v.GenericSchema<unknown, T>, value: unknown): Fallible<T> => {
   const result = v.safeParse(schema, value, { abortEarly: true });
   if (result.success) return { ok: true, value: result.output };
   const [issue] = result.issues;

@@ -18,7 +18,7 @@
  * all keys looks like a stuck member.
  */
 import { connect } from 'node:net';
-import type { Target } from '../core/model/observed/identity.ts';
+import type { InstanceRef } from '../core/model/observed/identity.ts';
 import type { ExtraProbes } from '../core/model/observed/probes.ts';
 import type { Endpoint } from './attempt.ts';
 import type { CanaryBounds } from './canary.ts';
@@ -61,7 +61,7 @@ interface Asked {
 }
 
 export type AskRestCanary = (
-  target: Target,
+  target: InstanceRef,
   questions: Pick<ExtraProbes, 'turn' | 'isLast'>,
   bounds: CanaryBounds,
 ) => Promise<Canary>;
@@ -70,7 +70,7 @@ export interface RestCanary {
   /** Never rejects, and takes no longer than the deadline. */
   readonly ask: AskRestCanary;
   /** Reads of ours hang there, and hold up some of what else it is asked. */
-  readonly isClogged: (target: Target) => boolean;
+  readonly isClogged: (target: InstanceRef) => boolean;
 }
 
 export const createRestCanary = (map: string, nowMs: () => number): RestCanary => {
@@ -164,7 +164,7 @@ const noteReply = (member: Asked, reply: NonNullable<Asked['heard']>, atMs: numb
   member.recentMs = [...member.recentMs, reply.tookMs].slice(-RECENT_REPLIES);
 };
 
-const nameOf = ({ instanceId, address }: Target): string => `${instanceId} ${address}`;
+const nameOf = ({ instanceId, address }: InstanceRef): string => `${instanceId} ${address}`;
 
 const fresh = (): Asked => ({
   hanging: new Set(),

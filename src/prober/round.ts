@@ -6,17 +6,17 @@ import { setImmediate } from 'node:timers/promises';
 import type { Fleet } from '../config/fleet.ts';
 import { isMembersPort } from '../config/member-port.ts';
 import { SELF_TEST_PORTS } from '../config/self-test-ports.ts';
-import type { LookRequest } from '../controller/ports.ts';
+import type { ProbeRequest } from '../controller/ports.ts';
 import { RECHECK_DEADLINE_MS } from '../core/diagnosis/late-responses.ts';
-import type { Address, InstanceId, Target } from '../core/model/observed/identity.ts';
+import type { Address, InstanceId, InstanceRef } from '../core/model/observed/identity.ts';
 import type { ExtraProbes, PeerCheck } from '../core/model/observed/probes.ts';
 import { attempt, type Bounds } from './attempt.ts';
 import { withShutPorts } from './closed-port.ts';
 import { type Witnesses, witnessesOf } from './connections.ts';
-import type { Sight, Sights } from './evaluate/responses.ts';
+import type { ProbeResponses, ResponsesByMember } from './evaluate/responses.ts';
 import { balancersOf, networksOf } from './networks.ts';
 import { type NodeExtras, sightOf } from './probe-instance.ts';
-import type { LookReply } from './protocol.ts';
+import type { ProbeReply } from './protocol.ts';
 
 /** Less than a network round trip with one retransmitted SYN makes no sense; the longest deadline is that of a recheck. */
 const DEADLINE_MS = { min: 100, max: RECHECK_DEADLINE_MS };
@@ -34,11 +34,11 @@ const NODES_BEGUN_AT_ONCE = 25;
  *
  * @param signal ends the round early; its reply is then of no use.
  */
-export const look = async (
+export const probeRound = async (
   fleet: Fleet,
-  request: LookRequest,
+  request: ProbeRequest,
   signal: AbortSignal,
-): Promise<LookReply> => {
+): Promise<ProbeReply> => {
   const mayReach = networksOf(fleet);
   const nodes = request.nodes.filter(({ address }) => mayReach(address));
   const outside = request.nodes.filter(({ address }) => isIPv4(address) && !mayReach(address));
@@ -54,11 +54,11 @@ export const look = async (
   });
   const { questions } = request;
   const witnesses = witnessesOf(fleet);
-  const portOf = ({ instanceId }: Target): number => {
+  const portOf = ({ instanceId }: InstanceRef): number => {
     const port = request.known?.[instanceId]?.answered.port ?? fleet.member.port;
     return isMembersPort(fleet.member.port, port) ? port : fleet.member.port;
   };
-  const extrasOf = (target: Target): NodeExtras => ({
+  const extrasOf = (target: InstanceRef): NodeExtras => ({
     canary: async (limits) => await witnesses.canary(target, questions, limits),
     client: witnesses.client(target, questions),
     safety: questions.safety,
@@ -99,7 +99,7 @@ export const clampDeadline = (wantedMs: number): number =>
   Math.min(DEADLINE_MS.max, Math.max(DEADLINE_MS.min, wantedMs));
 
 /** A mistake in the fleets file, which must not look like a cluster that is down. */
-const allRefused = (fleet: Fleet, [first]: readonly Target[]): LookReply => ({
+const allRefused = (fleet: Fleet, [first]: readonly InstanceRef[]): ProbeReply => ({
   failed: `every node is outside the networks of fleet ${fleet.name} (${fleet.networks[0]}), for example ${first?.address}`,
 });
 
@@ -109,7 +109,7 @@ const allRefused = (fleet: Fleet, [first]: readonly Target[]): LookReply => ({
  */
 const listedPorts = new Map<InstanceId, number>();
 
-const noteListedPorts = (sights: Sights): void => {
+const noteListedPorts = (sights: ResponsesByMember): void => {
   for (const [id, { shut, tcp }] of Object.entries(sights)) {
     if (shut?.by === 'peers' && tcp.answer === 'ok') listedPorts.set(id, shut.port);
     else listedPorts.delete(id);
@@ -119,19 +119,19 @@ const noteListedPorts = (sights: Sights): void => {
 /** A round ends when the last node that hangs has had its deadline, so those that were silent the last time begin first. */
 const silentBefore = new WeakMap<Fleet, ReadonlySet<InstanceId>>();
 
-const silentFirst = (fleet: Fleet, nodes: readonly Target[]): readonly Target[] => {
+const silentFirst = (fleet: Fleet, nodes: readonly InstanceRef[]): readonly InstanceRef[] => {
   const silent = silentBefore.get(fleet);
-  const wasSilent = ({ instanceId }: Target): boolean => silent?.has(instanceId) === true;
+  const wasSilent = ({ instanceId }: InstanceRef): boolean => silent?.has(instanceId) === true;
   return [...nodes.filter(wasSilent), ...nodes.filter((node) => !wasSilent(node))];
 };
 
 /** Workers share one list, so that hanging nodes hold up their own places only. The sights keep the order of the nodes. */
 const sightsOf = async (
   fleet: Fleet,
-  nodes: readonly Target[],
-  { extrasOf, ...bounds }: Bounds & { readonly extrasOf: (target: Target) => NodeExtras },
-): Promise<Record<InstanceId, Sight>> => {
-  const sights = new Map<InstanceId, Sight>();
+  nodes: readonly InstanceRef[],
+  { extrasOf, ...bounds }: Bounds & { readonly extrasOf: (target: InstanceRef) => NodeExtras },
+): Promise<Record<InstanceId, ProbeResponses>> => {
+  const sights = new Map<InstanceId, ProbeResponses>();
   const waiting = silentFirst(fleet, nodes).values();
   const work = async (): Promise<void> => {
     for (const target of waiting) {
@@ -148,7 +148,7 @@ const sightsOf = async (
   await Promise.all(workers);
   const silent = [...sights].filter(([, sight]) => isSilent(sight)).map(([id]) => id);
   silentBefore.set(fleet, new Set(silent));
-  const inOrder = nodes.flatMap(({ instanceId }): [InstanceId, Sight][] => {
+  const inOrder = nodes.flatMap(({ instanceId }): [InstanceId, ProbeResponses][] => {
     const sight = sights.get(instanceId);
     return sight === undefined ? [] : [[instanceId, sight]];
   });
@@ -166,7 +166,7 @@ const crossingsOf = async (
   }: {
     readonly deadlineMs: number;
     readonly mayReach: (address: Address) => boolean;
-    readonly portOf: (target: Target) => number;
+    readonly portOf: (target: InstanceRef) => number;
   },
 ): Promise<readonly PeerCheck[]> =>
   await Promise.all(
@@ -194,10 +194,10 @@ const reachesOne = async (addresses: readonly Address[], bounds: Bounds): Promis
 };
 
 /** A wrong answer, a refusal included, proves the way to the host. */
-const hasAnswered = (fleet: Fleet, { tcp, health, application }: Sight): boolean =>
+const hasAnswered = (fleet: Fleet, { tcp, health, application }: ProbeResponses): boolean =>
   [tcp, health, ...(fleet.application === null ? [] : [application])].some(
     ({ answer }) => answer !== 'silent',
   );
 
-const isSilent = (sight: Sight): boolean =>
+const isSilent = (sight: ProbeResponses): boolean =>
   [sight.health, sight.view, sight.application].some(({ answer }) => answer === 'silent');

@@ -6,7 +6,7 @@ import { DatabaseSync } from 'node:sqlite';
 import { withOrder } from '../controller/command-queue.ts';
 import { StoreUnavailable } from '../controller/errors.ts';
 import { incidentIn } from '../controller/incident-text.ts';
-import type { Row, StateStore, StateWrite, Watcher } from '../controller/ports.ts';
+import type { Row, StateStore, StateWrite, Successor } from '../controller/ports.ts';
 import { EMPTY_ROW, type RowColumns, rowOf, textOfState } from '../controller/state-row.ts';
 
 /** Waiting for another process's write, which takes about a millisecond. It blocks this process. */
@@ -142,7 +142,7 @@ export const createFileStore = (path: string): FileStore => {
           : await run(SAVE, { ...values, expectedVersion });
       return changes === 1 ? { version: expectedVersion + 1 } : 'conflict';
     },
-    register: async (fleet, watcher: Watcher) =>
+    register: async (fleet, watcher: Successor) =>
       (await run(REGISTER, { fleet, id: watcher.id, sinceMs: watcher.sinceMs })) === 1,
     setPause: async (fleet, pause, _signal, expectedVersion) => {
       const text = pause === null ? null : JSON.stringify(pause);

@@ -6,7 +6,7 @@ import { latestSnapshotAgeMs } from '../core/failover/sessions.ts';
 import {
   type ActionOutcome,
   blocksOf,
-  type Outcome,
+  type PlanOutcome,
   overrideCommand,
   type Plan,
   type SafetyBlock,
@@ -91,7 +91,7 @@ export interface TickFacts {
   /** The courier's last report. */
   readonly carried: ReplicationReport | null;
   readonly plan: Plan;
-  readonly outcome: Outcome | null;
+  readonly outcome: PlanOutcome | null;
 }
 
 /** One plain sentence: the cluster, the members that misbehave, and what is done or why not. */
@@ -233,7 +233,7 @@ const describeWatching = ({ state, carried, inventory, nowMs }: TickFacts): stri
   return [activity, ...(inventory.ok ? notOptedIn(inventory.value) : [])].join(', but ');
 };
 
-const describeOutcome = (plan: Extract<Plan, { kind: 'act' }>, outcome: Outcome): string => {
+const describeOutcome = (plan: Extract<Plan, { kind: 'act' }>, outcome: PlanOutcome): string => {
   switch (outcome.kind) {
     case 'stoodDown':
       return `cancelled: ${outcome.reason}`;

@@ -21,7 +21,7 @@ import { describeOperation } from '../text/operations.ts';
 import { outsiderWords } from '../text/tick.ts';
 import { isStale, type Status } from './status.ts';
 
-export interface Situation {
+export interface Advisory {
   /** What Quorate does, waits for, or is held by. A few words. */
   readonly now: string;
   /** What a person can do; `null`: nothing. */
@@ -37,13 +37,13 @@ export interface Command {
 type Known = Status & { readonly state: State };
 
 /** @param flags what a command needs to mean this fleet */
-export const adviceWords = ({ you }: Pick<Situation, 'you'>, flags: string): string => {
+export const adviceWords = ({ you }: Pick<Advisory, 'you'>, flags: string): string => {
   if (you === null) return 'nothing to do';
   const [name = '', ...more] = you.command.split(' ');
   return `npx --no-install ${['quorate', name, flags, ...more].join(' ')} (${you.why})`;
 };
 
-export const situationOf = (told: Status): Situation => {
+export const advisoryOf = (told: Status): Advisory => {
   const { state } = told;
   if (state === null) {
     return { now: 'not watched yet', you: { command: 'plan', why: 'is it deployed?' } };
@@ -102,7 +102,7 @@ export const replaceSlow = (state: State): Command => {
 const UNHANDLED_MS = 16_000;
 
 /** Impact that Quorate is not handling, or has not mitigated in time, always leaves something to do. */
-const unhandledOf = ({ state, nowMs }: Known, now: string): Situation | null => {
+const unhandledOf = ({ state, nowMs }: Known, now: string): Advisory | null => {
   const impacts = state.summary?.impacts ?? [];
   const confirmed = confirmedImpacts(impacts, nowMs);
   const unhandled = impacts.find((impact) => {
@@ -124,12 +124,12 @@ const unhandledOf = ({ state, nowMs }: Known, now: string): Situation | null => 
   };
 };
 
-const retainedOf = ({ retained }: State, found: Situation): Situation =>
+const retainedOf = ({ retained }: State, found: Advisory): Advisory =>
   retained === undefined || retained.retiring !== undefined
     ? found
     : { now: `${found.now}; the old ${retained.side} group is still running`, you: RETIRE };
 
-const unroutedOf = ({ summary, active }: State): Situation | null =>
+const unroutedOf = ({ summary, active }: State): Advisory | null =>
   impactOf(summary, 'unrouted') === undefined
     ? null
     : {
@@ -137,14 +137,14 @@ const unroutedOf = ({ summary, active }: State): Situation | null =>
         you: { command: 'explain', why: `then point the listener at the ${active} group` },
       };
 
-const deploymentOf = ({ following }: State): Situation | null =>
+const deploymentOf = ({ following }: State): Advisory | null =>
   (following?.doubt ?? null) === null
     ? null
     : { now: 'waits for a deployment to end, and begins no action', you: null };
 
 const PAST_ABORTING: readonly Failover['phase'][] = ['retire', 'settle', 'undo'];
 
-const failoverOf = ({ failover }: State): Situation | null =>
+const failoverOf = ({ failover }: State): Advisory | null =>
   failover && {
     now: `failover in progress: ${failover.phase}`,
     you: PAST_ABORTING.includes(failover.phase)
@@ -153,7 +153,7 @@ const failoverOf = ({ failover }: State): Situation | null =>
   };
 
 /** Whatever is under way stands still as well. */
-const pausedOf = ({ pause }: Status): Situation | null =>
+const pausedOf = ({ pause }: Status): Advisory | null =>
   pause === null
     ? null
     : {
@@ -161,7 +161,7 @@ const pausedOf = ({ pause }: Status): Situation | null =>
         you: { command: 'resume', why: 'when the maintenance is done' },
       };
 
-const movingOf = (state: State): Situation | null => {
+const movingOf = (state: State): Advisory | null => {
   const { retirement, evictions, summary } = state;
   const { seats, nodes } = activeGroupState(state);
   // An instance that only drains is no news while something else is held back.
@@ -185,7 +185,7 @@ const movingOf = (state: State): Situation | null => {
     : { now: `replacing ${retirement.instanceId} gracefully`, you: null };
 };
 
-const restartingOf = (state: State): Situation | null => {
+const restartingOf = (state: State): Advisory | null => {
   const ids = unfinishedRestarts(state).map(({ instanceId }) => instanceId);
   const isOnlyWaiting = (state.summary?.holds ?? []).every(
     ({ rail, untilMs }) => rail === 'I15' || (rail === 'I2' && untilMs !== null),
@@ -195,7 +195,7 @@ const restartingOf = (state: State): Situation | null => {
     : null;
 };
 
-const departingOf = (state: State): Situation | null => {
+const departingOf = (state: State): Advisory | null => {
   const departure = operationsOf(state).find(
     ({ kind }) => kind === 'handover' || kind === 'refreshHold',
   );
@@ -207,7 +207,7 @@ const departingOf = (state: State): Situation | null => {
     : { now: describeOperation(departure), you: isStuck ? INVESTIGATE : null };
 };
 
-const unseenOf = (state: State): Situation | null => {
+const unseenOf = (state: State): Advisory | null => {
   const { cluster, seats, nodes } = activeGroupState(state);
   const found = Object.values(nodes);
   if (state.summary?.isScaledToZero === true) return { now: 'the group is scaled to 0', you: null };
@@ -230,7 +230,7 @@ const unseenOf = (state: State): Situation | null => {
 };
 
 /** Without a majority evictions do not help, and a failover does. */
-const lostOf = ({ state, nowMs }: Known): Situation | null => {
+const lostOf = ({ state, nowMs }: Known): Advisory | null => {
   const { summary } = state;
   const { cluster } = activeGroupState(state);
   if (cluster !== 'QuorumLost' && cluster !== 'Down') return null;
@@ -256,7 +256,7 @@ const lostOf = ({ state, nowMs }: Known): Situation | null => {
   return { now: isOurs ? 'failover blocked, see below' : 'waiting for your decision', you: order };
 };
 
-const inShadow = ({ nodes }: GroupState): Situation => {
+const inShadow = ({ nodes }: GroupState): Advisory => {
   const sick = Object.entries(nodes).filter(([, { condition }]) => EVICTABLE.includes(condition));
   const [[first] = ['']] = sick;
   const who = sick.length === 1 ? `${first} is unhealthy` : `${sick.length} members are unhealthy`;
@@ -266,7 +266,7 @@ const inShadow = ({ nodes }: GroupState): Situation => {
   };
 };
 
-const heldOf = ({ state, nowMs }: Known): Situation | null => {
+const heldOf = ({ state, nowMs }: Known): Advisory | null => {
   const { summary } = state;
   const first = mainBlock(summary?.holds ?? [], state);
   if (summary === undefined || first === undefined) return null;
@@ -291,7 +291,7 @@ const heldOf = ({ state, nowMs }: Known): Situation | null => {
   };
 };
 
-const usersOf = (state: State): Situation | null => {
+const usersOf = (state: State): Advisory | null => {
   const side = activeGroupState(state);
   const now =
     requestsFailingSince(side) === null
@@ -307,7 +307,7 @@ const SEE_APPLICATION: Command = {
   why: "then check the application's dependencies and its last release",
 };
 
-const leftOfCure = ({ still }: State): Situation | null =>
+const leftOfCure = ({ still }: State): Advisory | null =>
   still !== null && isLeftToAutoScaling(still)
     ? { now: 'requests are failing; resumed Auto Scaling health checks', you: SEE_APPLICATION }
     : null;
@@ -318,7 +318,7 @@ const leftOf = (holds: Summary['holds'] = [], nowMs: number): number | null => {
   return left.length > 0 && left.every((ms) => ms > 0) ? Math.max(...left) : null;
 };
 
-const restOf = ({ state, nowMs }: Known): Situation => {
+const restOf = ({ state, nowMs }: Known): Advisory => {
   const { cluster, clusterSinceMs, nodes, seats } = activeGroupState(state);
   const [suspect] = state.summary?.suspects ?? [];
   if (suspect !== undefined) {

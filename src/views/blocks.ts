@@ -8,9 +8,9 @@ import { inFlightOf } from '../core/model/evictions.ts';
 import type { InstanceId } from '../core/model/observed/identity.ts';
 import { withFacts } from '../core/safety/facts/compute.ts';
 import { blocksReplacement } from '../core/safety/operator-intent.ts';
-import { blocksRemoval, refusalsOf } from '../core/safety/permit.ts';
+import { blocksRemoval, blocksFor } from '../core/safety/permit.ts';
 
-export const Held = v.object({
+export const BlockJson = v.object({
   rail: v.string(),
   instanceId: v.nullable(v.string()),
   reason: v.string(),
@@ -21,7 +21,7 @@ export const Held = v.object({
 });
 
 /** Of a node that is on its way out already: what holds its next step. */
-export const railsAgainst = (
+export const blocksAgainstMember = (
   { policy, before, observation, stepped }: FleetEvaluation,
   instanceId: InstanceId,
 ): readonly SafetyBlock[] => {
@@ -33,7 +33,7 @@ export const railsAgainst = (
   const isSuspect = situation.facts.members.get(instanceId)?.suspicion != null;
   const holds = [
     ...(isSuspect
-      ? refusalsOf(situation, { kind: 'kill', purpose: 'eviction', instanceId })
+      ? blocksFor(situation, { kind: 'kill', purpose: 'eviction', instanceId })
       : blocksRemoval(situation, instanceId)),
     ...blocksReplacement(situation, instanceId),
   ].filter((block, at, all) => all.findIndex((each) => isDeepStrictEqual(each, block)) === at);

@@ -22,7 +22,7 @@ import { withWitnessedTolerance } from '../core/remediation/witnessed-kill.ts';
 import { evictionLoss } from '../core/safety/expected-loss.ts';
 import { withFacts } from '../core/safety/facts/compute.ts';
 import { describeSuspicion } from '../text/tick.ts';
-import { Held, railsAgainst } from './blocks.ts';
+import { BlockJson, blocksAgainstMember } from './blocks.ts';
 import { caveatsOf } from './caveats.ts';
 import { Evidence, evidenceOf } from './evidence.ts';
 import { list } from './list.ts';
@@ -57,7 +57,7 @@ const Node = v.object({
   listedBy: list(v.string()),
   aws: list(v.string()),
   /** Rails that would hold an eviction of it now. */
-  holds: list(Held),
+  holds: list(BlockJson),
   /** What its eviction would lose. Absent: the deployed functions are of an earlier version. */
   expectedLoss: v.optional(v.string()),
   next: v.string(),
@@ -102,7 +102,7 @@ const nodeReport = (look: FleetEvaluation, node: Diagnosis): NodeReport => {
   const memory = activeGroupState(stepped.state).nodes[instanceId];
   const { rounds, nowMs } = observation;
   const instance = instanceIn(observation, instanceId);
-  const holds = railsAgainst(look, instanceId);
+  const holds = blocksAgainstMember(look, instanceId);
   const suspected = describeSuspicion(node, nowMs);
   const isOut = evictionsOf(look.before).some(
     (each) => each.instanceId === instanceId && each.evictedAtMs !== null,

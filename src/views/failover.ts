@@ -7,7 +7,7 @@ import { type BalancerCheck, judgeRequests } from '../core/failover/balancer-che
 import { chooseRecoveryPath } from '../core/failover/begin.ts';
 import { readableMembersOf } from '../core/failover/sessions.ts';
 import { MapSize } from '../core/model/map-sizes.ts';
-import type { Reading } from '../core/model/observed/fallible.ts';
+import type { Fallible } from '../core/model/observed/fallible.ts';
 import { oppositeGroup } from '../core/model/observed/identity.ts';
 import type { ReplicationCheck } from '../core/model/replication-check.ts';
 import { activeGroupState, type State } from '../core/model/state.ts';
@@ -16,7 +16,7 @@ import { CLUSTER_CONDITIONS } from '../core/model/stored/group.ts';
 import type { Policy } from '../core/policy.ts';
 import { withFacts } from '../core/safety/facts/compute.ts';
 import { describeVault } from '../text/tick.ts';
-import { Held } from './blocks.ts';
+import { BlockJson } from './blocks.ts';
 import { caveatsOf } from './caveats.ts';
 import { Answer, answerIn, stepWithCommand, VERDICTS } from './dry-run.ts';
 import { list } from './list.ts';
@@ -43,7 +43,7 @@ export const FailoverReport = v.object({
   steps: list(v.string()),
   notCarried: list(v.string()),
   /** Why the standby cannot be had; empty when it can, or when there is none. */
-  against: list(Held),
+  against: list(BlockJson),
   answer: Answer,
   caveats: list(v.string()),
 });
@@ -53,7 +53,7 @@ interface SessionFacts {
   /** The maps that the fleets file names. */
   readonly maps: readonly string[];
   /** `null`: the fleet replicates no sessions. */
-  readonly check: Reading<ReplicationCheck> | null;
+  readonly check: Fallible<ReplicationCheck> | null;
   readonly allowsEmptyMaps?: boolean;
 }
 

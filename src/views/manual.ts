@@ -3,15 +3,15 @@ import * as v from 'valibot';
 import type { FleetEvaluation } from '../controller/evaluate-once.ts';
 import type { CliWriter } from '../controller/ports.ts';
 import { withReachedPort } from '../controller/reached-port.ts';
-import { type Act, blocksOf, type SafetyBlock } from '../core/model/actions.ts';
+import { type Action, blocksOf, type SafetyBlock } from '../core/model/actions.ts';
 import type { Diagnosis } from '../core/model/diagnosis.ts';
 import type { Observation } from '../core/model/observation.ts';
-import { isSame, type Target } from '../core/model/observed/identity.ts';
+import { isSame, type InstanceRef } from '../core/model/observed/identity.ts';
 import { FAILOVER_PROCESSES } from '../core/remediation/reversible/suspensions.ts';
 import { withFacts } from '../core/safety/facts/compute.ts';
 import { blocksDestruction } from '../core/safety/gate.ts';
 import { describeBlock } from '../core/safety/names.ts';
-import { refusalsOf } from '../core/safety/permit.ts';
+import { blocksFor } from '../core/safety/permit.ts';
 import { type StepResult, step } from '../core/step.ts';
 import { list } from './list.ts';
 
@@ -37,8 +37,8 @@ const DEADLINE_MS = 4_000;
 
 interface Decision {
   readonly summary: string;
-  readonly acts?: readonly Act[];
-  readonly afterwards?: readonly Act[];
+  readonly acts?: readonly Action[];
+  readonly afterwards?: readonly Action[];
   readonly notes?: readonly string[];
 }
 
@@ -53,7 +53,7 @@ export const manualPlanOf = async (
   const { active, following } = look.stepped.state;
   const validUntilMs = look.observation.nowMs + VALID_MS;
   const signal = AbortSignal.timeout(DEADLINE_MS);
-  const stepOf = async (given: Act): Promise<ManualStep> => {
+  const stepOf = async (given: Action): Promise<ManualStep> => {
     const act = given.kind === 'kill' ? { ...given, notAfterMs: validUntilMs } : given;
     const commands = await cli.commandsOf(
       withReachedPort(act, look.stepped.state),
@@ -106,7 +106,7 @@ const decide = (look: FleetEvaluation): Decision | null => {
   const [first] = acts.filter((act) => act.kind === 'kill' || act.kind === 'fence');
   if (first !== undefined && state.failover === null) {
     const { instanceId } = first.target;
-    const blocks = refusalsOf(situation, { kind: 'replace', purpose: 'nextStep', instanceId });
+    const blocks = blocksFor(situation, { kind: 'replace', purpose: 'nextStep', instanceId });
     return eviction(stepped, acts, first.target, blocks);
   }
   if (state.retirement !== null) return { summary: graceful(state.retirement) };
@@ -129,20 +129,20 @@ const withSuspendedProcesses = (observation: Observation): Observation => {
 };
 
 /** A script stops at a kill that is not confirmed, so it has none for a host that cannot run commands. */
-const isFeasible = ({ nodes }: StepResult, act: Act): boolean =>
+const isFeasible = ({ nodes }: StepResult, act: Action): boolean =>
   act.kind !== 'kill' || nodes.find(isSame(act.target))?.hostSilent !== true;
 
 const eviction = (
   stepped: StepResult,
-  planned: readonly Act[],
-  target: Target,
+  planned: readonly Action[],
+  target: InstanceRef,
   blocks: readonly SafetyBlock[],
 ): Decision => {
   const own = planned.filter((act) => 'target' in act && isSame(target)(act.target));
   const first = own.filter(({ kind }) => kind === 'deregister' || kind === 'kill');
   if (first.length === 0) return { summary: `${target.instanceId} is gone. ${NO_FENCE}` };
   const isKilled = first.every((act) => isFeasible(stepped, act));
-  const removal: readonly Act[] = [
+  const removal: readonly Action[] = [
     { kind: 'replace', target, shrink: false },
     ...(isKilled ? [] : [{ kind: 'terminate', target } as const]),
   ];
@@ -162,13 +162,13 @@ const eviction = (
 const rebuild = (
   { observation: { inventory } }: FleetEvaluation,
   stepped: StepResult,
-  planned: readonly Act[],
+  planned: readonly Action[],
 ): Decision => {
   const { active: side, failover } = stepped.state;
   // Processes that others have suspended must stay suspended.
   const suspended = inventory.ok ? inventory.value.suspended : [];
   const processes = FAILOVER_PROCESSES.filter((each) => !suspended.includes(each));
-  const ofGroup = (kind: 'suspend' | 'unsuspend'): readonly Act[] =>
+  const ofGroup = (kind: 'suspend' | 'unsuspend'): readonly Action[] =>
     processes.length === 0 ? [] : [{ kind, side, processes }];
   const removals = planned.filter(({ kind }) => kind === 'kill' || kind === 'replace');
   return {
@@ -179,7 +179,7 @@ const rebuild = (
 };
 
 /** In mode `act` the host would report a service that was stopped on purpose, and that would block the action (I5). */
-const stoppedNote = (node: Diagnosis, acts: readonly Act[]): readonly string[] =>
+const stoppedNote = (node: Diagnosis, acts: readonly Action[]): readonly string[] =>
   node.condition === 'Dead' && acts.some((act) => 'target' in act && isSame(node)(act.target))
     ? [`Not checked: whether somebody stopped ${node.instanceId} on purpose. If so, start it.`]
     : [];
@@ -191,10 +191,10 @@ const NO_FENCE =
 const FAILOVER =
   'Quorate would fail over to the standby group, which no AWS CLI command can do. Set mode: act, run npx --no-install quorate deploy and then npx --no-install quorate failover --reason "why". Or rebuild in place: see "Act by hand" in the runbook.';
 
-const graceful = ({ instanceId }: Pick<Target, 'instanceId'>): string =>
+const graceful = ({ instanceId }: Pick<InstanceRef, 'instanceId'>): string =>
   `Quorate would replace ${instanceId} gracefully, which takes more than commands. Set mode: act and deploy, or replace the instance as your deployments do.`;
 
-const WORDS: Partial<Record<Act['kind'], string>> = {
+const WORDS: Partial<Record<Action['kind'], string>> = {
   deregister: 'Deregister ID from the load balancer',
   kill: 'Kill the member on ID, and stop unless its host confirms that',
   replace: 'Terminate ID through Auto Scaling, which replaces it',
@@ -203,5 +203,5 @@ const WORDS: Partial<Record<Act['kind'], string>> = {
   unsuspend: 'When all targets are healthy, or if you give up, resume the health checks',
 };
 
-const describe = (act: Act): string =>
+const describe = (act: Action): string =>
   (WORDS[act.kind] ?? act.kind).replace('ID', 'target' in act ? act.target.instanceId : '');

@@ -1,6 +1,6 @@
 /** What a message says for each topic. message.ts lays it out. */
 
-import type { Report } from '../controller/ports.ts';
+import type { TickReport } from '../controller/ports.ts';
 import { mainBlock } from '../core/alerting/alerts.ts';
 import { lostPercent } from '../core/alerting/data-loss.ts';
 import { type ImpactKind, impactOf } from '../core/alerting/impact.ts';
@@ -23,12 +23,12 @@ import { describeCause, outsiderWords } from '../text/tick.ts';
 import { type Command, INVESTIGATE, RETIRE, replaceSlow } from './advisory.ts';
 import type { Section } from './runbook.ts';
 
-export type Told = Pick<
-  Report,
+export type MessageInput = Pick<
+  TickReport,
   'fleet' | 'atMs' | 'mode' | 'cluster' | 'nodes' | 'symptoms' | 'isScaledToZero' | 'incident'
 >;
 
-export interface Words {
+export interface MessageText {
   readonly title: string;
   readonly section: Section;
   readonly why: readonly string[];
@@ -44,7 +44,7 @@ export interface Words {
 }
 
 export const WORDS: Readonly<
-  Record<Exclude<Message['topic'], 'over'>, (told: Told, message: Message) => Words>
+  Record<Exclude<Message['topic'], 'over'>, (told: MessageInput, message: Message) => MessageText>
 > = {
   lost: (told, message) => {
     const { cluster, nodes } = told;
@@ -449,7 +449,7 @@ const affectedBy = ({ state }: Message, kind: ImpactKind): readonly string[] =>
   impactOf(state.summary, kind)?.instanceIds ?? [];
 
 /** What Quorate does about an impact, or why it does nothing. */
-const responseWords = ({ atMs, nodes }: Told, { state, holds }: Message): string => {
+const responseWords = ({ atMs, nodes }: MessageInput, { state, holds }: Message): string => {
   const { failover } = state;
   if (failover !== null) {
     const what =
@@ -486,7 +486,7 @@ const responseWords = ({ atMs, nodes }: Told, { state, holds }: Message): string
     : 'has no safe automatic action';
 };
 
-const verb = ({ mode }: Told, does: string, would: string): string =>
+const verb = ({ mode }: MessageInput, does: string, would: string): string =>
   mode === 'act' ? does : would;
 
 const named = (ids: readonly string[]): string =>
@@ -498,7 +498,7 @@ const blockedWords = (holds: Message['holds'], state: State, nowMs: number): str
   return block === undefined ? 'takes no action' : `is blocked by ${describeCause(block, nowMs)}`;
 };
 
-export const howIs = ({ nodes }: Told, id: string): string => {
+export const howIs = ({ nodes }: MessageInput, id: string): string => {
   const node = nodes.find(({ instanceId }) => instanceId === id);
   return node === undefined ? id : `${id} (${node.address}) ${node.because}`;
 };
@@ -512,7 +512,7 @@ const HARM: readonly (readonly [NodeCondition, string])[] = [
   ['Island', 'requests that reach it see stale or missing sessions'],
 ];
 
-const harmBy = ({ nodes, symptoms }: Told, ids: readonly string[], state: State): string => {
+const harmBy = ({ nodes, symptoms }: MessageInput, ids: readonly string[], state: State): string => {
   const harmful = nodes.filter(({ instanceId }) => ids.includes(instanceId));
   const harm = HARM.find(([worst]) => harmful.some(({ condition }) => condition === worst));
   if (harmful.some(({ isLeftToPeople }) => isLeftToPeople)) return WAIT;

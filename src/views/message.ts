@@ -14,8 +14,8 @@ import { seconds } from '../core/seconds.ts';
 import { isoSecond } from '../incidents/report/units.ts';
 import { describeData, describeLoss, describeOutage, lossHeadline } from '../text/impact.ts';
 import { printable } from '../text/printable.ts';
-import { adviceWords, INVESTIGATE, RETIRE, situationOf } from './advisory.ts';
-import { howIs, type Told, WORDS, type Words } from './message-texts.ts';
+import { adviceWords, INVESTIGATE, RETIRE, advisoryOf } from './advisory.ts';
+import { howIs, type MessageInput, WORDS, type MessageText } from './message-texts.ts';
 import { firstStepOf } from './runbook.ts';
 
 export interface Written {
@@ -33,7 +33,7 @@ const LINE_MAX = 220;
 
 /** @param flags what a command needs to mean this fleet */
 export const writeMessage = (
-  told: Told,
+  told: MessageInput,
   message: Message,
   flags: string,
   runbookUrl?: string,
@@ -96,11 +96,11 @@ const CALLS: Readonly<Record<Message['moment'], string>> = {
   advice: '',
 };
 
-const linesOf = (told: Told, message: Message, words: Words, flags: string): readonly string[] => {
+const linesOf = (told: MessageInput, message: Message, words: MessageText, flags: string): readonly string[] => {
   const { fleet, atMs: nowMs, mode } = told;
   const { moment, topic, state, pause } = message;
   const { why, besides, quorate, section, you: own } = words;
-  const situation = situationOf({ fleet, nowMs, state, pause, lease: null, orders: [] });
+  const situation = advisoryOf({ fleet, nowMs, state, pause, lease: null, orders: [] });
   const you = own ?? situation.you ?? (isForPerson(message) ? INVESTIGATE : null);
   const step = firstStepOf(section);
   const isLeft = mode === 'shadow' || moment !== 'begun' || own !== undefined || step !== undefined;
@@ -129,7 +129,7 @@ const lossLines = ({ topic, state: { incident, failover } }: Message): readonly 
     ? [`Data: ${describeLoss(incident.loss)}.`]
     : [];
 
-const nextWords = (mode: Told['mode'], { moment, topic }: Message): string => {
+const nextWords = (mode: MessageInput['mode'], { moment, topic }: Message): string => {
   if (moment === 'advice') return 'a reminder every 4 h while this lasts';
   const isRepeated = mode === 'act' && !TOLD_ONCE.includes(topic) && moment !== 'begun';
   return `a message when it is over${isRepeated ? ', and a reminder every 15 min' : ''}`;
@@ -164,7 +164,7 @@ const dataWords = (state: State): string => {
     : `${words}; the members have not confirmed that backups are in sync`;
 };
 
-const overLines = (told: Told, message: Message, flags: string): readonly string[] => {
+const overLines = (told: MessageInput, message: Message, flags: string): readonly string[] => {
   const { sinceMs, victims, state } = message;
   const { atMs, cluster, nodes, isScaledToZero = false } = told;
   const failure = state.incident?.failoverFailure;

@@ -11,7 +11,7 @@ import { isPaused } from '../core/safety/operator-intent.ts';
 import { step } from '../core/step.ts';
 import { describeOperation } from '../text/operations.ts';
 import { describeSuspicion, describeTick, describeVault } from '../text/tick.ts';
-import { Held, railsAgainst } from './blocks.ts';
+import { BlockJson, blocksAgainstMember } from './blocks.ts';
 import { caveatsOf } from './caveats.ts';
 import { list } from './list.ts';
 import { ManualPlan } from './manual.ts';
@@ -33,7 +33,7 @@ const Step = v.object({
   reason: v.string(),
   /** The victim is probed once more first, and left alone if it works again. */
   lastLook: v.boolean(),
-  holds: list(Held),
+  holds: list(BlockJson),
 });
 export type Step = v.InferOutput<typeof Step>;
 
@@ -46,7 +46,7 @@ const Trouble = v.object({
   suspected: v.optional(v.string()),
   /** Of its tolerance; `null` when no tolerance runs, 0 when it is over. */
   leftMs: v.nullable(v.number()),
-  holds: list(Held),
+  holds: list(BlockJson),
 });
 
 export const PlanReport = v.object({
@@ -180,7 +180,7 @@ const troubleOf = (look: FleetEvaluation, node: Diagnosis): v.InferOutput<typeof
     because,
     ...(suspected === null ? {} : { suspected }),
     leftMs: suspicion === null ? null : Math.max(0, suspicion.ripeAtMs - look.observation.nowMs),
-    holds: railsAgainst(look, instanceId),
+    holds: blocksAgainstMember(look, instanceId),
   };
 };
 

@@ -1,7 +1,7 @@
 /** What the dry run of a failover says about sessions, from the read-only check of session replication. */
 import { EMPTY_MAPS_REMEDY } from '../core/failover/copy-problems.ts';
 import { describeWrongMapNames, type MapSize } from '../core/model/map-sizes.ts';
-import type { Reading } from '../core/model/observed/fallible.ts';
+import type { Fallible } from '../core/model/observed/fallible.ts';
 import type { ReplicationCheck } from '../core/model/replication-check.ts';
 
 export interface SessionForecast {
@@ -22,7 +22,7 @@ export const NO_FORECAST: SessionForecast = {
 };
 
 export const forecastSessions = (
-  check: Reading<ReplicationCheck>,
+  check: Fallible<ReplicationCheck>,
   allowsEmptyMaps = false,
 ): SessionForecast => {
   if (!check.ok) {

@@ -4,7 +4,7 @@ import { createCliWriter } from '../aws/actions/cli-writer.ts';
 import { createMoveReader } from '../aws/actions/failover-reader.ts';
 import { createInventory } from '../aws/inventory/inventory.ts';
 import { createReplicationChecker } from '../aws/lambda/check-replication.ts';
-import { lambdaObserver } from '../aws/lambda/lambda-prober.ts';
+import { lambdaProber } from '../aws/lambda/lambda-prober.ts';
 import { createOutputReader } from '../aws/recording/command-output.ts';
 import { createSegmentWriter } from '../aws/recording/segment-writer.ts';
 import { withToken } from '../aws/routing/with-token.ts';
@@ -65,7 +65,7 @@ export const composeDeps = (
     inventory: createInventory({ fleet, clock, clients }),
     move: createMoveReader({ fleet, settings, clients, clock }),
     observers: settings.probers.map((prober) =>
-      withToken(lambdaObserver(prober, clients.once.lambda), { fleet, clients }),
+      withToken(lambdaProber(prober, clients.once.lambda), { fleet, clients }),
     ),
     actuator: createActuator({ fleet, settings, clients, clock }),
     cli: createCliWriter({ fleet, settings, clients }),

@@ -38,7 +38,7 @@ const ONLY_CHECKS = {
 /** For handlers whose work parses the event itself, because the command line calls it too. */
 export const asItIs = (event: unknown): { readonly event: unknown } => ({ event });
 
-export const handled = <Event, Answer>(
+export const withMiddleware = <Event, Answer>(
   { read, log, told, isCheck = () => false }: Around<Event, Answer>,
   work: (event: Event, context: Context) => Promise<Answer>,
 ): ((event: unknown, context: Context) => Promise<Answer>) => {

@@ -1,7 +1,7 @@
 /** The courier's read-only check of everything that a failover needs from it. */
 import { type CourierTable, createCourierRow } from '../aws/store/replication-row.ts';
 import type { Fleet } from '../config/fleet.ts';
-import type { Reading } from '../core/model/observed/fallible.ts';
+import type { Fallible } from '../core/model/observed/fallible.ts';
 import type { ReplicationCheck } from '../core/model/replication-check.ts';
 import { checkSide } from '../sessions/hazelcast/connect.ts';
 import { sideOf } from '../sessions/hazelcast/endpoints.ts';
@@ -36,5 +36,5 @@ const checkCluster = async (fleet: Fleet, end: End): ReturnType<typeof checkSide
 
 const NO_MEMBERS = { ok: false, error: 'there is no healthy member to connect to' } as const;
 
-const withoutValue = (reading: Reading<unknown>): ReplicationCheck['row'] =>
+const withoutValue = (reading: Fallible<unknown>): ReplicationCheck['row'] =>
   reading.ok ? { ok: true } : { ok: false, error: reading.error };

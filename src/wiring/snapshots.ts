@@ -4,7 +4,7 @@ import { createVault, createVaultClient } from '../aws/store/snapshot-bucket.ts'
 import { createKeeperRow } from '../aws/store/snapshot-row.ts';
 import type { Fleet } from '../config/fleet.ts';
 import type { SnapshotReport } from '../core/model/observed/failover.ts';
-import type { Reading } from '../core/model/observed/fallible.ts';
+import type { Fallible } from '../core/model/observed/fallible.ts';
 import { connectKept, connectRestored } from '../sessions/hazelcast/connect.ts';
 import { vaultEndpointOf } from '../sessions/hazelcast/endpoints.ts';
 import type { End } from '../sessions/replication/event.ts';
@@ -30,7 +30,7 @@ export interface ComposedVault {
   /** The ends of a courier that carries the last generation. */
   readonly restored: (fleet: Fleet, to: End) => CourierParts['connect'];
   /** Lists the fleet's snapshots; `null`: the fleet takes none. Never rejects. */
-  readonly list: (fleet: Fleet) => Promise<Reading<unknown> | null>;
+  readonly list: (fleet: Fleet) => Promise<Fallible<unknown> | null>;
 }
 
 export const composeVault = (): ComposedVault => {

@@ -1,7 +1,7 @@
 import { describe, expect, it, vi } from 'vitest';
 import { createActuator } from '../../src/aws/actions/actuator.ts';
 import { createClients } from '../../src/aws/sdk/clients.ts';
-import type { Act } from '../../src/core/model/actions.ts';
+import type { Action } from '../../src/core/model/actions.ts';
 import { useWire } from './use-wire.ts';
 import { FLEET, KILL, SETTINGS, willingAnswers } from './wire-fleet.ts';
 import { ec2Error, htmlError, jsonError, type WireAnswer, xmlError } from './wire-server.ts';
@@ -13,11 +13,11 @@ const clock = { nowMs: () => ++ticks, sleep: async () => {} };
 const actuator = () =>
   createActuator({ fleet: FLEET, settings: SETTINGS, clients: clients(), clock });
 const { target } = KILL;
-const perform = async (act: Act) =>
+const perform = async (act: Action) =>
   await actuator().perform(act, 'blue', AbortSignal.timeout(10_000));
 
 describe('every mutating call', () => {
-  const acts: Readonly<Record<string, Act>> = {
+  const acts: Readonly<Record<string, Action>> = {
     SendCommand: KILL,
     TerminateInstanceInAutoScalingGroup: { kind: 'replace', shrink: false, target },
     EnterStandby: { kind: 'enterStandby', target },

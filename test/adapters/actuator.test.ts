@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { createActuator } from '../../src/aws/actions/actuator.ts';
-import type { Act } from '../../src/core/model/actions.ts';
+import type { Action } from '../../src/core/model/actions.ts';
 import { useWire } from './use-wire.ts';
 import { A, B, FLEET, KILL, SETTINGS, willingAnswers } from './wire-fleet.ts';
 import { ec2Error, json, jsonError, type WireAnswer, xmlError } from './wire-server.ts';
@@ -12,7 +12,7 @@ const clock = { nowMs: () => ++ticks, sleep: async () => {} };
 const actuator = () =>
   createActuator({ fleet: FLEET, settings: SETTINGS, clients: clients(), clock });
 const { target } = KILL;
-const perform = async (act: Act) =>
+const perform = async (act: Action) =>
   await actuator().perform(act, 'blue', AbortSignal.timeout(10_000));
 
 describe('kill', () => {
@@ -80,7 +80,7 @@ describe('kill', () => {
 });
 
 describe('fence', () => {
-  const fence: Act = {
+  const fence: Action = {
     kind: 'fence',
     target,
     otherAddresses: ['10.9.0.4', '54.1.2.3'],
@@ -161,7 +161,7 @@ const notIn = (state: string) =>
   xmlError('ValidationError', `The instance ${A} is not in ${state}.`);
 
 describe('enterStandby', () => {
-  const enterStandby: Act = { kind: 'enterStandby', target };
+  const enterStandby: Action = { kind: 'enterStandby', target };
 
   it('leaves the desired capacity as it is, so that another is launched', async () => {
     expect(await perform(enterStandby)).toMatchObject({
@@ -192,7 +192,7 @@ describe('enterStandby', () => {
 });
 
 describe('exitStandby', () => {
-  const exitStandby: Act = { kind: 'exitStandby', target };
+  const exitStandby: Action = { kind: 'exitStandby', target };
 
   it('names the one instance', async () => {
     expect(await perform(exitStandby)).toMatchObject({

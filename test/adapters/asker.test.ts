@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import type { Outcome } from '../../src/prober/client/connection.ts';
-import type { Lines } from '../../src/prober/client/pool.ts';
+import type { ConnectionPool } from '../../src/prober/client/pool.ts';
 import { createAsker } from '../../src/prober/client/requester.ts';
 
 const REPLY: Outcome = { outcome: 'replied', tookMs: 10_000 };
@@ -13,7 +13,7 @@ it.each([
   const answer = Promise.withResolvers<Outcome>();
   let owned = [5, 6];
   const line = { partitionsOf: () => Promise.resolve(owned), read: () => answer.promise };
-  const lines = { kept: () => Promise.resolve(line) } as unknown as Lines;
+  const lines = { kept: () => Promise.resolve(line) } as unknown as ConnectionPool;
   const asking = await createAsker(lines).ask(QUESTION);
   owned = ownedThen;
   answer.resolve(REPLY);

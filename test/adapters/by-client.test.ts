@@ -3,13 +3,13 @@ import { createServer, type Socket } from 'node:net';
 import { createServer as createSecure, type SecureContextOptions } from 'node:tls';
 import { afterEach, describe, expect, it } from 'vitest';
 import type { Fleet } from '../../src/config/fleet.ts';
-import type { LookRequest } from '../../src/controller/ports.ts';
+import type { ProbeRequest } from '../../src/controller/ports.ts';
 import type { ExtraProbes } from '../../src/core/model/observed/probes.ts';
 import { witnessesOf } from '../../src/prober/connections.ts';
-import type { Sight } from '../../src/prober/evaluate/responses.ts';
+import type { ProbeResponses } from '../../src/prober/evaluate/responses.ts';
 import { findingsOf } from '../../src/prober/evaluate/results.ts';
 import { readReply } from '../../src/prober/protocol.ts';
-import { look } from '../../src/prober/round.ts';
+import { probeRound } from '../../src/prober/round.ts';
 import { NO_QUESTIONS } from '../questions.ts';
 import { makeCertificate } from './certificate.ts';
 import { createMember, type Told } from './client-member.ts';
@@ -63,8 +63,8 @@ const start = async (
 const see = async (
   fleet: Fleet,
   questions: Partial<ExtraProbes> = {},
-  known?: LookRequest['known'],
-): Promise<Sight> => {
+  known?: ProbeRequest['known'],
+): Promise<ProbeResponses> => {
   const request = {
     fleet: fleet.name,
     side: 'blue' as const,
@@ -75,7 +75,7 @@ const see = async (
     ...(known && { known }),
   };
   const reply = readReply(
-    JSON.parse(JSON.stringify(await look(fleet, request, new AbortController().signal))),
+    JSON.parse(JSON.stringify(await probeRound(fleet, request, new AbortController().signal))),
   );
   if (!reply.ok) throw new Error(reply.error);
   const sight = 'sights' in reply.value ? reply.value.sights['i-1'] : undefined;
@@ -133,7 +133,7 @@ describe('a member whose REST API is off', () => {
     const port = fleet.member.port - 1;
     const moved = { ...fleet, member: { ...fleet.member, port } };
     endings.push(() => witnessesOf(moved).close());
-    let known: LookRequest['known'];
+    let known: ProbeRequest['known'];
     for (let turn = 0; turn < 5; turn += 1) {
       const sight = await see(moved, { turn }, known);
       expect(sight).toMatchObject({ port: port + 1, canary: { answer: 'ok' } });

@@ -1,11 +1,11 @@
 /** What the core is told about canary replies and backups. */
 import * as v from 'valibot';
 import { describe, expect, it } from 'vitest';
-import { type Canary, Sight } from '../../src/prober/evaluate/responses.ts';
+import { type Canary, ProbeResponses } from '../../src/prober/evaluate/responses.ts';
 import { findingsOf } from '../../src/prober/evaluate/results.ts';
 import { works } from '../core/world.ts';
 
-const findingOf = (more: Partial<Sight>) =>
+const findingOf = (more: Partial<ProbeResponses>) =>
   findingsOf({ 'i-1': { ...works(1, 2, 3), ...more } }, {})['i-1']!;
 const replied = (tookMs: number, fastestMs?: number): Canary => ({
   answer: 'ok',
@@ -39,7 +39,7 @@ describe('a canary reply', () => {
   });
 
   it('is healthy when an older prober compares it with its peers', () => {
-    const sight = v.parse(Sight, { ...works(), canary: { ...replied(240), peersMs: 3 } });
+    const sight = v.parse(ProbeResponses, { ...works(), canary: { ...replied(240), peersMs: 3 } });
     expect(findingOf({ canary: sight.canary }).judgement).toEqual({ says: 'works' });
   });
 });

@@ -1,7 +1,7 @@
 /** Which partitions the canary samples, and what a round says about stalls and latency. */
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { type AskCanary, createCanary } from '../../src/prober/canary.ts';
-import { createLines } from '../../src/prober/client/pool.ts';
+import { createPool } from '../../src/prober/client/pool.ts';
 import type { Canary } from '../../src/prober/evaluate/responses.ts';
 import { ThreadedMember } from './threaded-member.ts';
 
@@ -17,7 +17,7 @@ let confirm: Record<string, number>;
 
 const startProber = (): void => {
   ask = createCanary(
-    createLines(
+    createPool(
       async () => await member.open(),
       () => performance.now(),
     ),

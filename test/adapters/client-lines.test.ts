@@ -1,17 +1,17 @@
 import { describe, expect, it } from 'vitest';
-import { isLine, type Line, type NoLine } from '../../src/prober/client/connection.ts';
-import { createLines, type Place } from '../../src/prober/client/pool.ts';
+import { isLine, type MemberConnection, type ConnectFailure } from '../../src/prober/client/connection.ts';
+import { createPool, type Place } from '../../src/prober/client/pool.ts';
 import type { Failure } from '../../src/prober/failure.ts';
 
 const ADDRESS = '10.0.0.1:5701';
-const UNWELCOME: NoLine = { answer: 'unwelcome', why: 'credentials' };
+const UNWELCOME: ConnectFailure = { answer: 'unwelcome', why: 'credentials' };
 const HUNG_UP: Failure = { answer: 'wrong', cause: 'closed', detail: '' };
 
 /** Opens lines that the test can break, and tells what became of them. */
 const stage = () => {
   const opened: { readonly address: string; isOpen: boolean; isClosed: boolean }[] = [];
-  const state = { refusal: null as NoLine | null, nowMs: 0 };
-  const open = async (address: Place): Promise<Line | NoLine> => {
+  const state = { refusal: null as ConnectFailure | null, nowMs: 0 };
+  const open = async (address: Place): Promise<MemberConnection | ConnectFailure> => {
     await Promise.resolve();
     if (state.refusal !== null) return state.refusal;
     const record = { address, isOpen: true, isClosed: false };
@@ -35,11 +35,11 @@ const stage = () => {
     };
   };
   const attempts = { count: 0 };
-  const counting = async (address: Place): Promise<Line | NoLine> => {
+  const counting = async (address: Place): Promise<MemberConnection | ConnectFailure> => {
     attempts.count += 1;
     return await open(address);
   };
-  const lines = createLines(counting, () => state.nowMs);
+  const lines = createPool(counting, () => state.nowMs);
   return { lines, opened, state, attempts };
 };
 
@@ -124,7 +124,7 @@ describe('a fresh line', () => {
     const { lines, opened } = stage();
     await lines.kept(ADDRESS);
     const fresh = await lines.fresh(ADDRESS);
-    lines.promote(ADDRESS, fresh as Line);
+    lines.promote(ADDRESS, fresh as MemberConnection);
     expect(await lines.kept(ADDRESS)).toBe(fresh);
     expect(opened.map(({ isClosed }) => isClosed)).toEqual([true, false]);
   });
@@ -134,7 +134,7 @@ describe('a fresh line', () => {
     const kept = await lines.kept(ADDRESS);
     const first = await lines.fresh(ADDRESS);
     await lines.fresh(ADDRESS);
-    lines.promote(ADDRESS, first as Line);
+    lines.promote(ADDRESS, first as MemberConnection);
     expect(await lines.kept(ADDRESS)).toBe(kept);
   });
 });

@@ -7,7 +7,7 @@ import { fileURLToPath } from 'node:url';
 import { afterEach, describe, expect, it } from 'vitest';
 import { openLines } from '../../src/prober/client/requester.ts';
 import { askClient } from '../../src/prober/client-probe.ts';
-import { look } from '../../src/prober/round.ts';
+import { probeRound } from '../../src/prober/round.ts';
 import { NO_QUESTIONS } from '../questions.ts';
 import { fleetAt, healthy, recorded } from './nodes.ts';
 
@@ -128,7 +128,7 @@ describe('a peer that is no member', () => {
       probeDeadlineMs: 2_000,
       questions: NO_QUESTIONS,
     };
-    const reply = await look(fleet, request, new AbortController().signal);
+    const reply = await probeRound(fleet, request, new AbortController().signal);
     expect(reply).toMatchObject({
       sighted: true,
       sights: {

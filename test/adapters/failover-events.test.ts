@@ -3,17 +3,17 @@ import * as v from 'valibot';
 import { describe, expect, it } from 'vitest';
 import { EVENT_SCHEMAS } from '../../src/aws/telemetry/event-schemas.ts';
 import { eventsOf } from '../../src/aws/telemetry/report-events.ts';
-import type { Report } from '../../src/controller/ports.ts';
+import type { TickReport } from '../../src/controller/ports.ts';
 import type { Failover } from '../../src/core/model/stored/failover.ts';
 import { FAILOVER, QUIET } from './reports.ts';
 
-const during = (failoverBefore: Failover | null, failover: Failover | null): Report => ({
+const during = (failoverBefore: Failover | null, failover: Failover | null): TickReport => ({
   ...QUIET,
   failoverBefore,
   failover,
 });
 
-const acted = (report: Report): Report => ({
+const acted = (report: TickReport): TickReport => ({
   ...report,
   plan: {
     kind: 'act',
@@ -63,7 +63,7 @@ const TURNED: Failover = {
   isSwitchAsked: false,
 };
 
-const REPORTS: Readonly<Record<string, Report>> = {
+const REPORTS: Readonly<Record<string, TickReport>> = {
   begun: during(null, FAILOVER),
   acting: acted(during(FAILOVER, FAILOVER)),
   'about to switch': during(FAILOVER, { ...FAILOVER, phase: 'switch' }),

@@ -1,11 +1,11 @@
 /** Prober and controller of neighbouring versions: a deploy runs both for minutes, and so does a way back. */
 import { afterEach, describe, expect, inject, it } from 'vitest';
-import { lambdaObserver } from '../../src/aws/lambda/lambda-prober.ts';
-import type { LookRequest } from '../../src/controller/ports.ts';
+import { lambdaProber } from '../../src/aws/lambda/lambda-prober.ts';
+import type { ProbeRequest } from '../../src/controller/ports.ts';
 import type { MemberProbeHistory } from '../../src/core/model/observed/probes.ts';
-import type { Sights } from '../../src/prober/evaluate/responses.ts';
+import type { ResponsesByMember } from '../../src/prober/evaluate/responses.ts';
 import { findingsOf, judgedRound } from '../../src/prober/evaluate/results.ts';
-import { judgedLook } from '../../src/prober/evaluated-round.ts';
+import { evaluatedRound } from '../../src/prober/evaluated-round.ts';
 import { REFUSED, readReply, readRequest } from '../../src/prober/protocol.ts';
 import { packedReply, readJudged } from '../../src/prober/protocol-results.ts';
 import * as w from '../core/world.ts';
@@ -34,7 +34,7 @@ const HEARD: MemberProbeHistory = { answered: { health: true, view: true }, proc
 const KNOWN = { 'i-1': HEARD, 'i-2': HEARD, 'i-3': HEARD, 'i-4': HEARD };
 
 /** One of each kind that is judged in a way of its own. */
-const SIGHTS: Sights = {
+const SIGHTS: ResponsesByMember = {
   'i-1': { ...well, canary: { answer: 'ok', partition: 3, tookMs: 2 } },
   'i-2': { ...well, canary: { answer: 'silent', partition: 7, forMs: 900 } },
   'i-3': w.zombie,
@@ -50,7 +50,7 @@ const SIGHTS: Sights = {
 };
 const REST = { sighted: true, crossings: [], refused: [] };
 
-const requestOf = (ids: readonly string[], address = '10.0.0.1'): LookRequest => ({
+const requestOf = (ids: readonly string[], address = '10.0.0.1'): ProbeRequest => ({
   fleet: 'shop',
   side: 'blue',
   nodes: ids.map((instanceId) => ({ instanceId, address })),
@@ -90,7 +90,7 @@ const startProber = async (isOld: () => boolean) => {
       returns(packedReply({ ...REST, findings: findingsOf(SIGHTS, KNOWN) }));
     else returns({ ...REST, sights: SIGHTS, judges: true });
   });
-  const observer = lambdaObserver('probe-a', endpoint.client);
+  const observer = lambdaProber('probe-a', endpoint.client);
   const look = async () => {
     const round = await observer.look(requestOf(Object.keys(SIGHTS)), new AbortController().signal);
     return { isRaw: 'sights' in round, round: judgedRound(round, KNOWN) };
@@ -137,10 +137,10 @@ describe('a controller', () => {
 describe('unserved data', () => {
   const unserved = { share: 0.25, cause: 'outsideOwner', names: ['10.0.9.9'] } as const;
   const raw = { ...REST, sights: SIGHTS, judges: true };
-  const roundOf = async (count: number, replyTo: (request: LookRequest) => unknown) => {
+  const roundOf = async (count: number, replyTo: (request: ProbeRequest) => unknown) => {
     endpoint = await lambdaEndpoint(({ request, returns }) => returns(replyTo(request)));
     const ids = Array.from({ length: count }, (_, n) => `i-${n}`);
-    const observer = lambdaObserver('probe-a', endpoint.client);
+    const observer = lambdaProber('probe-a', endpoint.client);
     return judgedRound(await observer.look(requestOf(ids), new AbortController().signal), KNOWN);
   };
 
@@ -182,7 +182,7 @@ describe('a prober', () => {
     const { address, port } = await nodes.start(healthy);
     const { known: _, ...plain } = requestOf(['i-1'], address);
     const { signal } = new AbortController();
-    const reply = JSON.parse(JSON.stringify(await judgedLook(fleetAt(port), plain, signal)));
+    const reply = JSON.parse(JSON.stringify(await evaluatedRound(fleetAt(port), plain, signal)));
     expect(reply).toMatchObject({ judges: true, sights: { 'i-1': { health: { answer: 'ok' } } } });
     const first = hasFirstVersion ? await wireOfFirstVersion(inject('scratch')) : { readReply };
     expect(first.readReply(reply)).toMatchObject({ ok: true, value: { sighted: true } });
@@ -191,7 +191,7 @@ describe('a prober', () => {
   it('judges what real members answer when it is told what is known of them', async () => {
     const { address, port } = await nodes.start(healthy);
     const { signal } = new AbortController();
-    const reply = await judgedLook(fleetAt(port), requestOf(['i-1'], address), signal);
+    const reply = await evaluatedRound(fleetAt(port), requestOf(['i-1'], address), signal);
     expect(readJudged(JSON.parse(JSON.stringify(reply)))).toMatchObject({
       ok: true,
       value: { findings: { 'i-1': { judgement: { says: 'works' }, cluster: { chosen: null } } } },

@@ -2,11 +2,11 @@
 import { once } from 'node:events';
 import { createServer, type ServerResponse } from 'node:http';
 import { LambdaClient } from '@aws-sdk/client-lambda';
-import type { LookRequest } from '../../src/controller/ports.ts';
+import type { ProbeRequest } from '../../src/controller/ports.ts';
 
 export interface Invocation {
   readonly functionName: string;
-  readonly request: LookRequest;
+  readonly request: ProbeRequest;
   readonly response: ServerResponse;
   /** Answers as a function that returned `value`. */
   readonly returns: (value: unknown) => void;
@@ -29,7 +29,7 @@ export const lambdaEndpoint = async (
       const [, functionName = ''] = /functions\/([^/]+)\/invocations/.exec(request.url ?? '') ?? [];
       const invocation = {
         functionName,
-        request: JSON.parse(Buffer.concat(chunks).toString()) as LookRequest,
+        request: JSON.parse(Buffer.concat(chunks).toString()) as ProbeRequest,
         response,
         returns: (value: unknown) => response.end(JSON.stringify(value)),
       };

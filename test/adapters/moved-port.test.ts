@@ -1,10 +1,10 @@
 /** Members that had to take the next port, because theirs was still held: by way of looks. */
 import { afterEach, describe, expect, it } from 'vitest';
-import type { LookRequest } from '../../src/controller/ports.ts';
+import type { ProbeRequest } from '../../src/controller/ports.ts';
 import type { MemberProbeHistory } from '../../src/core/model/observed/probes.ts';
-import type { Sights } from '../../src/prober/evaluate/responses.ts';
+import type { ResponsesByMember } from '../../src/prober/evaluate/responses.ts';
 import { findingsOf } from '../../src/prober/evaluate/results.ts';
-import { look } from '../../src/prober/round.ts';
+import { probeRound } from '../../src/prober/round.ts';
 import { NO_QUESTIONS } from '../questions.ts';
 import { fleetAt, healthy, type Manners, Nodes } from './nodes.ts';
 
@@ -34,12 +34,12 @@ const listing =
     socket.end(`HTTP/1.1 200 OK\r\nContent-Length: ${body.length}\r\n\r\n${body}`);
   };
 
-interface More extends Pick<LookRequest, 'known'> {
+interface More extends Pick<ProbeRequest, 'known'> {
   readonly deadlineMs?: number;
   readonly application?: number;
 }
 
-const see = async (port: number, more: More = {}): Promise<Sights> => {
+const see = async (port: number, more: More = {}): Promise<ResponsesByMember> => {
   const { known, deadlineMs = 5_000, application = port } = more;
   const request = {
     fleet: 'shop',
@@ -54,7 +54,7 @@ const see = async (port: number, more: More = {}): Promise<Sights> => {
     ...(known && { known }),
   };
   const fleet = fleetAt(port, { application: { port: application, path: '/check' } });
-  const reply = await look(fleet, request, new AbortController().signal);
+  const reply = await probeRound(fleet, request, new AbortController().signal);
   if ('failed' in reply) throw new Error(reply.failed);
   return reply.sights;
 };
@@ -126,7 +126,7 @@ describe.each<[string, Manners]>([
 });
 
 describe('a member that was found on the next port', () => {
-  const knownFrom = (sights: Sights): Record<string, MemberProbeHistory> =>
+  const knownFrom = (sights: ResponsesByMember): Record<string, MemberProbeHistory> =>
     Object.fromEntries(
       Object.entries(findingsOf(sights, {})).map(([id, { answered }]) => [
         id,

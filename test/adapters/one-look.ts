@@ -1,5 +1,5 @@
 /** Looks once at a node whose client port says nothing, and leaves everything as it is. Argument: the port. */
-import { look } from '../../src/prober/round.ts';
+import { probeRound } from '../../src/prober/round.ts';
 import { NO_QUESTIONS } from '../questions.ts';
 import { fleetAt } from './nodes.ts';
 
@@ -14,4 +14,4 @@ const request = {
   probeDeadlineMs: 1_000,
   questions: NO_QUESTIONS,
 };
-console.log(JSON.stringify(await look(fleet, request, new AbortController().signal)));
+console.log(JSON.stringify(await probeRound(fleet, request, new AbortController().signal)));

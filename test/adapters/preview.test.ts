@@ -1,7 +1,7 @@
 /** The call through the load balancer to the side in preview, by the prober itself and by way of Lambda. */
 import { createServer } from 'node:https';
 import { afterEach, describe, expect, it } from 'vitest';
-import { lambdaObserver } from '../../src/aws/lambda/lambda-prober.ts';
+import { lambdaProber } from '../../src/aws/lambda/lambda-prober.ts';
 import type { Fleet } from '../../src/config/fleet.ts';
 import { preview } from '../../src/prober/preview.ts';
 import { readRequest } from '../../src/prober/protocol.ts';
@@ -132,7 +132,7 @@ describe('by way of Lambda', () => {
   const ask = async (onInvoke: Parameters<typeof lambdaEndpoint>[0]) => {
     endpoint = await lambdaEndpoint(onInvoke);
     const request = { fleet: 'shop', balancerAddresses: ['10.0.9.1'], deadlineMs: 100 };
-    const observer = lambdaObserver('probe-a', endpoint.client);
+    const observer = lambdaProber('probe-a', endpoint.client);
     return await observer.preview(request, new AbortController().signal);
   };
 

@@ -1,12 +1,12 @@
 import { afterEach, describe, expect, it } from 'vitest';
-import { lambdaObserver } from '../../src/aws/lambda/lambda-prober.ts';
-import type { LookRequest } from '../../src/controller/ports.ts';
-import type { Sight } from '../../src/prober/evaluate/responses.ts';
+import { lambdaProber } from '../../src/aws/lambda/lambda-prober.ts';
+import type { ProbeRequest } from '../../src/controller/ports.ts';
+import type { ProbeResponses } from '../../src/prober/evaluate/responses.ts';
 import type { Round } from '../judged.ts';
 import { NO_QUESTIONS } from '../questions.ts';
 import { type Invocation, type LambdaEndpoint, lambdaEndpoint, refuse } from './lambda-endpoint.ts';
 
-const SIGHT: Sight = {
+const SIGHT: ProbeResponses = {
   tcp: { answer: 'ok', value: null, tookMs: 1 },
   health: {
     answer: 'ok',
@@ -20,7 +20,7 @@ const SIGHT: Sight = {
   safe: null,
 };
 
-const requestOf = (count: number, more: Partial<LookRequest> = {}): LookRequest => ({
+const requestOf = (count: number, more: Partial<ProbeRequest> = {}): ProbeRequest => ({
   fleet: 'shop',
   side: 'blue',
   nodes: Array.from({ length: count }, (_, n) => ({
@@ -33,14 +33,14 @@ const requestOf = (count: number, more: Partial<LookRequest> = {}): LookRequest 
   ...more,
 });
 
-const saw = (sights: Record<string, Sight>): Round => ({
+const saw = (sights: Record<string, ProbeResponses>): Round => ({
   observer: 'probe-a',
   sighted: true,
   sights,
   crossings: [],
 });
 
-const sightsOf = (request: LookRequest): Record<string, Sight> =>
+const sightsOf = (request: ProbeRequest): Record<string, ProbeResponses> =>
   Object.fromEntries(request.nodes.map(({ instanceId }) => [instanceId, SIGHT]));
 
 const seesAll = ({ request, returns }: Invocation): void =>
@@ -58,7 +58,7 @@ const looks = async (
   signal = new AbortController().signal,
 ): Promise<Round> => {
   endpoint = await lambdaEndpoint(onInvoke);
-  return await lambdaObserver('probe-a', endpoint.client).look(request, signal);
+  return await lambdaProber('probe-a', endpoint.client).look(request, signal);
 };
 
 describe('an observer behind Lambda', () => {
@@ -166,7 +166,7 @@ describe('an observer behind Lambda', () => {
 
   it('that hangs is given up by a deadline of its own, at the first call and at later ones', async () => {
     endpoint = await lambdaEndpoint(() => undefined);
-    const observer = lambdaObserver('probe-a', endpoint.client);
+    const observer = lambdaProber('probe-a', endpoint.client);
     const request = requestOf(1, { probeDeadlineMs: 100 });
     for (const _ of ['cold', 'warm']) {
       const round = await observer.look(request, new AbortController().signal);

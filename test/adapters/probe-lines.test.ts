@@ -3,7 +3,7 @@ import { afterEach, describe, expect, it } from 'vitest';
 import type { Fleet, HazelcastLine } from '../../src/config/fleet.ts';
 import type { CanaryBounds } from '../../src/prober/canary.ts';
 import { HOST_NAMES } from '../../src/prober/evaluate/probe-kinds.ts';
-import type { Sight } from '../../src/prober/evaluate/responses.ts';
+import type { ProbeResponses } from '../../src/prober/evaluate/responses.ts';
 import { sightOf } from '../../src/prober/probe-instance.ts';
 import type { Extras } from '../../src/prober/probe-member.ts';
 import { fleetAt, healthy, type Manners, type Node, Nodes, recorded } from './nodes.ts';
@@ -22,7 +22,7 @@ const see = async (
   version: HazelcastLine,
   { deadlineMs = PATIENT_MS, ...more }: { readonly deadlineMs?: number } & Partial<Fleet> = {},
   extras: Partial<Extras> = {},
-): Promise<Sight> => {
+): Promise<ProbeResponses> => {
   const plain = fleetAt(node.port, { application: null, ...more });
   const fleet = { ...plain, member: { ...plain.member, version } };
   const bounds = { deadlineMs, signal: new AbortController().signal };

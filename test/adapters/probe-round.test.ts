@@ -1,9 +1,9 @@
 import { afterEach, describe, expect, it } from 'vitest';
 import type { Fleet } from '../../src/config/fleet.ts';
-import type { LookRequest } from '../../src/controller/ports.ts';
+import type { ProbeRequest } from '../../src/controller/ports.ts';
 import { localObserver } from '../../src/prober/local-prober.ts';
-import type { LookReply } from '../../src/prober/protocol.ts';
-import { clampDeadline, look } from '../../src/prober/round.ts';
+import type { ProbeReply } from '../../src/prober/protocol.ts';
+import { clampDeadline, probeRound } from '../../src/prober/round.ts';
 import { NO_QUESTIONS } from '../questions.ts';
 import { fleetAt, healthy, Nodes } from './nodes.ts';
 
@@ -15,9 +15,9 @@ afterEach(async () => {
 /** For nodes that are silent by design; long enough that a busy machine does not itself stand still for half of it. */
 const SHORT_MS = 1_000;
 
-type Seen = Extract<LookReply, { sighted: boolean }>;
+type Seen = Extract<ProbeReply, { sighted: boolean }>;
 
-const requestOf = (addresses: readonly string[], more: Partial<LookRequest> = {}): LookRequest => ({
+const requestOf = (addresses: readonly string[], more: Partial<ProbeRequest> = {}): ProbeRequest => ({
   fleet: 'shop',
   side: 'blue',
   nodes: addresses.map((address, index) => ({ instanceId: `i-${index}`, address })),
@@ -27,10 +27,10 @@ const requestOf = (addresses: readonly string[], more: Partial<LookRequest> = {}
   ...more,
 });
 
-const round = async (fleet: Fleet, request: LookRequest): Promise<LookReply> =>
-  await look(fleet, request, new AbortController().signal);
+const round = async (fleet: Fleet, request: ProbeRequest): Promise<ProbeReply> =>
+  await probeRound(fleet, request, new AbortController().signal);
 
-const seen = async (fleet: Fleet, request: LookRequest): Promise<Seen> => {
+const seen = async (fleet: Fleet, request: ProbeRequest): Promise<Seen> => {
   const reply = await round(fleet, request);
   if ('failed' in reply) throw new Error(reply.failed);
   return reply;

@@ -1,7 +1,7 @@
 import { createServer } from 'node:https';
 import { afterEach, describe, expect, it } from 'vitest';
 import type { Probe } from '../../src/core/model/observed/probes.ts';
-import type { Sight } from '../../src/prober/evaluate/responses.ts';
+import type { ProbeResponses } from '../../src/prober/evaluate/responses.ts';
 import { failureOf } from '../../src/prober/failure.ts';
 import { sightOf } from '../../src/prober/probe-instance.ts';
 import { makeCertificate } from './certificate.ts';
@@ -28,7 +28,7 @@ const PATIENT_MS = 10_000;
 /** For nodes that are silent by design. */
 const SHORT_MS = 300;
 
-const sight = async (node: Node, deadlineMs = PATIENT_MS): Promise<Sight> =>
+const sight = async (node: Node, deadlineMs = PATIENT_MS): Promise<ProbeResponses> =>
   await sightOf(fleetAt(node.port), node.address, {
     deadlineMs,
     signal: new AbortController().signal,
@@ -38,7 +38,7 @@ const brief = (probe: Probe<unknown>): string =>
   probe.answer === 'ok' ? 'ok' : `${probe.answer}/${probe.cause}`;
 
 /** The probes of which every node has an answer. */
-const briefly = (seen: Sight) => ({
+const briefly = (seen: ProbeResponses) => ({
   tcp: brief(seen.tcp),
   health: brief(seen.health),
   view: brief(seen.view),

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { createActuator } from '../../src/aws/actions/actuator.ts';
-import type { Act } from '../../src/core/model/actions.ts';
+import type { Action } from '../../src/core/model/actions.ts';
 import { useWire } from './use-wire.ts';
 import {
   A,
@@ -24,11 +24,11 @@ const clock = { nowMs: () => ++ticks, sleep: async () => {} };
 const actuator = () =>
   createActuator({ fleet: FLEET, settings: SETTINGS, clients: clients(), clock });
 const { target } = KILL;
-const perform = async (act: Act) =>
+const perform = async (act: Action) =>
   await actuator().perform(act, 'blue', AbortSignal.timeout(10_000));
 
 describe('deregister', () => {
-  const act: Act = { kind: 'deregister', target };
+  const act: Action = { kind: 'deregister', target };
 
   it('takes the target out with the port it is registered with', async () => {
     expect(await perform(act)).toMatchObject({ outcome: 'done', detail: 'deregistered from blue' });
@@ -115,7 +115,7 @@ it('register has failed when the instance does not run any more, and says so', a
 it("registers a member for a failback in its own group's target group, not in the active one's", async () => {
   answer({ DescribeAutoScalingGroups: groupsXml() });
   const parts = { fleet: TWO_SIDES, settings: SETTINGS, clients: clients(), clock };
-  const act: Act = { kind: 'register', target, side: 'blue' };
+  const act: Action = { kind: 'register', target, side: 'blue' };
   await createActuator(parts).perform(act, 'green', AbortSignal.timeout(10_000));
   expect(inputsOf('RegisterTargets')).toMatchObject([
     { TargetGroupArn: BLUE, 'Targets.member.1.Id': A },

@@ -5,7 +5,7 @@ import * as v from 'valibot';
 import { describe, expect, it } from 'vitest';
 import { EVENT_SCHEMAS } from '../../src/aws/telemetry/event-schemas.ts';
 import { eventsOf, holdKeysOf } from '../../src/aws/telemetry/report-events.ts';
-import type { Report } from '../../src/controller/ports.ts';
+import type { TickReport } from '../../src/controller/ports.ts';
 import {
   ENDED,
   EVICTION,
@@ -17,7 +17,7 @@ import {
   STARTING,
 } from './reports.ts';
 
-const namesOf = (report: Report, toldHolds: readonly string[] = []) =>
+const namesOf = (report: TickReport, toldHolds: readonly string[] = []) =>
   eventsOf(report, toldHolds).map(({ name }) => name);
 
 describe('events of a tick', () => {

@@ -5,10 +5,10 @@ import {
   metricsOf,
   tallied,
 } from '../../src/aws/telemetry/report-metrics.ts';
-import type { Report } from '../../src/controller/ports.ts';
+import type { TickReport } from '../../src/controller/ports.ts';
 import { HELD, QUIET } from './reports.ts';
 
-const valuesOf = (reports: readonly Report[], isFrugal = false): Record<string, unknown> => {
+const valuesOf = (reports: readonly TickReport[], isFrugal = false): Record<string, unknown> => {
   const tally = reports.reduce(tallied, EMPTY_TALLY);
   const last = reports.at(-1) ?? QUIET;
   return Object.fromEntries(
@@ -20,13 +20,13 @@ const valuesOf = (reports: readonly Report[], isFrugal = false): Record<string, 
 };
 
 const judged = (
-  condition: Report['cluster']['condition'],
+  condition: TickReport['cluster']['condition'],
   core: readonly string[],
   seats: number,
-): Report => ({ ...QUIET, seats, cluster: { condition, because: '', core } });
+): TickReport => ({ ...QUIET, seats, cluster: { condition, because: '', core } });
 
 describe('the metrics of a fleet', () => {
-  it.each<[string, Report, number | undefined]>([
+  it.each<[string, TickReport, number | undefined]>([
     ['all three of three', judged('Quorate', ['a', 'b', 'c'], 3), undefined],
     ['two of three', judged('Degraded', ['a', 'b'], 3), 1],
     ['four of five', judged('Degraded', ['a', 'b', 'c', 'd'], 5), undefined],
@@ -47,7 +47,7 @@ describe('the metrics of a fleet', () => {
   });
 
   it('hold the longest time from when a tick was due until it had seen', () => {
-    const at = (ms: number): Report => ({
+    const at = (ms: number): TickReport => ({
       ...QUIET,
       atMs: ms,
       plan: { kind: 'watch', nextCheckAtMs: ms + 2_500 },
@@ -60,9 +60,9 @@ describe('the metrics of a fleet', () => {
   it('tell how old the last generation of a vault is, and call taking one no act', () => {
     expect(valuesOf([QUIET])).not.toHaveProperty('VaultAgeS');
     const word = { takenAtMs: QUIET.atMs - 90_000, entries: 3, bytes: 9, tookMs: 4, error: null };
-    const kept: Report = { ...QUIET, vault: { askedAtMs: 1, word } };
+    const kept: TickReport = { ...QUIET, vault: { askedAtMs: 1, word } };
     expect([valuesOf([kept])['VaultAgeS'], valuesOf([kept], true)['VaultAgeS']]).toEqual([90, 90]);
-    const none: Report = { ...QUIET, vault: { askedAtMs: 1, word: { ...word, takenAtMs: null } } };
+    const none: TickReport = { ...QUIET, vault: { askedAtMs: 1, word: { ...word, takenAtMs: null } } };
     expect(valuesOf([none])).not.toHaveProperty('VaultAgeS');
     const outcome = {
       instanceId: null,
@@ -72,7 +72,7 @@ describe('the metrics of a fleet', () => {
       commandId: null,
     } as const;
     const asked = { ...outcome, kind: 'keep', outcome: 'done', fence: null, hosts: [] } as const;
-    const acted: Report = {
+    const acted: TickReport = {
       ...kept,
       outcome: { kind: 'acted', confirmed: false, outcomes: [asked] },
     };

@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, it } from 'vitest';
 import { createReporter } from '../../src/aws/telemetry/reporter.ts';
-import type { Report } from '../../src/controller/ports.ts';
+import type { TickReport } from '../../src/controller/ports.ts';
 import { reportsOf, SHADOW } from '../loop/told.ts';
 import { ENDED, HELD, QUIET, STARTING } from './reports.ts';
 import { useWire } from './use-wire.ts';
@@ -105,7 +105,7 @@ describe('a test message', () => {
 });
 
 describe('the reporter', () => {
-  const ticks = async (reports: readonly Report[], everyMs: number): Promise<void> => {
+  const ticks = async (reports: readonly TickReport[], everyMs: number): Promise<void> => {
     const reporter = makeReporter();
     for (const [index, report] of reports.entries()) {
       nowMs = QUIET.atMs + index * everyMs;
@@ -208,7 +208,7 @@ describe('the reporter', () => {
 
   it('mentions a failing channel once, keeps what it could not send, and says when it is back', async () => {
     const reporter = makeReporter();
-    const tell = async (report: Report, atMs: number) => {
+    const tell = async (report: TickReport, atMs: number) => {
       nowMs = QUIET.atMs + atMs;
       await reporter.report({ ...report, atMs: nowMs }, AbortSignal.timeout(10_000));
     };

@@ -1,10 +1,10 @@
 /** Reports of ticks, as the cycle makes them. */
 
-import type { Report } from '../../src/controller/ports.ts';
+import type { TickReport } from '../../src/controller/ports.ts';
 import type { Eviction } from '../../src/core/model/stored/eviction.ts';
 import type { Failover } from '../../src/core/model/stored/failover.ts';
 
-export const QUIET: Report = {
+export const QUIET: TickReport = {
   fleet: 'shop',
   atMs: 1_795_000_000_000,
   tookMs: 40,
@@ -54,7 +54,7 @@ export const EVICTION: Eviction = {
 };
 
 /** The tick that decides an eviction and takes its first two steps. */
-export const STARTING: Report = {
+export const STARTING: TickReport = {
   ...QUIET,
   cluster: { condition: 'Degraded', because: 'i-c is a zombie', core: ['i-a', 'i-b'] },
   nodes: QUIET.nodes.map((node) =>
@@ -124,7 +124,7 @@ export const STARTING: Report = {
 };
 
 /** `afterMs` later the core no longer lists the victim. */
-export const provenAfter = (afterMs: number): Report => ({
+export const provenAfter = (afterMs: number): TickReport => ({
   ...QUIET,
   atMs: QUIET.atMs + afterMs,
   inFlightBefore: EVICTION,
@@ -132,16 +132,16 @@ export const provenAfter = (afterMs: number): Report => ({
 });
 
 /** The tick that finds the instance terminated, in whichever invocation. */
-export const ENDED: Report = { ...QUIET, atMs: QUIET.atMs + 90_000, inFlightBefore: EVICTION };
+export const ENDED: TickReport = { ...QUIET, atMs: QUIET.atMs + 90_000, inFlightBefore: EVICTION };
 
-export const FAILING: Report = {
+export const FAILING: TickReport = {
   ...QUIET,
   symptoms: ['i-a', 'i-b', 'i-c'],
   usersFail: { sinceMs: QUIET.atMs - 30_000, isNew: true },
 };
 
 /** One member's memory fills. */
-export const FILLING: Report = {
+export const FILLING: TickReport = {
   ...QUIET,
   nodes: [
     {
@@ -164,7 +164,7 @@ export const FILLING: Report = {
   ],
 };
 
-export const HELD: Report = {
+export const HELD: TickReport = {
   ...QUIET,
   plan: {
     kind: 'hold',

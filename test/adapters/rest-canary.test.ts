@@ -1,6 +1,6 @@
 /** Three nodes of 2.x with their keys and a stuck one, as measured with 2.6.10 (ADR 0004). */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import type { Target } from '../../src/core/model/observed/identity.ts';
+import type { InstanceRef } from '../../src/core/model/observed/identity.ts';
 import type { Canary } from '../../src/prober/evaluate/responses.ts';
 import {
   type AskRestCanary,
@@ -53,7 +53,7 @@ afterEach(async () => {
   await nodes.stop();
 });
 
-const target = (n: number): Target => ({ instanceId: `i-${n}`, address: `127.40.0.${n + 1}` });
+const target = (n: number): InstanceRef => ({ instanceId: `i-${n}`, address: `127.40.0.${n + 1}` });
 
 const round = async (
   turn: number,

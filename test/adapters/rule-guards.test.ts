@@ -1,6 +1,6 @@
 /** The verification rule admits only the probers, and they learn its token. */
 import { expect, it, vi } from 'vitest';
-import { lambdaObserver } from '../../src/aws/lambda/lambda-prober.ts';
+import { lambdaProber } from '../../src/aws/lambda/lambda-prober.ts';
 import { enclosingBlock } from '../../src/aws/routing/prober-source.ts';
 import { createRouter } from '../../src/aws/routing/router.ts';
 import { withToken } from '../../src/aws/routing/with-token.ts';
@@ -68,7 +68,7 @@ it.each([
     token: 'a'.repeat(32),
   };
 
-  const preview = await lambdaObserver('a', client).preview(request, AbortSignal.timeout(10_000));
+  const preview = await lambdaProber('a', client).preview(request, AbortSignal.timeout(10_000));
   await stop();
 
   expect(invocations).toHaveLength(1);

@@ -1,5 +1,5 @@
 /** A member with partition threads, assigned as Hazelcast does: partition number modulo thread count. It runs on the test's timers. */
-import type { Line, NoLine, Outcome, Word } from '../../src/prober/client/connection.ts';
+import type { MemberConnection, ConnectFailure, Outcome, StateReply } from '../../src/prober/client/connection.ts';
 import { onceAtATime } from '../../src/prober/client/once-at-a-time.ts';
 
 const HEALTHY_MS = 2;
@@ -36,13 +36,13 @@ export class ThreadedMember {
     for (const reply of this.queued.splice(0)) reply();
   }
 
-  async open(): Promise<Line | NoLine> {
+  async open(): Promise<MemberConnection | ConnectFailure> {
     if (this.connectMs === Infinity) return { answer: 'wrong', cause: 'refused', detail: '' };
     await sleep(this.connectMs);
     const connection = { isBroken: false };
     this.connections.push(connection);
     const closed = Promise.withResolvers<void>();
-    const state = onceAtATime(async (): Promise<Word> => {
+    const state = onceAtATime(async (): Promise<StateReply> => {
       if (!connection.isBroken && this.answersState) return { says: 'state', clusterState: '' };
       await closed.promise;
       return { says: 'lost' };

@@ -1,10 +1,10 @@
 /** The probe for unserved data on the test's timers. test/versions/unserved.test.ts runs it against real members. */
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import type { UnservedData } from '../../src/core/model/observed/probes.ts';
-import type { Line } from '../../src/prober/client/connection.ts';
+import type { MemberConnection } from '../../src/prober/client/connection.ts';
 import type { Service } from '../../src/prober/client/messages.ts';
-import { createLines } from '../../src/prober/client/pool.ts';
-import type { Sight } from '../../src/prober/evaluate/responses.ts';
+import { createPool } from '../../src/prober/client/pool.ts';
+import type { ProbeResponses } from '../../src/prober/evaluate/responses.ts';
 import { createUnserved, type ProbedGroup } from '../../src/prober/unserved/unserved.ts';
 import * as w from '../core/world.ts';
 import { fleetAt } from './nodes.ts';
@@ -14,7 +14,7 @@ const PARTITIONS = 40;
 const TICK_MS = 2_500;
 const NEVER = new Promise<never>(() => {});
 
-const healthy = (clusterSize: number): Sight => ({
+const healthy = (clusterSize: number): ProbeResponses => ({
   ...w.works(),
   health: {
     answer: 'ok',
@@ -42,10 +42,10 @@ const clusterOf = (hosts: readonly string[]) => {
     serviceOf: (_read: Read): Service | Promise<Service> => 'served',
     reads: [] as Read[],
   };
-  const open = async (place: string): Promise<Line> => {
+  const open = async (place: string): Promise<MemberConnection> => {
     const [via = ''] = place.split(':');
     return {
-      ...((await new ThreadedMember().open()) as Line),
+      ...((await new ThreadedMember().open()) as MemberConnection),
       uuid: via,
       layout: () => ({
         members: cluster.listed.map((uuid) => ({ uuid, address: `[${uuid}]:5701` })),
@@ -59,7 +59,7 @@ const clusterOf = (hosts: readonly string[]) => {
       },
     };
   };
-  const lines = createLines(open, () => performance.now());
+  const lines = createPool(open, () => performance.now());
   const ask = createUnserved(lines, { cluster: 'dev', map: 'canary' }, fleetAt(5701));
   const nodes = ['a', 'b'].map((address) => ({ instanceId: `i-${address}`, address }));
   const rounds = async (count: number): Promise<readonly (UnservedData | undefined)[]> => {

@@ -1,6 +1,6 @@
 /** A fleet of three instances in three zones, as the AWS services tell it. */
 import type { Fleet, Settings } from '../../src/config/fleet.ts';
-import type { Act } from '../../src/core/model/actions.ts';
+import type { Action } from '../../src/core/model/actions.ts';
 import { DEFAULT_POLICY } from '../../src/core/policy.ts';
 import { ec2Xml, json, type WireAnswer, xml } from './wire-server.ts';
 
@@ -201,7 +201,7 @@ export const willingAnswers = (): Record<string, WireAnswer> => ({
   ),
 });
 
-export const KILL: Extract<Act, { kind: 'kill' }> = {
+export const KILL: Extract<Action, { kind: 'kill' }> = {
   kind: 'kill',
   target: { instanceId: A, address: '10.0.1.4' },
   fence: 7,

@@ -1,19 +1,19 @@
 /** The model against what the lab measured: `npm run lab -- SCENARIO --json FILE`. */
 import { describe, expect, it } from 'vitest';
-import { type Chain, WELL_SET } from '../../src/doctor/audit/recovery-settings.ts';
+import { type RecoverySettings, WELL_SET } from '../../src/doctor/audit/recovery-settings.ts';
 import { withoutQuorate, worstCase } from '../../src/doctor/audit/worst-cases.ts';
 
 /** The lab's: the incident's heart-beat, a load balancer that asks every 5 s. */
-const LAB: Chain = {
+const LAB: RecoverySettings = {
   ...WELL_SET,
   heartbeatS: 300,
   endsOutOfMemory: false,
   check: { intervalS: 5, timeoutS: 2, failures: 2, successes: 2 },
 };
 /** Before 4.0 only the load balancer says that a host is gone. */
-const OLD: Chain = { ...LAB, asksPeers: false };
+const OLD: RecoverySettings = { ...LAB, asksPeers: false };
 /** Auto Scaling believes a check of 5 s x 2, and drains for as long as AWS does by default. */
-const ELB: Chain = { ...LAB, believesBalancer: true, deregistrationS: 300 };
+const ELB: RecoverySettings = { ...LAB, believesBalancer: true, deregistrationS: 300 };
 
 /** Within a fifth. */
 const expectNear = (reckoned: number | null, measured: number): void => {

@@ -6,7 +6,7 @@ import { randomUUID } from 'node:crypto';
 import { flushCompileCache } from 'node:module';
 import { createClients } from '../../src/aws/sdk/clients.ts';
 import type { Fleet, Settings } from '../../src/config/fleet.ts';
-import { watch } from '../../src/controller/loop.ts';
+import { runLoop } from '../../src/controller/loop.ts';
 import { ladderDeps } from './ladder-deps.ts';
 
 const { fleet, settings } = JSON.parse(process.argv[2] ?? '') as {
@@ -19,7 +19,7 @@ flushCompileCache();
 
 const WATCH_MS = 60_000;
 const clients = createClients();
-await watch(ladderDeps(fleet, settings, clients), {
+await runLoop(ladderDeps(fleet, settings, clients), {
   fleet: fleet.name,
   policy: fleet.policy,
   id: randomUUID(),

@@ -4,7 +4,7 @@ import { createRequire } from 'node:module';
 import { CreateBucketCommand, PutObjectCommand, S3Client } from '@aws-sdk/client-s3';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { createVault } from '../../src/aws/store/snapshot-bucket.ts';
-import type { Examination } from '../../src/doctor/context.ts';
+import type { CheckContext } from '../../src/doctor/context.ts';
 import { checkSessions } from '../../src/doctor/sessions.ts';
 import { listen } from '../adapters/listen.ts';
 import { type Bench, skipWithoutMoto, startBench } from './cloud-bench.ts';
@@ -128,7 +128,7 @@ describe.skipIf(skipWithoutMoto)('a vault on S3', () => {
       own: { region: 'eu-central-1' },
       members: [],
       network: async () => null,
-    } as unknown as Examination;
+    } as unknown as CheckContext;
 
     const checks = await checkSessions(examination);
 

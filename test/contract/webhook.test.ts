@@ -2,7 +2,7 @@
 import { PutEventsCommand } from '@aws-sdk/client-eventbridge';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { eventsOf } from '../../src/aws/telemetry/report-events.ts';
-import type { Report } from '../../src/controller/ports.ts';
+import type { TickReport } from '../../src/controller/ports.ts';
 import { FAILOVER, QUIET } from '../adapters/reports.ts';
 import { type Bench, clientsOf, skipWithoutMoto } from './cloud-bench.ts';
 import { deployFleets } from './deployed-fleets.ts';
@@ -29,7 +29,7 @@ describe.skipIf(skipWithoutMoto)('the webhook of a fleet', () => {
     await stop();
   });
 
-  const report = async (more: Partial<Report>): Promise<void> => {
+  const report = async (more: Partial<TickReport>): Promise<void> => {
     const events = eventsOf({ ...QUIET, mode: 'act', ...more }, []);
     const Entries = events.map(({ name, detail }) => ({
       EventBusName: 'quorate-test',

@@ -5,7 +5,7 @@ import { rowOf, textOfState } from '../../src/controller/state-row.ts';
 import { remind } from '../../src/core/alerting/reminders.ts';
 import { followedIn } from '../../src/core/group-by-tag.ts';
 import { blocksOf } from '../../src/core/model/actions.ts';
-import type { Reading } from '../../src/core/model/observed/fallible.ts';
+import type { Fallible } from '../../src/core/model/observed/fallible.ts';
 import { activeGroupState, INITIAL_STATE, type State } from '../../src/core/model/state.ts';
 import {
   actsOf,
@@ -25,11 +25,11 @@ import {
   withVictim,
 } from './world.ts';
 
-const OLD: Reading<string> = { ok: true, value: 'old' };
-const NEW: Reading<string> = { ok: true, value: 'new' };
-const BOTH: Reading<string> = { ok: false, error: 'new and old receive traffic' };
+const OLD: Fallible<string> = { ok: true, value: 'old' };
+const NEW: Fallible<string> = { ok: true, value: 'new' };
+const BOTH: Fallible<string> = { ok: false, error: 'new and old receive traffic' };
 
-const following = (scene: Scene, traffic: Reading<string>, group = 'old'): Scene => ({
+const following = (scene: Scene, traffic: Fallible<string>, group = 'old'): Scene => ({
   ...scene,
   inventory: { following: { group, traffic } },
 });
@@ -158,7 +158,7 @@ describe('a fleet that follows its tag', () => {
 
   it('does not page for the listener that has left the old group', () => {
     const instances = [1, 2, 3].map((n) => instance(n, { target: 'unused' }));
-    const impacts = (traffic: Reading<string>) =>
+    const impacts = (traffic: Fallible<string>) =>
       run(following({ ...HEALTHY_THREE, instances }, traffic)).at(-1)?.state.summary?.impacts;
 
     expect(impacts(OLD)).toMatchObject([{ kind: 'unrouted' }]);

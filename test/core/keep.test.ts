@@ -3,7 +3,7 @@
 import { describe, expect, it } from 'vitest';
 import { finishingOf, inFlightOf } from '../../src/core/model/evictions.ts';
 import type { KeepProtection } from '../../src/core/model/observed/inventory.ts';
-import { settle } from '../../src/core/record-outcome.ts';
+import { recordOutcome } from '../../src/core/record-outcome.ts';
 
 import { keptWords } from '../../src/views/caveats.ts';
 import type { Observation } from '../judged.ts';
@@ -89,7 +89,7 @@ describe('an eviction that is under way when its victim is kept', () => {
     const done = { startedAtMs: 0, finishedAtMs: 0, outcome: 'done', detail: '' } as const;
     const about = { instanceId: 'i-5', fence: 1, hosts: [], commandId: 'c-1' } as const;
     const outcomes = [{ ...done, ...about, kind: 'kill' } as const];
-    return settle(POLICY, begun.state, { kind: 'acted', confirmed: true, outcomes }, T0 + 11_000);
+    return recordOutcome(POLICY, begun.state, { kind: 'acted', confirmed: true, outcomes }, T0 + 11_000);
   };
   const play = (seconds: number, each: w.Scene) =>
     w.play([{ fromMs: T0 + 12_000, scene: each }], T0 + seconds * 1_000, { state: killing() });

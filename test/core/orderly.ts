@@ -2,7 +2,7 @@
 import type { ActionOutcome } from '../../src/core/model/actions.ts';
 import type { State } from '../../src/core/model/state.ts';
 import type { Policy } from '../../src/core/policy.ts';
-import { settle } from '../../src/core/record-outcome.ts';
+import { recordOutcome } from '../../src/core/record-outcome.ts';
 import { step } from '../judged.ts';
 import * as w from './world.ts';
 
@@ -45,7 +45,7 @@ export const play = (
     if (plan.kind !== 'act') continue;
     if (isWellAtLast && plan.lastLook) {
       const stoodDown = { kind: 'stoodDown', reason: 'works again', untouched: true } as const;
-      state = settle(policy, state, stoodDown, T0 + s * 1_000);
+      state = recordOutcome(policy, state, stoodDown, T0 + s * 1_000);
       continue;
     }
     const outcomes = plan.acts.map((act): ActionOutcome => {
@@ -75,7 +75,7 @@ export const play = (
       };
     });
     const outcome = { kind: 'acted', confirmed: plan.lastLook, outcomes } as const;
-    state = settle(policy, state, outcome, T0 + s * 1_000);
+    state = recordOutcome(policy, state, outcome, T0 + s * 1_000);
   }
   return { told, state, last, words: told.map(({ s, what }) => `${s} ${what}`) };
 };

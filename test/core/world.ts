@@ -1,6 +1,6 @@
 /** Literal observations for tests of the core: a small cluster, told node by node. */
 
-import type { Act, Plan } from '../../src/core/model/actions.ts';
+import type { Action, Plan } from '../../src/core/model/actions.ts';
 import type { CommandResult, CommandStatus } from '../../src/core/model/observed/commands.ts';
 import type { InstanceId } from '../../src/core/model/observed/identity.ts';
 import type { Instance, Inventory } from '../../src/core/model/observed/inventory.ts';
@@ -14,7 +14,7 @@ import {
 import type { GroupState } from '../../src/core/model/stored/group.ts';
 import { DEFAULT_POLICY, type Policy } from '../../src/core/policy.ts';
 import type { StepResult } from '../../src/core/step.ts';
-import type { MemberHealth, Sight, View } from '../../src/prober/evaluate/responses.ts';
+import type { MemberHealth, ProbeResponses, View } from '../../src/prober/evaluate/responses.ts';
 import type { Observation, Round } from '../judged.ts';
 import { step } from '../judged.ts';
 
@@ -53,35 +53,35 @@ export const viewOf = (...members: number[]): Probe<View> => ({
   tookMs: 3,
 });
 
-export const works = (...lists: number[]): Sight => ({
+export const works = (...lists: number[]): ProbeResponses => ({
   tcp: CONNECTS,
   health: OK_HEALTH,
   view: viewOf(...lists),
   application: CONNECTS,
   ...NO_MORE,
 });
-export const hung: Sight = {
+export const hung: ProbeResponses = {
   ...NO_MORE,
   tcp: CONNECTS,
   health: NO_ANSWER,
   view: NO_ANSWER,
   application: NO_ANSWER,
 };
-export const zombie: Sight = {
+export const zombie: ProbeResponses = {
   ...NO_MORE,
   tcp: CONNECTS,
   health: CLOSED,
   view: CLOSED,
   application: CLOSED,
 };
-export const killed: Sight = {
+export const killed: ProbeResponses = {
   ...NO_MORE,
   tcp: REFUSED,
   health: REFUSED,
   view: REFUSED,
   application: REFUSED,
 };
-export const vanished: Sight = {
+export const vanished: ProbeResponses = {
   ...NO_MORE,
   tcp: NO_CONNECTION,
   health: NO_CONNECTION,
@@ -120,7 +120,7 @@ export const inventoryOf = (
   ...more,
 });
 
-export const round = (observer: string, sights: Readonly<Record<number, Sight>>): Round => ({
+export const round = (observer: string, sights: Readonly<Record<number, ProbeResponses>>): Round => ({
   observer,
   sighted: true,
   sights: Object.fromEntries(Object.entries(sights).map(([n, sight]) => [`i-${n}`, sight])),
@@ -128,7 +128,7 @@ export const round = (observer: string, sights: Readonly<Record<number, Sight>>)
 });
 
 export interface Scene {
-  readonly sights: Readonly<Record<number, Sight>>;
+  readonly sights: Readonly<Record<number, ProbeResponses>>;
   /** Node numbers that differ from a plain running instance. */
   readonly instances?: readonly Instance[];
   readonly inventory?: Partial<Inventory>;
@@ -182,7 +182,7 @@ export const ways = (...cut: readonly (readonly [number, number])[]): Scene => {
 };
 
 /** The instance that an act is about; `null`: a side. */
-export const instanceOf = (act: Act): InstanceId | null =>
+export const instanceOf = (act: Action): InstanceId | null =>
   'target' in act ? act.target.instanceId : null;
 
 /** The side that carries the traffic, after a step. */
@@ -220,7 +220,7 @@ export const play = (
 };
 
 /** Works, and reports its backups in sync. */
-export const inSync = (...lists: number[]): Sight => ({
+export const inSync = (...lists: number[]): ProbeResponses => ({
   ...works(...lists),
   safe: { answer: 'ok', value: true, tookMs: 2 },
 });
@@ -235,7 +235,7 @@ export const quorate = (): State => {
   return steps.at(-1)!.state;
 };
 
-export const withVictim = (victim: Sight, lists: readonly number[] = [1, 2, 3]): Scene => ({
+export const withVictim = (victim: ProbeResponses, lists: readonly number[] = [1, 2, 3]): Scene => ({
   sights: { 1: works(...lists), 2: works(...lists), 3: victim },
 });
 

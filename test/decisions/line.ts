@@ -1,13 +1,13 @@
 /** A played story as one line of a golden file. */
 import { knownFailureOf } from '../../lab/user-judge/known-failures.ts';
-import { type Act, blocksOf } from '../../src/core/model/actions.ts';
+import { type Action, blocksOf } from '../../src/core/model/actions.ts';
 import { T0 } from '../core/world.ts';
 import { failuresOf, type Played } from '../properties/drive.ts';
 import { NEVER } from '../properties/node.ts';
 
 const secondsOf = (atMs: number): string => ((atMs - T0) / 1_000).toFixed(1);
 
-const nameOf = (act: Act): string => {
+const nameOf = (act: Action): string => {
   if ('target' in act) return `${act.kind} ${act.target.instanceId}`;
   if ('node' in act) return `${act.kind} ${act.node.instanceId}`;
   return `${act.kind} ${act.side}${act.kind === 'scale' ? ` to ${act.desired}` : ''}`;

@@ -31,7 +31,7 @@ describe('the manual', () => {
   });
 
   it('explains every safety rule under its name, and says what to do about it', () => {
-    const union = /type RailId =([^;]+);/.exec(read('src/core/model/actions.ts'))?.[1] ?? '';
+    const union = /type SafetyRuleId =([^;]+);/.exec(read('src/core/model/actions.ts'))?.[1] ?? '';
     const rules = union.match(/I\d+/g) ?? [];
     const safety = read('docs/safety.md').toLowerCase();
 

@@ -1,7 +1,7 @@
 /** What the next instance would get, in cases that the lab's AWS cannot produce: overrides, instance profiles and the age of a hook. */
 import { expect, it } from 'vitest';
 import { readGroupSetup } from '../../src/doctor/aws/group-setup.ts';
-import type { Examination } from '../../src/doctor/context.ts';
+import type { CheckContext } from '../../src/doctor/context.ts';
 import { checkLaunch } from '../../src/doctor/launch.ts';
 import { record } from '../../src/doctor/record.ts';
 import { capabilityOf } from '../../src/doctor/report.ts';
@@ -80,7 +80,7 @@ const examine = async (store = {}, launchedAtMs = 0) => {
     group,
     signal,
   };
-  return await checkLaunch(examination as unknown as Examination, group);
+  return await checkLaunch(examination as unknown as CheckContext, group);
 };
 
 const found = async (): Promise<readonly string[]> =>

@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { readFleets } from '../../src/config/read-fleets.ts';
 import { describeRule, ingressRules } from '../../src/deploy/ingress.ts';
-import type { Examination } from '../../src/doctor/context.ts';
+import type { CheckContext } from '../../src/doctor/context.ts';
 import { checkSelfTest } from '../../src/doctor/self-test.ts';
 
 const fleets = readFleets(
@@ -35,7 +35,7 @@ it.each([
     inventory: { balancerAddresses },
     deps: { observers: [{ look: async () => ({ sighted: left.shift() }) }] },
     network: async () => null,
-  } as unknown as Examination;
+  } as unknown as CheckContext;
 
   const checks = await checkSelfTest(examination);
 

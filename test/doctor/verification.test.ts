@@ -1,7 +1,7 @@
 /** Doctor's diagnosis of a verification request that gets no response. */
 import { expect, it } from 'vitest';
 import type { Inventory } from '../../src/core/model/observed/inventory.ts';
-import type { Patient } from '../../src/doctor/context.ts';
+import type { DeployedFleet } from '../../src/doctor/context.ts';
 import { exerciseVerification } from '../../src/doctor/verification.ts';
 import { TWO_SIDES } from '../adapters/wire-sides.ts';
 
@@ -11,7 +11,7 @@ const checksOf = async (preview: object) => {
     move: { routing: async () => ({ ok: true, value: { side: 'blue', preview: null } }) },
     observers: [{ preview: async () => ({ observer: 'probe-a', answer: 'silent', ...preview }) }],
   };
-  const patient = { fleet: TWO_SIDES, deps } as unknown as Patient;
+  const patient = { fleet: TWO_SIDES, deps } as unknown as DeployedFleet;
   const inventory = { balancerAddresses: ['10.0.0.1'] } as unknown as Inventory;
   const request = { fleet: 'shop', exercise: 'verification', changesListener: false } as const;
 

@@ -3,9 +3,9 @@
  * to die at any call that it makes of the world: before it, or after it, when its answer is lost.
  */
 
-import { watch } from '../../src/controller/loop.ts';
-import type { Deps, Report } from '../../src/controller/ports.ts';
-import type { Performed } from '../../src/core/model/actions.ts';
+import { runLoop } from '../../src/controller/loop.ts';
+import type { Deps, TickReport } from '../../src/controller/ports.ts';
+import type { ActionResult } from '../../src/core/model/actions.ts';
 import { inFlightOf } from '../../src/core/model/evictions.ts';
 import type { State } from '../../src/core/model/state.ts';
 import { POLICY, T0 } from '../core/world.ts';
@@ -34,12 +34,12 @@ export interface Script extends Story {
   };
 }
 
-type Watch = typeof watch;
+type Watch = typeof runLoop;
 
 export interface Played {
   readonly world: TwoSides;
   readonly state: State;
-  readonly reports: readonly Report[];
+  readonly reports: readonly TickReport[];
   /** After each writing call since the failover began: how many acts there had been, and what the row said of the failover, without its times and counts. */
   readonly moments: readonly string[];
   /** The second version of a relay has watched. */
@@ -58,7 +58,7 @@ export const drive = async (script: Script): Promise<Played> =>
 const play = async (script: Script): Promise<Played> => {
   const world = new TwoSides(script);
   const store = new MemoryStore();
-  const reports: Report[] = [];
+  const reports: TickReport[] = [];
   let calls = 0;
   const moments: string[] = [];
   let isDead = false;
@@ -80,7 +80,7 @@ const play = async (script: Script): Promise<Played> => {
     }
     return result;
   };
-  const tell = (report: Report): void => {
+  const tell = (report: TickReport): void => {
     reports.push(report);
     const { state } = store.row('api');
     if (state !== null && script.relay?.endsAt(state) === true) handedOver.abort();
@@ -102,7 +102,7 @@ const play = async (script: Script): Promise<Played> => {
       ...script.policy,
     };
     try {
-      const [first, second] = script.relay?.watchers ?? [watch, watch];
+      const [first, second] = script.relay?.watchers ?? [runLoop, runLoop];
       const isFirst = !handedOver.signal.aborted;
       const signal = isFirst ? AbortSignal.any([over.signal, handedOver.signal]) : over.signal;
       await (isFirst ? first : second)(deps, {
@@ -134,7 +134,7 @@ const momentOf = ({ acts }: TwoSides, store: MemoryStore): string => {
 };
 
 interface Means {
-  readonly tell: (report: Report) => void;
+  readonly tell: (report: TickReport) => void;
   readonly write: <T>(what: () => Promise<T>) => Promise<T>;
 }
 
@@ -182,7 +182,7 @@ const depsOf = (world: TwoSides, store: MemoryStore, { tell, write }: Means): De
     vault: async () => await Promise.resolve({ ok: true as const, value: world.vault }),
   },
   actuator: {
-    perform: async (act): Promise<Performed> => {
+    perform: async (act): Promise<ActionResult> => {
       const startedAtMs = world.nowMs;
       const outcome = await write(async () => await Promise.resolve(world.perform(act)));
       world.advance(startedAtMs + 100);

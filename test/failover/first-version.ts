@@ -4,7 +4,7 @@ import { mkdirSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { build } from 'esbuild';
-import type { watch } from '../../src/controller/loop.ts';
+import type { runLoop } from '../../src/controller/loop.ts';
 import type { Row, StateStore } from '../../src/controller/ports.ts';
 import { rowOf, textOfState } from '../../src/controller/state-row.ts';
 
@@ -64,7 +64,7 @@ const buildFirst = async (folder: string, contents: string, commit = COMMIT): Pr
 };
 
 /** @param scratch a folder to build it in */
-export const watchOfFirstVersion = async (scratch: string): Promise<typeof watch> => {
+export const watchOfFirstVersion = async (scratch: string): Promise<typeof runLoop> => {
   const contents = `export { watch } from './src/watch.ts';
     export { rowOf } from './src/adapters/state-row.ts';`;
   const first = await import(await buildFirst(join(scratch, 'first-version'), contents));
@@ -73,7 +73,7 @@ export const watchOfFirstVersion = async (scratch: string): Promise<typeof watch
 };
 
 /** @param scratch a folder to build it in */
-export const watchOfPreviousVersion = async (scratch: string): Promise<typeof watch> => {
+export const watchOfPreviousVersion = async (scratch: string): Promise<typeof runLoop> => {
   const contents = `export { watch } from './src/loop/watch.ts';
     export { rowOf, textOfState } from './src/adapters/state-row.ts';`;
   const folder = join(scratch, 'previous-version');

@@ -1,6 +1,6 @@
 /** A failover behind a load balancer that refuses Quorate's request or its changes, with the whole controller in simulated time. */
 import { describe, expect, it } from 'vitest';
-import { type Act, blocksOf } from '../../src/core/model/actions.ts';
+import { type Action, blocksOf } from '../../src/core/model/actions.ts';
 import type { VerificationObstacle } from '../../src/core/model/observed/failover.ts';
 import { idOf, T0 } from '../core/world.ts';
 import { toldIn } from '../loop/told.ts';
@@ -38,9 +38,9 @@ const behind = async (
   });
 
 const twoHang = strike(2, 'hung');
-const actsOf = ({ world }: Played, kind: Act['kind']) =>
+const actsOf = ({ world }: Played, kind: Action['kind']) =>
   world.acts.filter(({ act }) => act.kind === kind);
-const membersOf = (played: Played, kind: Act['kind']): readonly string[] =>
+const membersOf = (played: Played, kind: Action['kind']): readonly string[] =>
   actsOf(played, kind).flatMap(({ act }) => ('target' in act ? act.target.instanceId : []));
 const becauseOf = ({ reports }: Played): string =>
   reports.findLast(({ failover }) => failover !== null)?.failover?.because ?? '';

@@ -3,7 +3,7 @@
  * each goes on from the other's row, in every phase, and ends as if there had been one version.
  */
 import { beforeAll, describe, expect, inject, it } from 'vitest';
-import { watch } from '../../src/controller/loop.ts';
+import { runLoop } from '../../src/controller/loop.ts';
 import type { State } from '../../src/core/model/state.ts';
 import { T0 } from '../core/world.ts';
 import type { Script } from './drive.ts';
@@ -56,8 +56,8 @@ const HANDOVERS = STORIES.flatMap(([name, phases, story]) =>
 );
 
 describe.skipIf(!hasFirstVersion)('this version and earlier ones', () => {
-  let first: typeof watch;
-  let previous: typeof watch;
+  let first: typeof runLoop;
+  let previous: typeof runLoop;
   beforeAll(async () => {
     first = await watchOfFirstVersion(inject('scratch'));
     previous = await watchOfPreviousVersion(inject('scratch'));
@@ -70,7 +70,7 @@ describe.skipIf(!hasFirstVersion)('this version and earlier ones', () => {
     other = first,
   ) => {
     const ends: unknown[] = [];
-    for (const watchers of [[other, watch] as const, [watch, other] as const]) {
+    for (const watchers of [[other, runLoop] as const, [runLoop, other] as const]) {
       const relay = { watchers, endsAt };
       const played = await play({ untilMs: T0 + 25 * MINUTE_MS, isBrief: true, ...story, relay });
       const { left, serving } = ended(played);

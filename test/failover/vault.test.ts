@@ -1,6 +1,6 @@
 /** A total loss of a fleet that has a vault: what is stored before, what is reported, and what comes back when no member is left. */
 import { describe, expect, it } from 'vitest';
-import type { Act } from '../../src/core/model/actions.ts';
+import type { Action } from '../../src/core/model/actions.ts';
 import { DEFAULT_POLICY } from '../../src/core/policy.ts';
 import { POLICY, T0 } from '../core/world.ts';
 import { drive, type Played, type Script } from './drive.ts';
@@ -26,7 +26,7 @@ const play = async (script: Partial<Script> = {}): Promise<Played> =>
     policy: { vault: VAULT, ...script.policy },
   });
 
-const timesOf = ({ world }: Played, kind: Act['kind']): readonly number[] =>
+const timesOf = ({ world }: Played, kind: Action['kind']): readonly number[] =>
   world.acts.filter(({ act }) => act.kind === kind).map(({ atMs }) => atMs);
 
 /** What was said at the beginning, and at the end. */

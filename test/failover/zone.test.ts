@@ -1,6 +1,6 @@
 /** The zone of one prober is cut off, and the other one is blind or reaches a sick member alone: the majority seems lost, and is well. */
 import { expect, it } from 'vitest';
-import type { Reading } from '../../src/core/model/observed/fallible.ts';
+import type { Fallible } from '../../src/core/model/observed/fallible.ts';
 import type { Inventory } from '../../src/core/model/observed/inventory.ts';
 import * as w from '../core/world.ts';
 import type { Round } from '../judged.ts';
@@ -31,7 +31,7 @@ const cutOff = (world: TwoSides, isBlind: boolean): void => {
       .map((to) => ({ via: HERE, to, answer: 'silent' as const }));
     return { ...seen, sights: Object.fromEntries(sights), crossings };
   };
-  world.inventory = (side): Reading<Inventory> => {
+  world.inventory = (side): Fallible<Inventory> => {
     const read = inventory(side);
     if (!read.ok) return read;
     const instances = read.value.instances.map((each) =>

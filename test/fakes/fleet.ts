@@ -1,21 +1,21 @@
 /** A fleet for tests of the loop: what the nodes show is a scene, what the loop does is recorded. */
 
-import type { Clock, Deps, Report } from '../../src/controller/ports.ts';
+import type { Clock, Deps, TickReport } from '../../src/controller/ports.ts';
 import { RECHECK_DEADLINE_MS } from '../../src/core/diagnosis/late-responses.ts';
-import type { Act, ActionOutcome } from '../../src/core/model/actions.ts';
+import type { Action, ActionOutcome } from '../../src/core/model/actions.ts';
 import type { CommandStatus } from '../../src/core/model/observed/commands.ts';
 import { isSame } from '../../src/core/model/observed/identity.ts';
 import { instance, inventoryOf, round, type Scene } from '../core/world.ts';
 import { MemoryStore } from './memory-store.ts';
 
 export class FakeFleet {
-  readonly acts: { readonly atMs: number; readonly act: Act }[] = [];
-  readonly reports: Report[] = [];
+  readonly acts: { readonly atMs: number; readonly act: Action }[] = [];
+  readonly reports: TickReport[] = [];
   readonly store = new MemoryStore();
   /** What each act answers; `done` unless set. */
-  outcomes: Partial<Record<Act['kind'], ActionOutcome['outcome']>> = {};
+  outcomes: Partial<Record<Action['kind'], ActionOutcome['outcome']>> = {};
   /** Called by each act, after it was recorded. */
-  onAct: (act: Act) => void = () => undefined;
+  onAct: (act: Action) => void = () => undefined;
   command: CommandStatus = { status: 'pending' };
   scene: Scene;
   readonly #clock: Clock;

@@ -2,7 +2,7 @@
 
 import { withOrder } from '../../src/controller/command-queue.ts';
 import { StoreUnavailable } from '../../src/controller/errors.ts';
-import type { Notes, Row, StateStore, StateWrite, Watcher } from '../../src/controller/ports.ts';
+import type { Notes, Row, StateStore, StateWrite, Successor } from '../../src/controller/ports.ts';
 import type { OperatorCommand } from '../../src/core/model/observed/commands.ts';
 
 const EMPTY: Row = {
@@ -60,7 +60,7 @@ export class MemoryStore implements StateStore {
     return { version: this.row(fleet).version };
   }
 
-  async register(fleet: string, watcher: Watcher): Promise<boolean> {
+  async register(fleet: string, watcher: Successor): Promise<boolean> {
     this.#check();
     const known = this.row(fleet).watcher;
     if (known !== null && known.id !== watcher.id && known.sinceMs > watcher.sinceMs) {

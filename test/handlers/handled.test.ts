@@ -1,7 +1,7 @@
 /** What all functions have around their work. */
 import type { Context } from 'aws-lambda';
 import { describe, expect, it, vi } from 'vitest';
-import { asItIs, handled } from '../../src/wiring/middleware.ts';
+import { asItIs, withMiddleware } from '../../src/wiring/middleware.ts';
 
 const CONTEXT = { awsRequestId: 'request-1' } as Context;
 const newLog = () => ({ begin: vi.fn(), info: vi.fn(), error: vi.fn() });
@@ -13,7 +13,7 @@ describe('a handled request', () => {
       expect(log.begin).toHaveBeenCalledWith('request-1');
       return { event: Number(event) };
     };
-    const handler = handled(
+    const handler = withMiddleware(
       { read, log, told: 'counted' },
       async (n) => await Promise.resolve(n + 1),
     );
@@ -27,7 +27,7 @@ describe('a handled request', () => {
     const work = vi.fn();
     const read = () => ({ answer: { failed: 'no fleet shop' } });
 
-    const answer = await handled({ read, log, told: 'looked' }, work)({ fleet: 'shop' }, CONTEXT);
+    const answer = await withMiddleware({ read, log, told: 'looked' }, work)({ fleet: 'shop' }, CONTEXT);
 
     expect(answer).toEqual({ failed: 'no fleet shop' });
     expect(work).not.toHaveBeenCalled();
@@ -42,7 +42,7 @@ describe('a handled request', () => {
 
     const log = newLog();
 
-    await expect(handled({ read: asItIs, log }, work)({}, CONTEXT)).rejects.toThrow('out of sight');
+    await expect(withMiddleware({ read: asItIs, log }, work)({}, CONTEXT)).rejects.toThrow('out of sight');
     expect(log.error).toHaveBeenCalledExactlyOnceWith('the invocation failed', {
       event: '{}',
       error: expect.objectContaining({ message: 'out of sight' }),
@@ -54,7 +54,7 @@ describe('a handled request', () => {
     const context = { ...CONTEXT, getRemainingTimeInMillis: () => 0 };
     const work = Promise.withResolvers<string>();
 
-    const answer = handled({ read: asItIs, log }, async () => await work.promise)({}, context);
+    const answer = withMiddleware({ read: asItIs, log }, async () => await work.promise)({}, context);
     await vi.waitFor(() => {
       expect(log.error).toHaveBeenCalledWith('the invocation is about to time out', {});
     });
@@ -66,8 +66,8 @@ describe('a handled request', () => {
   it('makes what others wrote printable, but for the probers, whose answers only Quorate reads', async () => {
     const work = async () => await Promise.resolve({ name: 'a\u001b[31mb' });
 
-    const told = await handled({ read: asItIs, log: newLog() }, work)({}, CONTEXT);
-    const raw = await handled({ read: asItIs }, work)({}, CONTEXT);
+    const told = await withMiddleware({ read: asItIs, log: newLog() }, work)({}, CONTEXT);
+    const raw = await withMiddleware({ read: asItIs }, work)({}, CONTEXT);
 
     expect(told.name).not.toContain('\u001b');
     expect(raw.name).toBe('a\u001b[31mb');

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
-import { lambdaObserver } from '../../src/aws/lambda/lambda-prober.ts';
+import { lambdaProber } from '../../src/aws/lambda/lambda-prober.ts';
 import { putFleets } from '../../src/deploy/watched-fleets.ts';
 import { readReply } from '../../src/prober/protocol.ts';
 import { type Bundle, bundle } from '../../tools/bundle.ts';
@@ -87,7 +87,7 @@ describe('the deployed prober', () => {
     const lambda = await lambdaEndpoint(async ({ request: event, returns }) =>
       returns(await handler(event)),
     );
-    const round = await lambdaObserver('probe-a', lambda.client).look(
+    const round = await lambdaProber('probe-a', lambda.client).look(
       {
         ...request(),
         nodes: [
@@ -112,7 +112,7 @@ describe('the deployed prober', () => {
     const lambda = await lambdaEndpoint(async ({ request: event, returns }) =>
       returns(await handler(event)),
     );
-    const observer = lambdaObserver('probe-a', lambda.client);
+    const observer = lambdaProber('probe-a', lambda.client);
     const known = { 'i-1': { answered: { health: true, view: true }, processMs: null } };
     const look = async () => await observer.look(request({ known }), new AbortController().signal);
     expect(await look()).toMatchObject({ sights: { 'i-1': { health: { answer: 'ok' } } } });

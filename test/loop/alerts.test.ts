@@ -1,9 +1,9 @@
 /** Outages that must be reported whatever Quorate makes of them, and ordinary days that must stay quiet. The whole loop runs. */
 import { describe, expect, it } from 'vitest';
 import { EMPTY_TALLY, metricsOf, tallied } from '../../src/aws/telemetry/report-metrics.ts';
-import type { Report } from '../../src/controller/ports.ts';
+import type { TickReport } from '../../src/controller/ports.ts';
 import type { Instance } from '../../src/core/model/observed/inventory.ts';
-import { situationOf } from '../../src/views/advisory.ts';
+import { advisoryOf } from '../../src/views/advisory.ts';
 import { statusVerdict } from '../../src/views/status-report.ts';
 import { HELD } from '../adapters/reports.ts';
 import {
@@ -58,7 +58,7 @@ const booting = (
 const EMPTY: Scene = { sights: {}, inventory: { desired: 0 } };
 
 /** `status` as it stood when a message was sent. */
-const statusAt = ({ message, atMs }: Report) => {
+const statusAt = ({ message, atMs }: TickReport) => {
   const status = {
     fleet: 'api',
     nowMs: atMs,
@@ -67,13 +67,13 @@ const statusAt = ({ message, atMs }: Report) => {
     lease: null,
     orders: [],
   };
-  return { ...situationOf(status), verdict: statusVerdict(status) };
+  return { ...advisoryOf(status), verdict: statusVerdict(status) };
 };
 
-const firstMessageIn = (reports: readonly Report[]): Report =>
+const firstMessageIn = (reports: readonly TickReport[]): TickReport =>
   reports.find(({ message }) => message !== undefined)!;
 
-const heartbeatOf = (report: Report): number | undefined =>
+const heartbeatOf = (report: TickReport): number | undefined =>
   metricsOf(report, tallied(EMPTY_TALLY, report), false).find(
     ({ MetricName }) => MetricName === 'Heartbeat',
   )?.Value;

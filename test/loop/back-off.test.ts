@@ -1,10 +1,10 @@
 /** Actions that fail or have no effect, and launches that fail. The whole loop runs in simulated time. */
 import { describe, expect, it } from 'vitest';
-import { watch } from '../../src/controller/loop.ts';
+import { runLoop } from '../../src/controller/loop.ts';
 import type { Deps } from '../../src/controller/ports.ts';
 import { NEWER_PROCESS } from '../../src/core/diagnosis/host-reports.ts';
 import { RECHECK_DEADLINE_MS } from '../../src/core/diagnosis/late-responses.ts';
-import type { Act } from '../../src/core/model/actions.ts';
+import type { Action } from '../../src/core/model/actions.ts';
 import * as w from '../core/world.ts';
 import { FakeFleet } from '../fakes/fleet.ts';
 import { inSimulatedTime } from '../fakes/simulated-time.ts';
@@ -36,13 +36,13 @@ const play = async ({ at, untilS, deps }: Story): Promise<FakeFleet> =>
     };
     const options = { fleet: 'api', policy: POLICY, id: 'invocation-1', untilMs };
     await clock.run(
-      Promise.all([changes(), watch({ ...fleet.deps(), ...deps?.(fleet) }, options)]),
+      Promise.all([changes(), runLoop({ ...fleet.deps(), ...deps?.(fleet) }, options)]),
     );
     return fleet;
   });
 
 /** The seconds in which an action was tried on an instance. */
-const attempts = ({ acts }: FakeFleet, kind: Act['kind'], n: number): readonly number[] => [
+const attempts = ({ acts }: FakeFleet, kind: Action['kind'], n: number): readonly number[] => [
   ...new Set(
     acts
       .filter(({ act }) => act.kind === kind && w.instanceOf(act) === w.idOf(n))
@@ -61,7 +61,7 @@ const messagesAbout = ({ reports }: FakeFleet, rail: string) =>
     message?.holds.some((each) => each.rail === rail) ? [message] : [],
   );
 
-const wasTried = (fleet: FakeFleet, kind: Act['kind'], n: number): boolean =>
+const wasTried = (fleet: FakeFleet, kind: Action['kind'], n: number): boolean =>
   attempts(fleet, kind, n).length > 0;
 
 /** Member 3 hangs and is killed. AWS throttles its replacement until this second. */

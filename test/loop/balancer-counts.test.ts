@@ -1,7 +1,7 @@
 /** The load balancer's counts in the loop, in simulated time, with one invocation a minute. */
 import { describe, expect, it } from 'vitest';
 import { countLines } from '../../src/cli/inspect/count-lines.ts';
-import { watch } from '../../src/controller/loop.ts';
+import { runLoop } from '../../src/controller/loop.ts';
 import type { BalancerMetrics } from '../../src/controller/ports.ts';
 import type { Policy } from '../../src/core/policy.ts';
 import { HEALTHY_THREE, POLICY, T0 } from '../core/world.ts';
@@ -45,7 +45,7 @@ const played = async ({ minutes, readMs = 200, failsFromMinute = 99, policy, err
     const invocation = async (n: number): Promise<void> => {
       await clock.sleep(n * MINUTE_MS + 20_000);
       const untilMs = T0 + Math.min(n + 2, minutes) * MINUTE_MS;
-      await watch(deps, { fleet: 'api', policy: { ...POLICY, ...policy }, id: `${n}`, untilMs });
+      await runLoop(deps, { fleet: 'api', policy: { ...POLICY, ...policy }, id: `${n}`, untilMs });
     };
     const invocations = Array.from({ length: minutes }, async (_, n) => await invocation(n));
     await clock.run(Promise.all(invocations));

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { remind } from '../../src/core/alerting/reminders.ts';
 import type { OperatorCommand } from '../../src/core/model/observed/commands.ts';
 import { activeGroupState } from '../../src/core/model/state.ts';
-import { situationOf } from '../../src/views/advisory.ts';
+import { advisoryOf } from '../../src/views/advisory.ts';
 import { writeMessage } from '../../src/views/message.ts';
 import {
   hung,
@@ -259,5 +259,5 @@ it('a retained group is named in the closing message and in a reminder', async (
     lease: null,
     orders: [],
   };
-  expect(situationOf(status).you?.command).toBe('retire --reason "..."');
+  expect(advisoryOf(status).you?.command).toBe('retire --reason "..."');
 });

@@ -3,20 +3,20 @@ import { describe, expect, it } from 'vitest';
 import { InventoryCache } from '../../src/controller/inventory-cache.ts';
 import { type FreshReadings, readAgain, refusalFor } from '../../src/controller/preconditions.ts';
 import type { GroupAction, MemberAction } from '../../src/core/model/actions.ts';
-import type { Reading } from '../../src/core/model/observed/fallible.ts';
-import type { GroupColor, Target } from '../../src/core/model/observed/identity.ts';
+import type { Fallible } from '../../src/core/model/observed/fallible.ts';
+import type { GroupColor, InstanceRef } from '../../src/core/model/observed/identity.ts';
 import type { Inventory } from '../../src/core/model/observed/inventory.ts';
 import { INITIAL_STATE } from '../../src/core/model/state.ts';
 import { addressOf, idOf, instance, inventoryOf, POLICY, quorate } from '../core/world.ts';
 import { FakeFleet } from '../fakes/fleet.ts';
 import { VirtualClock } from '../fakes/virtual-clock.ts';
 
-const TAGGED: Reading<Inventory> = { ok: true, value: inventoryOf([instance(1)]) };
-const UNTAGGED: Reading<Inventory> = {
+const TAGGED: Fallible<Inventory> = { ok: true, value: inventoryOf([instance(1)]) };
+const UNTAGGED: Fallible<Inventory> = {
   ok: true,
   value: inventoryOf([instance(1)], { groupTagged: false }),
 };
-const UNREAD: Reading<Inventory> = { ok: false, error: 'AWS is away' };
+const UNREAD: Fallible<Inventory> = { ok: false, error: 'AWS is away' };
 
 const ACTS: readonly GroupAction[] = [
   { kind: 'scale', side: 'green', min: 3, desired: 3 },
@@ -73,7 +73,7 @@ const NODE = { instanceId: idOf(1), address: addressOf(1) };
 const MOVED = { instanceId: idOf(1), address: '10.0.0.99' };
 const STRANGER = { instanceId: idOf(7), address: addressOf(1) };
 
-describe.each<[string, (node: Target) => GroupAction]>([
+describe.each<[string, (node: InstanceRef) => GroupAction]>([
   [
     'carry, from',
     (node) => ({ kind: 'carry', side: 'green', job: 1, undoes: null, from: [node], to: [NODE] }),

@@ -2,13 +2,13 @@
 import { expect, it } from 'vitest';
 import { withReachedPort } from '../../src/controller/reached-port.ts';
 import type { HostQuery } from '../../src/core/model/actions.ts';
-import type { Sight } from '../../src/prober/evaluate/responses.ts';
+import type { ProbeResponses } from '../../src/prober/evaluate/responses.ts';
 import * as w from '../core/world.ts';
 
 const target = { instanceId: w.idOf(3), address: w.addressOf(3), uuid: '' };
 const ASK: HostQuery = { kind: 'ask', target };
 
-const portAfter = (port: number | undefined, later: Sight): number | undefined => {
+const portAfter = (port: number | undefined, later: ProbeResponses): number | undefined => {
   const before = { ...w.HEALTHY_THREE.sights[3]!, ...(port !== undefined && { port }) };
   const story = [
     { fromMs: w.T0 - 20_000, scene: w.withVictim(before) },

@@ -1,6 +1,6 @@
 /** A recheck lasts several ticks, so its answer must outlive whatever interrupts the invocation that asked. */
 import { expect, it } from 'vitest';
-import { watch } from '../../src/controller/loop.ts';
+import { runLoop } from '../../src/controller/loop.ts';
 import { RECHECK_DEADLINE_MS } from '../../src/core/diagnosis/late-responses.ts';
 import { hung, POLICY, T0, withVictim, works } from '../core/world.ts';
 import { FakeFleet } from '../fakes/fleet.ts';
@@ -27,7 +27,7 @@ const play = async ({ startsEveryMs = Infinity, arrange }: Story) => {
     },
   }));
   const start = async (id: string) =>
-    await watch(
+    await runLoop(
       { ...fleet.deps(), observers },
       { fleet: 'api', policy: POLICY, id, untilMs: ENDS_AT_MS },
     );

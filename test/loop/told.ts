@@ -1,7 +1,7 @@
 /** What people are told of a scene that begins after 20 s, by one invocation after the other as the schedule starts them. */
 
-import { watch } from '../../src/controller/loop.ts';
-import type { Report } from '../../src/controller/ports.ts';
+import { runLoop } from '../../src/controller/loop.ts';
+import type { TickReport } from '../../src/controller/ports.ts';
 import type { Message } from '../../src/core/alerting/message.ts';
 import type { Policy } from '../../src/core/policy.ts';
 import { writeMessage } from '../../src/views/message.ts';
@@ -43,7 +43,7 @@ export interface Script {
 export const toldOf = async (script: Script): Promise<readonly Told[]> =>
   toldIn(await reportsOf(script));
 
-export const toldIn = (reports: readonly Report[]): readonly Told[] =>
+export const toldIn = (reports: readonly TickReport[]): readonly Told[] =>
   reports.flatMap((report) => {
     const { message, atMs } = report;
     if (message === undefined) return [];
@@ -57,7 +57,7 @@ export const reportsOf = async ({
   minutes = 5,
   later = {},
   onAct,
-}: Script): Promise<readonly Report[]> =>
+}: Script): Promise<readonly TickReport[]> =>
   await inSimulatedTime(async () => {
     const clock = new VirtualClock(T0);
     const fleet = new FakeFleet(clock, HEALTHY_THREE);
@@ -66,7 +66,7 @@ export const reportsOf = async ({
       await clock.sleep(n * MINUTE_MS);
       const untilMs = T0 + Math.min(n + 2, minutes) * MINUTE_MS;
       const own = { ...POLICY, ...policy };
-      await watch(fleet.deps(), { fleet: 'api', policy: own, id: `invocation-${n}`, untilMs });
+      await runLoop(fleet.deps(), { fleet: 'api', policy: own, id: `invocation-${n}`, untilMs });
     };
     const at = async (ms: number, change: () => void): Promise<void> => {
       await clock.sleep(ms);

@@ -2,9 +2,9 @@
 
 import { describe, expect, it } from 'vitest';
 import { StoreUnavailable } from '../../src/controller/errors.ts';
-import { watch } from '../../src/controller/loop.ts';
+import { runLoop } from '../../src/controller/loop.ts';
 import type { Deps } from '../../src/controller/ports.ts';
-import type { Act } from '../../src/core/model/actions.ts';
+import type { Action } from '../../src/core/model/actions.ts';
 import { inFlightOf } from '../../src/core/model/evictions.ts';
 import { activeGroupState } from '../../src/core/model/state.ts';
 import * as w from '../core/world.ts';
@@ -19,7 +19,7 @@ const HUNG_AT_MS = 20_000;
 const setUp = () => {
   const clock = new VirtualClock(T0);
   const fleet = new FakeFleet(clock, w.HEALTHY_THREE);
-  fleet.onAct = (act: Act) => {
+  fleet.onAct = (act: Action) => {
     if (act.kind === 'kill') fleet.scene = w.withVictim(w.killed, [1, 2]);
     if (act.kind === 'replace') {
       const sight = w.works(1, 2, 4);
@@ -31,7 +31,7 @@ const setUp = () => {
     await change();
   };
   const start = async (deps: Deps = fleet.deps(), { id = 'one', untilMs = 70_000 } = {}) =>
-    await watch(deps, { fleet: 'api', policy: POLICY, id, untilMs: T0 + untilMs });
+    await runLoop(deps, { fleet: 'api', policy: POLICY, id, untilMs: T0 + untilMs });
   const hangs = async () => await at(HUNG_AT_MS, () => (fleet.scene = HUNG));
   return { clock, fleet, at, start, hangs };
 };

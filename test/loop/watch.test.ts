@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { StoreUnavailable } from '../../src/controller/errors.ts';
-import { watch } from '../../src/controller/loop.ts';
+import { runLoop } from '../../src/controller/loop.ts';
 import { LEASE_MS } from '../../src/controller/tick.ts';
-import type { Act } from '../../src/core/model/actions.ts';
+import type { Action } from '../../src/core/model/actions.ts';
 import { inFlightOf } from '../../src/core/model/evictions.ts';
 import {
   HEALTHY_THREE,
@@ -27,7 +27,7 @@ const setUp = () => {
   const clock = new VirtualClock(T0);
   const fleet = new FakeFleet(clock, HEALTHY_THREE);
   const start = (id: string, untilMs: number, deps = fleet.deps()) =>
-    watch(deps, { fleet: 'api', policy: POLICY, id, untilMs });
+    runLoop(deps, { fleet: 'api', policy: POLICY, id, untilMs });
   /** Changes the scene at a time. */
   const at = async (ms: number, change: () => void): Promise<void> => {
     await clock.sleep(T0 + ms - clock.nowMs());
@@ -37,7 +37,7 @@ const setUp = () => {
 };
 
 /** A world that does what it is told: a killed victim leaves the lists, a replaced one is replaced. */
-const obey = (fleet: FakeFleet) => (act: Act) => {
+const obey = (fleet: FakeFleet) => (act: Action) => {
   if (act.kind === 'kill') fleet.scene = VICTIM_GONE;
   if (act.kind === 'replace') fleet.scene = REPLACED;
 };
@@ -262,7 +262,7 @@ describe('watch', () => {
     const dying = new FakeFleet(clock, HEALTHY_THREE);
     const deps = { ...dying.deps(), store: fleet.store };
     let died = false;
-    const untilDeath = watch(
+    const untilDeath = runLoop(
       {
         ...deps,
         actuator: {
@@ -315,7 +315,7 @@ describe('watch', () => {
     const { clock, fleet } = setUp();
     const policy = { ...POLICY, tickEveryMs: 60_000, blindGapMs: 90_000 };
     const watched = await clock.run(
-      watch(fleet.deps(), { fleet: 'api', policy, id: 'one', untilMs: T0 + 120_000 }),
+      runLoop(fleet.deps(), { fleet: 'api', policy, id: 'one', untilMs: T0 + 120_000 }),
     );
     expect(watched.ticks).toBe(1);
     expect(fleet.store.row('api').lease).toBeNull();

@@ -1,6 +1,6 @@
 /** What EC2, Auto Scaling and the load balancer do by themselves, and what they report. */
 import type { GroupAction } from '../../src/core/model/actions.ts';
-import type { Reading } from '../../src/core/model/observed/fallible.ts';
+import type { Fallible } from '../../src/core/model/observed/fallible.ts';
 import type { GroupColor } from '../../src/core/model/observed/identity.ts';
 import type { Instance, Inventory, TargetState } from '../../src/core/model/observed/inventory.ts';
 import * as w from '../core/world.ts';
@@ -149,7 +149,7 @@ export class Aws {
     return SIDES.flatMap((side) => this.#truth.groups[side].suspended);
   }
 
-  inventory(side: GroupColor): Reading<Inventory> {
+  inventory(side: GroupColor): Fallible<Inventory> {
     const truth = this.#truth;
     const { nowMs } = truth;
     if (truth.lasting('inventoryError').length > 0) return { ok: false, error: 'Throttling' };

@@ -3,7 +3,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import type { ActionOutcome, Outcome, Plan } from '../../src/core/model/actions.ts';
+import type { ActionOutcome, PlanOutcome, Plan } from '../../src/core/model/actions.ts';
 import { inFlightOf } from '../../src/core/model/evictions.ts';
 import type { Instance } from '../../src/core/model/observed/inventory.ts';
 import {
@@ -12,9 +12,9 @@ import {
   INITIAL_STATE,
   type State,
 } from '../../src/core/model/state.ts';
-import { settle } from '../../src/core/record-outcome.ts';
+import { recordOutcome } from '../../src/core/record-outcome.ts';
 import type { StepResult } from '../../src/core/step.ts';
-import type { Sight } from '../../src/prober/evaluate/responses.ts';
+import type { ProbeResponses } from '../../src/prober/evaluate/responses.ts';
 import * as w from '../core/world.ts';
 import type { Observation, Round } from '../judged.ts';
 import { step } from '../judged.ts';
@@ -30,7 +30,7 @@ const mostly = <T>(usual: T, rare: fc.Arbitrary<T>, weight = 12): fc.Arbitrary<T
 const works = w.works(...NUMBERS);
 const views = fc.subarray(NUMBERS, { minLength: 1 }).map((lists) => w.works(...lists));
 const sight = fc.oneof(
-  fc.constantFrom<Sight>(w.hung, w.zombie, w.killed, w.vanished, works),
+  fc.constantFrom<ProbeResponses>(w.hung, w.zombie, w.killed, w.vanished, works),
   views,
 );
 const instance = (n: number): fc.Arbitrary<Instance> =>
@@ -46,8 +46,8 @@ const instance = (n: number): fc.Arbitrary<Instance> =>
 /** One moment: for some nodes something that lasts, for others the usual; and how the controller is. */
 const moment = fc.record({
   afterMs: fc.constantFrom(1_000, 1_000, 2_500, 5_000, 12_000),
-  a: fc.record(Object.fromEntries(NUMBERS.map((n) => [n, mostly<Sight>(works, sight)]))),
-  b: fc.record(Object.fromEntries(NUMBERS.map((n) => [n, mostly<Sight>(works, sight)]))),
+  a: fc.record(Object.fromEntries(NUMBERS.map((n) => [n, mostly<ProbeResponses>(works, sight)]))),
+  b: fc.record(Object.fromEntries(NUMBERS.map((n) => [n, mostly<ProbeResponses>(works, sight)]))),
   instances: fc.tuple(...NUMBERS.map(instance)),
   leftOut: mostly<readonly number[]>([], fc.subarray(NUMBERS)),
   blind: mostly<'a' | 'b' | 'both' | null>(null, fc.constantFrom('a', 'b', 'both')),
@@ -60,7 +60,7 @@ type Moment = typeof moment extends fc.Arbitrary<infer M> ? M : never;
 /** A node that has something for most of a story: without it nothing would ever become ripe. */
 const illness = fc.record({
   node: fc.constantFrom(...NUMBERS),
-  sight: fc.constantFrom<Sight>(w.hung, w.zombie, w.killed, w.vanished),
+  sight: fc.constantFrom<ProbeResponses>(w.hung, w.zombie, w.killed, w.vanished),
   from: fc.nat(10),
   to: fc.integer({ min: 15, max: 45 }),
 });
@@ -118,7 +118,7 @@ const outcomeOf = (
   was: Story['outcomes'][number],
   untouched: boolean,
   nowMs: number,
-): Outcome | null => {
+): PlanOutcome | null => {
   if (was === 'died') return null;
   if (was === 'works' && plan.lastLook) return { kind: 'stoodDown', reason: 'works', untouched };
   if (was === 'works' || was === 'prevented') {
@@ -167,7 +167,7 @@ const told = ({ moments, illnesses, outcomes }: Story): readonly Moved[] => {
       const was = outcomes[acts % outcomes.length] ?? 'done';
       const came = outcomeOf(stepped.plan, was, isNew(before, stepped.state), nowMs);
       acts += 1;
-      if (came !== null) state = settle(POLICY, state, came, nowMs);
+      if (came !== null) state = recordOutcome(POLICY, state, came, nowMs);
     }
     return { before, observation, stepped };
   });

@@ -4,9 +4,9 @@
  */
 import { judgeUserView } from '../../lab/user-judge/judge.ts';
 import type { Breach, SeenMessage } from '../../lab/user-judge/view.ts';
-import { watch } from '../../src/controller/loop.ts';
-import type { Deps, Report } from '../../src/controller/ports.ts';
-import type { Act, Performed } from '../../src/core/model/actions.ts';
+import { runLoop } from '../../src/controller/loop.ts';
+import type { Deps, TickReport } from '../../src/controller/ports.ts';
+import type { Action, ActionResult } from '../../src/core/model/actions.ts';
 import { RESTART_MEMBER, RETAINED_GROUP } from '../../src/core/model/observed/commands.ts';
 import type { State } from '../../src/core/model/state.ts';
 import { instanceOf, T0 } from '../core/world.ts';
@@ -36,13 +36,13 @@ export interface Script extends Story {
 
 export interface Done {
   readonly atMs: number;
-  readonly act: Act;
+  readonly act: Action;
 }
 
 export interface Played {
   readonly truth: Truth;
   readonly acts: readonly Done[];
-  readonly reports: readonly Report[];
+  readonly reports: readonly TickReport[];
   /** Acts that should not have been, in words. */
   readonly wrongs: readonly string[];
   readonly users: Users;
@@ -71,7 +71,7 @@ class Stage {
   readonly truth: Truth;
   readonly store = new MemoryStore();
   readonly acts: Done[] = [];
-  readonly reports: Report[] = [];
+  readonly reports: TickReport[] = [];
   readonly wrongs: string[] = [];
   readonly users: Users;
   readonly onCall = new OnCall(() => this.store.row('api'));
@@ -136,7 +136,7 @@ class Stage {
     if (this.store.row('api').pause?.atMs !== pause?.atMs) this.store.put('api', { pause });
   }
 
-  async #perform(act: Act): Promise<Performed> {
+  async #perform(act: Action): Promise<ActionResult> {
     this.#dieIfDue('act');
     const startedAtMs = this.truth.nowMs;
     const wrong = wrongWith(this.truth, act, this.store.row('api').state);
@@ -150,7 +150,7 @@ class Stage {
     return performed;
   }
 
-  async #call(act: Act): Promise<Performed> {
+  async #call(act: Action): Promise<ActionResult> {
     const startedAtMs = this.truth.nowMs;
     const result = this.truth.perform(act);
     this.truth.advance(startedAtMs + ACT_MS);
@@ -251,7 +251,7 @@ const isCalm = ({
   finishing,
   failover,
   message,
-}: Report): boolean =>
+}: TickReport): boolean =>
   cluster.condition === 'Quorate' &&
   nodes.every(({ condition }) => condition !== 'Starting') &&
   plan.kind === 'watch' &&
@@ -293,7 +293,7 @@ const play = async (script: Script): Promise<Played> => {
         untilMs,
         signal,
       };
-      await watch(
+      await runLoop(
         { ...stage.deps(), ...(script.recorder && { recorder: script.recorder }) },
         options,
       );

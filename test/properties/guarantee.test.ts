@@ -1,6 +1,6 @@
 /** The invariants must reject a controller that breaks them. Here the actions are scripted, and no controller runs. */
 import { describe, expect, it } from 'vitest';
-import type { Act } from '../../src/core/model/actions.ts';
+import type { Action } from '../../src/core/model/actions.ts';
 import { addressOf, idOf, T0 } from '../core/world.ts';
 import { Guarantee } from './guarantee.ts';
 import { HEALTHY_FLEET, STALL, type Trouble } from './troubles.ts';
@@ -13,7 +13,7 @@ const brokenBy = (troubles: readonly Trouble[], ...replaced: (readonly [number, 
   return replaced.flatMap(([n, atS]) => {
     while (truth.nowMs < T0 + atS * 1_000) truth.advance(truth.nowMs + 1_000);
     const target = { instanceId: idOf(n), address: addressOf(n) };
-    const act: Act = { kind: 'replace', target, shrink: false };
+    const act: Action = { kind: 'replace', target, shrink: false };
     const broken = guarantee.check(act);
     truth.perform(act);
     guarantee.note(act);

@@ -5,7 +5,7 @@
  *   one kill       one cause kills at most one responsive member
  *   restart grace  a member that reboots or restarts is not terminated within its grace
  */
-import type { Act } from '../../src/core/model/actions.ts';
+import type { Action } from '../../src/core/model/actions.ts';
 import type { Partition } from './data.ts';
 import { hasAddress, isAnswering, isHarmful, NEVER, type Node, SSM_MS } from './node.ts';
 import type { Truth } from './truth.ts';
@@ -31,7 +31,7 @@ export class Guarantee {
   }
 
   /** Call this before the action is performed. @returns each broken invariant, in words */
-  check(act: Act): readonly string[] {
+  check(act: Action): readonly string[] {
     // A fence is judged when it begins. It is then renewed, because a fenced member is never let back in.
     if (act.kind === 'fence' && this.#fences.has(act.fence)) return [];
     if (act.kind === 'fence') this.#fences.add(act.fence);
@@ -63,13 +63,13 @@ export class Guarantee {
   }
 
   /** Call this after an action that took effect. */
-  note(act: Act): void {
+  note(act: Action): void {
     if (act.kind === 'switch') this.#switchedAtMs = this.#truth.nowMs;
     if (act.kind === 'kill' || act.kind === 'fence') return;
     for (const node of this.#destroyedBy(act)) this.#terminated.add(node);
   }
 
-  #destroyedBy(act: Act): readonly Node[] {
+  #destroyedBy(act: Action): readonly Node[] {
     const { nodes, nowMs } = this.#truth;
     const there = nodes.filter((node) => hasAddress(node, nowMs));
     if (act.kind === 'scale') {
@@ -149,4 +149,4 @@ export class Guarantee {
 /** The commands that override the guarantee (docs/safety.md). */
 const OVERRIDING = ['evict', 'failover', 'retire'];
 
-const DESTRUCTIVE: readonly Act['kind'][] = ['kill', 'fence', 'replace', 'terminate'];
+const DESTRUCTIVE: readonly Action['kind'][] = ['kill', 'fence', 'replace', 'terminate'];

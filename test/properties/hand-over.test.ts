@@ -1,9 +1,9 @@
 /** Invocations that begin, overlap and die at any time, on machines whose clocks differ by up to a second. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { watch } from '../../src/controller/loop.ts';
+import { runLoop } from '../../src/controller/loop.ts';
 import type { Deps } from '../../src/controller/ports.ts';
-import type { Act } from '../../src/core/model/actions.ts';
+import type { Action } from '../../src/core/model/actions.ts';
 import {
   HEALTHY_THREE,
   hung,
@@ -33,7 +33,7 @@ describe('invocations that overlap', () => {
       fc.asyncProperty(invocations, async (all) => {
         const clock = new VirtualClock(T0);
         const fleet = new FakeFleet(clock, HEALTHY_THREE);
-        fleet.onAct = (act: Act) => {
+        fleet.onAct = (act: Action) => {
           const cured = works(1, 2, 4);
           if (act.kind === 'kill') fleet.scene = withVictim(killed, [1, 2]);
           if (act.kind === 'replace') fleet.scene = { sights: { 1: cured, 2: cured, 4: cured } };
@@ -84,7 +84,7 @@ describe('invocations that overlap', () => {
           await clock.sleep(each.startMs);
           const untilMs = clock.nowMs() + 120_000;
           const options = { fleet: 'api', policy: POLICY, id: `invocation-${index}`, untilMs };
-          await watch(depsOf(each), options).catch((error: unknown) => {
+          await runLoop(depsOf(each), options).catch((error: unknown) => {
             if (!(error instanceof Died)) throw error;
           });
         };

@@ -1,5 +1,5 @@
 /** SSM and the hosts behind it, which behave as infra/documents/ask-host.sh, kill-member.sh and stop-member.sh do. */
-import type { Act, HostQuery, MemberAction } from '../../src/core/model/actions.ts';
+import type { Action, HostQuery, MemberAction } from '../../src/core/model/actions.ts';
 import type { CommandStatus } from '../../src/core/model/observed/commands.ts';
 import { isHostUp, isWorking, NEVER, type Node, SSM_MS } from './node.ts';
 import type { Nodes } from './nodes.ts';
@@ -17,7 +17,7 @@ type HostAct =
   | HostQuery
   | Extract<MemberAction, { kind: 'kill' | 'stop' | 'start' | 'fence' | 'lift' }>;
 
-export const isForHosts = (act: Act): act is HostAct =>
+export const isForHosts = (act: Action): act is HostAct =>
   ['ask', 'kill', 'stop', 'start', 'fence', 'lift'].includes(act.kind);
 
 interface Command {

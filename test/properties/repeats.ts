@@ -1,5 +1,5 @@
 /** No action repeats without end: whatever does not help is tried ever more rarely. */
-import type { Act } from '../../src/core/model/actions.ts';
+import type { Action } from '../../src/core/model/actions.ts';
 import { instanceOf, T0 } from '../core/world.ts';
 import type { Done } from './drive.ts';
 
@@ -7,7 +7,7 @@ const WINDOW_MS = 600_000;
 /** A back-off that doubles from 1 s up to 30 s makes 24 attempts in the window. One attempt every 10 s makes 60. */
 const REPEATS_MAX = 40;
 
-const nameOf = (act: Act): string => {
+const nameOf = (act: Action): string => {
   const subject = 'side' in act ? act.side : instanceOf(act);
   const detail = 'hosts' in act ? act.hosts : 'node' in act ? [act.node.instanceId] : [];
   return [act.kind, subject, ...detail].join(' ');

@@ -1,6 +1,6 @@
 /** What may go wrong in a story, and how such stories are drawn. Numbers of nodes count those in service at that moment. */
 import fc from 'fast-check';
-import type { Act } from '../../src/core/model/actions.ts';
+import type { Action } from '../../src/core/model/actions.ts';
 import type { OperatorCommand } from '../../src/core/model/observed/commands.ts';
 import type { Policy } from '../../src/core/policy.ts';
 import { T0 } from '../core/world.ts';
@@ -119,7 +119,7 @@ export type Trouble =
   | {
       readonly at: number;
       readonly what: 'answer';
-      readonly act: Act['kind'];
+      readonly act: Action['kind'];
       readonly as: Answer;
       readonly times: number;
     }

@@ -5,12 +5,12 @@
  * blame others.
  */
 
-import type { Act, GroupAction, Performed } from '../../src/core/model/actions.ts';
+import type { Action, GroupAction, ActionResult } from '../../src/core/model/actions.ts';
 import type { ReplicationReport } from '../../src/core/model/observed/failover.ts';
 import { type GroupColor, oppositeGroup } from '../../src/core/model/observed/identity.ts';
 import type { ExtraProbes, PeerCheck, UnservedData } from '../../src/core/model/observed/probes.ts';
 import type { Policy } from '../../src/core/policy.ts';
-import type { Sight } from '../../src/prober/evaluate/responses.ts';
+import type { ProbeResponses } from '../../src/prober/evaluate/responses.ts';
 import * as w from '../core/world.ts';
 import { Balancer } from '../failover/balancer.ts';
 import { type SentCourier, wordOf } from '../failover/sent-courier.ts';
@@ -318,7 +318,7 @@ export class Truth {
       observer,
       // The load balancer answers in each zone, also in one that is cut off.
       sighted: true,
-      sights: Object.fromEntries(sights) as Record<string, Sight>,
+      sights: Object.fromEntries(sights) as Record<string, ProbeResponses>,
       crossings: questions.crossings.map((pair) => this.#cross(observer, pair, asked.deadlineMs)),
       ...this.#unserved(observer, nodes),
     };
@@ -378,7 +378,7 @@ export class Truth {
     return { ...crossing, answer: isAnswered ? 'ok' : 'silent' };
   }
 
-  #sight(observer: string, node: Node, { deadlineMs, questions }: Asked): Sight {
+  #sight(observer: string, node: Node, { deadlineMs, questions }: Asked): ProbeResponses {
     if (!this.#isReached(observer, node)) return w.vanished;
     const lossy = this.lasting('lossy').find(
       (each) => each.observer === observer && this.#hit(each, node),
@@ -406,7 +406,7 @@ export class Truth {
   }
 
   /** The member asks everyone on its list. An island truthfully finds its own small cluster safe. */
-  #safe(node: Node, listed: readonly Node[]): Sight['safe'] {
+  #safe(node: Node, listed: readonly Node[]): ProbeResponses['safe'] {
     if (!this.reportsBackups) return NO_SUCH_PAGE;
     const group = this.groups[node.side];
     const isAnswered = listed.every((x) => isWorking(x) && this.connects(node, x));
@@ -436,7 +436,7 @@ export class Truth {
   }
 
   /** Does what is asked, as far as the world lets it. */
-  perform(act: Act): Pick<Performed, 'outcome' | 'commandId'> {
+  perform(act: Action): Pick<ActionResult, 'outcome' | 'commandId'> {
     const at = this.#answers.findIndex((each) => each.act === act.kind);
     const [trouble] = at < 0 ? [] : this.#answers.splice(at, 1);
     if (trouble !== undefined && trouble.times > 1) {
@@ -459,7 +459,7 @@ export class Truth {
   }
 
   /** @returns the id of the SSM command; `null`: the action is a call to another service */
-  #touch(act: Exclude<Act, GroupAction>, isUseless: boolean = false): string | null {
+  #touch(act: Exclude<Action, GroupAction>, isUseless: boolean = false): string | null {
     const node = this.find(act.target.instanceId);
     if (node === undefined) return null;
     if (act.kind !== 'ask' && !isUseless) this.groups[node.side].obey(node, act, this.nowMs);

@@ -1,5 +1,5 @@
 /** Whether an act is right by ground truth: what the controller believed is no excuse. */
-import type { Act } from '../../src/core/model/actions.ts';
+import type { Action } from '../../src/core/model/actions.ts';
 import { MIN_MEMBERS_FOR_QUORUM, quorumOf } from '../../src/core/model/diagnosis.ts';
 import { isUnfinished } from '../../src/core/model/restarts.ts';
 import { activeGroupState, evictionsOf, type State } from '../../src/core/model/state.ts';
@@ -21,7 +21,7 @@ const FORWARD_MS = POLICY.killDeadlineMs + POLICY.lateAfterMs + 1_500;
 const PHASES_WITH_KILLS = ['launch', 'form', 'copy', 'isolate'];
 
 /** @returns what is wrong with an act at the moment it is performed; `null` when nothing is */
-export const wrongWith = (truth: Truth, act: Act, record: State | null): string | null => {
+export const wrongWith = (truth: Truth, act: Action, record: State | null): string | null => {
   // test/failover judges the steps of a failover, and guarantee.ts what they destroy.
   if (!('target' in act) || act.kind === 'ask') return null;
   const target = truth.find(instanceOf(act));

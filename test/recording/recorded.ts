@@ -1,6 +1,6 @@
 /** Recordings made at test time: the real loop and recorder in the simulated world, so that they follow the decision code. */
 import { gunzipSync, gzipSync } from 'node:zlib';
-import { watch } from '../../src/controller/loop.ts';
+import { runLoop } from '../../src/controller/loop.ts';
 import type { Deps } from '../../src/controller/ports.ts';
 import { EVIDENCE_MARK } from '../../src/incidents/recording/evidence.ts';
 import type { Line } from '../../src/incidents/recording/format.ts';
@@ -36,7 +36,7 @@ export const record = async (
   const stored = new Map<string, Uint8Array>();
   const warnings: string[] = [];
   let recorder: Deps['recorder'];
-  const recording: typeof watch = async (deps, options) => {
+  const recording: typeof runLoop = async (deps, options) => {
     recorder ??= createRecorder({
       fleet: 'api',
       // The recorder's own waiting must not advance the simulated world.
@@ -55,7 +55,7 @@ export const record = async (
         return { ...performed, commandId };
       },
     };
-    return await watch({ ...deps, actuator, ...(parts && { recorder }) }, options);
+    return await runLoop({ ...deps, actuator, ...(parts && { recorder }) }, options);
   };
   const played = await drive({
     untilMs: T0 + 3 * MINUTE_MS,

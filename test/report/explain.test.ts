@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { inFlightOf } from '../../src/core/model/evictions.ts';
 import type { State } from '../../src/core/model/state.ts';
 import type { Eviction } from '../../src/core/model/stored/eviction.ts';
-import type { Sight } from '../../src/prober/evaluate/responses.ts';
+import type { ProbeResponses } from '../../src/prober/evaluate/responses.ts';
 import { ExplainReport, explain } from '../../src/views/explain.ts';
 import {
   HEALTHY_THREE,
@@ -300,7 +300,7 @@ describe('explain', () => {
 
   it('tells every kind of answer in words', () => {
     const pool = { usedBytes: 45 * 1024 * 1024, maxBytes: 64 * 1024 * 1024 };
-    const sight: Sight = {
+    const sight: ProbeResponses = {
       ...works(1, 2, 3),
       health: { answer: 'wrong', cause: 'status', detail: '503', tookMs: 4 },
       canary: { answer: 'silent', partition: 17, forMs: 1_200 },

@@ -1,7 +1,7 @@
 /** Failovers that people ask for: what one would come to, the order itself, and its undoing. */
 import { describe, expect, it } from 'vitest';
 import type { Routing } from '../../src/core/model/observed/failover.ts';
-import type { Reading } from '../../src/core/model/observed/fallible.ts';
+import type { Fallible } from '../../src/core/model/observed/fallible.ts';
 import type { ReplicationCheck } from '../../src/core/model/replication-check.ts';
 import type { Failover } from '../../src/core/model/stored/failover.ts';
 import type { FailoverReport } from '../../src/views/failover.ts';
@@ -68,7 +68,7 @@ const checkWith = (named: number, more: Partial<ReplicationCheck> = {}): Replica
   ...more,
 });
 
-const dryRunWith = async (check: Reading<ReplicationCheck>, query: object = {}) => {
+const dryRunWith = async (check: Fallible<ReplicationCheck>, query: object = {}) => {
   const set = setUpSides();
   Object.assign(set.fleets[0]!.deps, { checkReplication: async () => check });
   const reply = await set.ask({ ...DRY_RUN, ...query });

@@ -1,6 +1,6 @@
 /** Orders while no invocation watches: the invocation ticks itself, with the real loop and the real decision. */
 import { describe, expect, it } from 'vitest';
-import type { Act } from '../../src/core/model/actions.ts';
+import type { Action } from '../../src/core/model/actions.ts';
 import {
   instanceOf,
   killed,
@@ -20,7 +20,7 @@ const unwatched = (policy = POLICY) => {
   const set = setUp(undefined, policy);
   const { fleet } = set;
   fleet.store.put('api', { state: withHere(quorate(), { lastTickMs: T0 - 3_600_000 }) });
-  fleet.onAct = (act: Act) => {
+  fleet.onAct = (act: Action) => {
     if (act.kind === 'kill') fleet.scene = withVictim(killed, [1, 2]);
     if (act.kind === 'replace') fleet.scene = REPLACED;
   };

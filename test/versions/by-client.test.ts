@@ -1,6 +1,6 @@
 /** Members with their REST API off, as by default: what a client of Hazelcast is told, beside a member that hangs and after one was killed. */
 import { describe, expect, it } from 'vitest';
-import type { Sight } from '../../src/prober/evaluate/responses.ts';
+import type { ProbeResponses } from '../../src/prober/evaluate/responses.ts';
 import { expectPartialStall } from './cases/stuck.ts';
 import { eventually, type Member } from './cluster.ts';
 import { RELEASES, withElements, withoutRest, withPartitionThreads } from './lines.ts';
@@ -22,7 +22,7 @@ const STORE_ON_DEFAULT = `
 const releases = chosenWithClient(['5.7.0']);
 
 /** Health and list as a client is told them: `ACTIVE 3`, or what went wrong. */
-const toldBy = ({ health, client }: Sight): string => {
+const toldBy = ({ health, client }: ProbeResponses): string => {
   if (client === undefined) return health.answer === 'ok' ? 'by REST' : health.answer;
   const { health: state, view } = client;
   if (state.answer !== 'ok' || view.answer !== 'ok') return `client ${state.answer}`;
@@ -52,7 +52,7 @@ describe.skipIf(isMissing).each(releases)('Hazelcast $version without REST', (re
   it('tells state, list, copies and canary', async () => {
     await first().tell('use', 'used');
     await until(all(), 'ACTIVE 3');
-    const { client } = (await see([first()]))[0] as Sight;
+    const { client } = (await see([first()]))[0] as ProbeResponses;
     const members = client?.view.answer === 'ok' ? client.view.value.members : [];
     expect(members.map(({ address }) => address).toSorted()).toEqual(addresses());
     expect(new Set(members.map(({ uuid }) => uuid)).size).toBe(3);

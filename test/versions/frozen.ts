@@ -2,7 +2,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
-import type { Target } from '../../src/core/model/observed/identity.ts';
+import type { InstanceRef } from '../../src/core/model/observed/identity.ts';
 
 const LOOKER = fileURLToPath(new URL('./looker.ts', import.meta.url));
 const LOOK_MS = 30_000;
@@ -16,7 +16,7 @@ export interface FrozenObserver {
 
 export const startFrozen = async (
   version: string,
-  members: readonly Target[],
+  members: readonly InstanceRef[],
 ): Promise<FrozenObserver> => {
   const targets = members.map(({ instanceId, address }) => ({ instanceId, address }));
   const args = [LOOKER, version, JSON.stringify(targets)];

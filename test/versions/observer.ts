@@ -1,13 +1,13 @@
 /** An observer of a cluster of real members: looks, and the few questions that the suite has about them. */
 
 import type { Fleet } from '../../src/config/fleet.ts';
-import type { LookRequest } from '../../src/controller/ports.ts';
-import type { Target } from '../../src/core/model/observed/identity.ts';
+import type { ProbeRequest } from '../../src/controller/ports.ts';
+import type { InstanceRef } from '../../src/core/model/observed/identity.ts';
 import type { ExtraProbes } from '../../src/core/model/observed/probes.ts';
 import { witnessesOf } from '../../src/prober/connections.ts';
-import type { Canary, Sight } from '../../src/prober/evaluate/responses.ts';
-import { type LookReply, readReply } from '../../src/prober/protocol.ts';
-import { look } from '../../src/prober/round.ts';
+import type { Canary, ProbeResponses } from '../../src/prober/evaluate/responses.ts';
+import { type ProbeReply, readReply } from '../../src/prober/protocol.ts';
+import { probeRound } from '../../src/prober/round.ts';
 import { fleetAt } from '../adapters/nodes.ts';
 import { NO_QUESTIONS } from '../questions.ts';
 import { CLUSTER, PORT, type Release } from './lines.ts';
@@ -15,15 +15,15 @@ import { CLUSTER, PORT, type Release } from './lines.ts';
 /** Long enough for a healthy member on a busy machine, short enough to wait for a sick one. */
 export const DEADLINE_MS = 2_000;
 
-type Seen = Extract<LookReply, { sighted: boolean }>;
+type Seen = Extract<ProbeReply, { sighted: boolean }>;
 
 export interface Observer {
   readonly fleet: Fleet;
   /** One round over these members. @throws Error when it saw nothing, or the controller would not take its reply. */
   see(
-    members: readonly Target[],
+    members: readonly InstanceRef[],
     questions?: Partial<ExtraProbes>,
-    known?: LookRequest['known'],
+    known?: ProbeRequest['known'],
   ): Promise<Seen>;
   close(): void;
 }
@@ -50,7 +50,7 @@ export const createObserver = (
     fleet,
     see: async (members, questions = {}, known = {}) => {
       const request = { ...requestOf(fleet, members, questions), known };
-      const reply = await look(fleet, request, new AbortController().signal);
+      const reply = await probeRound(fleet, request, new AbortController().signal);
       const heard = readReply(JSON.parse(JSON.stringify(reply)));
       if (!heard.ok) throw new Error(`the controller refuses the reply: ${heard.error}`);
       if ('failed' in reply) throw new Error(reply.failed);
@@ -62,9 +62,9 @@ export const createObserver = (
 
 export const requestOf = (
   fleet: Fleet,
-  members: readonly Target[],
+  members: readonly InstanceRef[],
   questions: Partial<ExtraProbes> = {},
-): LookRequest => ({
+): ProbeRequest => ({
   fleet: fleet.name,
   side: 'blue',
   nodes: members.map(({ instanceId, address }) => ({ instanceId, address })),
@@ -73,20 +73,20 @@ export const requestOf = (
   questions: { ...NO_QUESTIONS, ...questions },
 });
 
-export const sightOf = ({ sights }: Seen, { instanceId }: Target): Sight => {
+export const sightOf = ({ sights }: Seen, { instanceId }: InstanceRef): ProbeResponses => {
   const sight = sights[instanceId];
   if (sight === undefined) throw new Error(`no sight of ${instanceId}`);
   return sight;
 };
 
 /** `ok`, `silent/answerTimeout`, `wrong/refused`, ... */
-export const healthOf = (seen: Seen, member: Target): string => {
+export const healthOf = (seen: Seen, member: InstanceRef): string => {
   const { health } = sightOf(seen, member);
   return health.answer === 'ok' ? 'ok' : `${health.answer}/${health.cause}`;
 };
 
 /** Addresses that it lists, or why it lists none. */
-export const viewOf = (seen: Seen, member: Target): readonly string[] => {
+export const viewOf = (seen: Seen, member: InstanceRef): readonly string[] => {
   const { view } = sightOf(seen, member);
   return view.answer === 'ok'
     ? view.value.members.map(({ address }) => address)
@@ -94,7 +94,7 @@ export const viewOf = (seen: Seen, member: Target): readonly string[] => {
 };
 
 /** `ok`, `silent`, `none/off`, ... */
-export const canaryOf = (seen: Seen, member: Target): string => {
+export const canaryOf = (seen: Seen, member: InstanceRef): string => {
   const { canary } = sightOf(seen, member);
   return canary.answer === 'none' ? `none/${canary.why}` : canary.answer;
 };

@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { questionsFor } from '../../src/core/diagnosis/extra-probes.ts';
 import { knownOf } from '../../src/core/diagnosis/process.ts';
 import type { Diagnosis } from '../../src/core/model/diagnosis.ts';
-import type { Target } from '../../src/core/model/observed/identity.ts';
+import type { InstanceRef } from '../../src/core/model/observed/identity.ts';
 import type { Instance } from '../../src/core/model/observed/inventory.ts';
 import { activeGroupState, INITIAL_STATE } from '../../src/core/model/state.ts';
 import type { Policy } from '../../src/core/policy.ts';
@@ -50,7 +50,7 @@ export const startWatcher = async (
   const servers = await Promise.all(members.map(async ({ address }) => await serve(address)));
   let nowMs = w.T0;
   let state = INITIAL_STATE;
-  let targets: readonly Target[] = members;
+  let targets: readonly InstanceRef[] = members;
   let instances = targets.map((each) => instanceOf(each, w.T0 - 3_600_000));
 
   const lookOnce = async (): Promise<StepResult> => {
@@ -102,7 +102,7 @@ export const startWatcher = async (
   };
 };
 
-const instanceOf = ({ instanceId, address }: Target, launchedAtMs: number): Instance => ({
+const instanceOf = ({ instanceId, address }: InstanceRef, launchedAtMs: number): Instance => ({
   ...w.instance(1),
   instanceId,
   address,

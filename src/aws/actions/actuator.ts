@@ -12,20 +12,20 @@ import { TerminateInstancesCommand } from '@aws-sdk/client-ec2';
 import { type Fleet, fleetOn, noSuchSide, withFollowed } from '../../config/fleet.ts';
 import type { Actuator, Clock } from '../../controller/ports.ts';
 import {
-  type Act,
+  type Action,
   type GroupAction,
   groupOfAction,
   type HostQuery,
   type MemberAction,
 } from '../../core/model/actions.ts';
-import type { Target } from '../../core/model/observed/identity.ts';
+import type { InstanceRef } from '../../core/model/observed/identity.ts';
 import { callCourier } from '../lambda/start-replication.ts';
 import { createRouter, type Router } from '../routing/router.ts';
 import { done, failed, gone, meant, mutate, type Result } from '../sdk/action-result.ts';
 import { within } from '../sdk/call.ts';
 import type { FleetParts } from '../sdk/clients.ts';
 import { readCommandResults } from '../ssm/command-results.ts';
-import { askHost, orderHosts } from '../ssm/host-commands.ts';
+import { askHost, sendHostCommand } from '../ssm/host-commands.ts';
 import { endJob } from '../store/replication-report.ts';
 import { changeGroup } from './group-actions.ts';
 import { deregister, register } from './registration.ts';
@@ -126,7 +126,7 @@ const onNode = async (
     case 'lift':
     case 'stop':
     case 'start':
-      return await orderHosts(parts, act, signal);
+      return await sendHostCommand(parts, act, signal);
     case 'ask':
       return await askHost(parts, act, signal);
     case 'enterStandby':
@@ -145,7 +145,7 @@ const onNode = async (
 /** Not counted and not served any more, so Auto Scaling launches another in its place; the desired capacity stays. */
 const enterStandby = async (
   { clients, fleet }: ActuatorParts,
-  { instanceId }: Target,
+  { instanceId }: InstanceRef,
   abortSignal: AbortSignal,
 ): Promise<Result> => {
   const command = new EnterStandbyCommand({
@@ -164,7 +164,7 @@ const enterStandby = async (
 /** A second call finds it in service, and takes no second place. */
 const exitStandby = async (
   { clients, fleet }: ActuatorParts,
-  { instanceId }: Target,
+  { instanceId }: InstanceRef,
   abortSignal: AbortSignal,
 ): Promise<Result> => {
   const command = new ExitStandbyCommand({
@@ -201,7 +201,7 @@ const resize = async (
  */
 const replace = async (
   { clients }: ActuatorParts,
-  { target: { instanceId }, shrink }: Pick<Extract<Act, { kind: 'replace' }>, 'target' | 'shrink'>,
+  { target: { instanceId }, shrink }: Pick<Extract<Action, { kind: 'replace' }>, 'target' | 'shrink'>,
   abortSignal: AbortSignal,
 ): Promise<Result> => {
   const command = new TerminateInstanceInAutoScalingGroupCommand({
@@ -219,7 +219,7 @@ const replace = async (
 
 const terminate = async (
   { clients }: ActuatorParts,
-  { instanceId }: Target,
+  { instanceId }: InstanceRef,
   abortSignal: AbortSignal,
 ): Promise<Result> => {
   const command = new TerminateInstancesCommand({

@@ -2,7 +2,7 @@
 import { type Fleet, fleetOn, noSuchSide, withFollowed } from '../../config/fleet.ts';
 import { QuorateError } from '../../controller/errors.ts';
 import type { CliWriter } from '../../controller/ports.ts';
-import type { Act } from '../../core/model/actions.ts';
+import type { Action } from '../../core/model/actions.ts';
 import type { InstanceId } from '../../core/model/observed/identity.ts';
 import { shellWord } from '../../text/shell-word.ts';
 import { readingOf } from '../sdk/call.ts';
@@ -14,7 +14,7 @@ type Flags = Readonly<Record<string, string | readonly string[]>>;
 type Aws = (command: string, flags: Flags) => string;
 
 export const createCliWriter = (parts: FleetParts): CliWriter => {
-  const write = async (fleet: Fleet, act: Act, signal: AbortSignal): Promise<readonly string[]> => {
+  const write = async (fleet: Fleet, act: Action, signal: AbortSignal): Promise<readonly string[]> => {
     const region = await parts.clients.retried.autoScaling.config.region();
     const aws: Aws = (command, flags) => commandLine(command, { ...flags, region });
     return await commandsOf({ ...parts, fleet }, aws, act, signal);
@@ -56,7 +56,7 @@ const commandLine = (command: string, flags: Flags): string =>
 const commandsOf = async (
   parts: FleetParts,
   aws: Aws,
-  act: Act,
+  act: Action,
   signal: AbortSignal,
 ): Promise<readonly string[]> => {
   if (act.kind === 'deregister') return await deregister(parts, aws, act.target.instanceId, signal);
@@ -102,7 +102,7 @@ const deregister = async (
 const kill = (
   parts: FleetParts,
   aws: Aws,
-  act: Extract<Act, { kind: 'kill' }>,
+  act: Extract<Action, { kind: 'kill' }>,
 ): readonly string[] => {
   const input = hostCommandOf(parts, act);
   const send = aws('ssm send-command', {

@@ -1,5 +1,5 @@
 /** What a move reads in AWS beyond the two groups: where users are sent, and the courier's report. */
-import type { Clock, MoveReader } from '../../controller/ports.ts';
+import type { Clock, FailoverReader } from '../../controller/ports.ts';
 import { createRouter } from '../routing/router.ts';
 import { readingOf, within } from '../sdk/call.ts';
 import type { FleetParts } from '../sdk/clients.ts';
@@ -16,7 +16,7 @@ interface MoveReaderParts extends FleetParts {
 }
 
 /** `null`: the fleet has no routing to change. */
-export const createMoveReader = (parts: MoveReaderParts): MoveReader | null => {
+export const createMoveReader = (parts: MoveReaderParts): FailoverReader | null => {
   const { fleet, settings, clients } = parts;
   const router = createRouter(parts);
   if (router === null) return null;

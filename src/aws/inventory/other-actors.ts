@@ -13,7 +13,7 @@ import {
   type TagDescription as Tag,
 } from '@aws-sdk/client-auto-scaling';
 import type { Fleet } from '../../config/fleet.ts';
-import type { Reading } from '../../core/model/observed/fallible.ts';
+import type { Fallible } from '../../core/model/observed/fallible.ts';
 import type { Inventory, OtherActor } from '../../core/model/observed/inventory.ts';
 import { quoted } from '../../text/printable.ts';
 import { call, readingOf } from '../sdk/call.ts';
@@ -31,7 +31,7 @@ const ACTIVE: ReadonlySet<string> = new Set([
   'Baking',
 ]);
 
-type Refreshes = Reading<readonly InstanceRefresh[]>;
+type Refreshes = Fallible<readonly InstanceRefresh[]>;
 
 /** The newest come first, and only one can be active. */
 const REFRESHES_MAX = 5;

@@ -5,7 +5,7 @@ import {
 } from '@aws-sdk/client-auto-scaling';
 import { BY_TAG, type Fleet } from '../../config/fleet.ts';
 import type { Followed } from '../../core/group-by-tag.ts';
-import type { Reading } from '../../core/model/observed/fallible.ts';
+import type { Fallible } from '../../core/model/observed/fallible.ts';
 import type { TargetState } from '../../core/model/observed/inventory.ts';
 import { pagesOf } from '../sdk/call.ts';
 import type { AwsClients } from '../sdk/clients.ts';
@@ -46,7 +46,7 @@ export const readTrafficGroup = async (
   { fleet, clients }: { readonly fleet: Fleet; readonly clients: Clients },
   followed: Followed | undefined,
   signal: AbortSignal,
-): Promise<Reading<string>> => {
+): Promise<Fallible<string>> => {
   const tag = `the tag ${FLEET_TAG}=${fleet.name}`;
   const tagged = await readTaggedGroups(fleet, clients, signal);
   if (tagged.length === 0) return { ok: false, error: `no Auto Scaling group has ${tag}` };

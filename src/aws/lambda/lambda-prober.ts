@@ -1,16 +1,16 @@
 /** An observer that is a Lambda function inside the VPC: asks it, waits no longer than a tick can, believes only what fits the question. */
 import { once } from 'node:events';
 import { InvokeCommand, type InvokeCommandOutput, type LambdaClient } from '@aws-sdk/client-lambda';
-import type { LookRequest, Observer } from '../../controller/ports.ts';
-import type { Reading } from '../../core/model/observed/fallible.ts';
-import type { InstanceId, Target } from '../../core/model/observed/identity.ts';
+import type { ProbeRequest, Prober } from '../../controller/ports.ts';
+import type { Fallible } from '../../core/model/observed/fallible.ts';
+import type { InstanceId, InstanceRef } from '../../core/model/observed/identity.ts';
 import type { ExtraProbes, Round, UnservedData } from '../../core/model/observed/probes.ts';
-import type { SightedRound, Sights } from '../../prober/evaluate/responses.ts';
+import type { RawRound, ResponsesByMember } from '../../prober/evaluate/responses.ts';
 import { findingsOf } from '../../prober/evaluate/results.ts';
 import {
   BALANCER_ADDRESSES_MAX,
   CROSSINGS_MAX,
-  type LookReply,
+  type ProbeReply,
   type ProberQuestion,
   REFUSED,
   readPreview,
@@ -37,7 +37,7 @@ const COLD_MARGIN_MS = 3_000;
 /** Lambda's own limit for a synchronous answer. 50 nodes that each list 1,000 members are 4 MB. */
 const REPLY_BYTES_MAX = 6 * 1024 * 1024;
 
-interface Prober {
+interface ProberFunction {
   readonly client: LambdaClient;
   readonly functionName: string;
 }
@@ -46,7 +46,7 @@ interface Prober {
  * @param functionName also the observer's name.
  * @param client with one attempt a call: a second one would only come after the deadline.
  */
-export const lambdaObserver = (functionName: string, client: LambdaClient): Observer => {
+export const lambdaProber = (functionName: string, client: LambdaClient): Prober => {
   let isFirst = true;
   // Told by each answer: a deploy, or a way back, changes the function at any time.
   let judges = false;
@@ -106,7 +106,7 @@ const isRefusal = (answer: unknown): boolean => {
 };
 
 /** At least one, so that a fleet without nodes still gets the observer's self-test. */
-const questionsOf = (request: LookRequest): readonly LookRequest[] => {
+const questionsOf = (request: ProbeRequest): readonly ProbeRequest[] => {
   const { length } = request.nodes;
   // About equal, for a member is compared with its peers of the same slice.
   const size = Math.ceil(length / Math.ceil(length / SLICE_NODES_MAX));
@@ -125,7 +125,7 @@ const questionsOf = (request: LookRequest): readonly LookRequest[] => {
 /** Each slice confirms its own nodes; peers are asked once. */
 const questionsFor = (
   { turn, confirm, isLast, crossings, safety }: ExtraProbes,
-  nodes: readonly Target[],
+  nodes: readonly InstanceRef[],
   isFirst: boolean,
 ): ExtraProbes => ({
   turn,
@@ -140,7 +140,7 @@ const questionsFor = (
 /** In the order of the nodes. */
 const ofNodes = <T>(
   all: Readonly<Record<InstanceId, T>>,
-  nodes: readonly Target[],
+  nodes: readonly InstanceRef[],
 ): Readonly<Record<InstanceId, T>> =>
   Object.fromEntries(
     nodes.flatMap(({ instanceId }) => {
@@ -149,14 +149,14 @@ const ofNodes = <T>(
     }),
   );
 
-const plain = ({ instanceId, address }: Target): Target => ({ instanceId, address });
+const plain = ({ instanceId, address }: InstanceRef): InstanceRef => ({ instanceId, address });
 
-type Reply = LookReply | JudgedReply;
+type Reply = ProbeReply | JudgedReply;
 
 /** A prober that was set back to an older version refuses what it does not know: it is asked again as that one was. */
 const askJudge = async (
-  prober: Prober,
-  question: LookRequest,
+  prober: ProberFunction,
+  question: ProbeRequest,
   signal: AbortSignal,
 ): Promise<Reply> => {
   const reply = await invoke(prober, question, signal);
@@ -167,13 +167,13 @@ const askJudge = async (
 };
 
 const invoke = async (
-  prober: Prober,
-  question: LookRequest,
+  prober: ProberFunction,
+  question: ProbeRequest,
   signal: AbortSignal,
 ): Promise<Reply> => {
   const answer = await answerOf(prober, question, signal);
   if (!answer.ok) return { failed: answer.error };
-  const reply: Reading<Reply> = isJudged(answer.value)
+  const reply: Fallible<Reply> = isJudged(answer.value)
     ? readJudged(answer.value)
     : readReply(answer.value);
   return reply.ok
@@ -183,10 +183,10 @@ const invoke = async (
 
 /** What it answered, unchecked, or why it gave no answer. */
 const answerOf = async (
-  { client, functionName }: Prober,
+  { client, functionName }: ProberFunction,
   question: ProberQuestion,
   abortSignal: AbortSignal,
-): Promise<Reading<unknown>> => {
+): Promise<Fallible<unknown>> => {
   const command = new InvokeCommand({
     FunctionName: functionName,
     Payload: new TextEncoder().encode(JSON.stringify(question)),
@@ -206,7 +206,7 @@ const end = async (signal: AbortSignal): Promise<never> => {
   throw new Error('ended without a reason');
 };
 
-const replyOf = ({ FunctionError, Payload }: InvokeCommandOutput): Reading<unknown> => {
+const replyOf = ({ FunctionError, Payload }: InvokeCommandOutput): Fallible<unknown> => {
   if (Payload === undefined || Payload.length > REPLY_BYTES_MAX) {
     return { ok: false, error: `it answered with ${Payload?.length ?? 0} bytes` };
   }
@@ -220,7 +220,7 @@ const isJudged = (value: unknown): boolean =>
   typeof value === 'object' && value !== null && 'findings' in value;
 
 /** Drops instances that were not asked for. One that the prober leaves out is missing, not failed. */
-const onlyAsked = ({ nodes, questions }: LookRequest, reply: Reply): Reply => {
+const onlyAsked = ({ nodes, questions }: ProbeRequest, reply: Reply): Reply => {
   if ('failed' in reply) return reply;
   const crossings = reply.crossings.filter(({ via, to }) =>
     questions.crossings.some((each) => each.via.instanceId === via && each.to.instanceId === to),
@@ -247,8 +247,8 @@ const unservedIn = (slices: readonly (UnservedData | undefined)[]): UnservedData
 const merge = (
   observer: string,
   replies: readonly Reply[],
-  known: NonNullable<LookRequest['known']>,
-): Round | SightedRound => {
+  known: NonNullable<ProbeRequest['known']>,
+): Round | RawRound => {
   const rounds = replies.flatMap((reply) => ('failed' in reply ? [] : [reply]));
   const failures = replies.flatMap((reply) => ('failed' in reply ? [reply.failed] : []));
   if (rounds.length === 0) return { observer, failed: failures[0] ?? 'it was not asked' };
@@ -264,7 +264,7 @@ const merge = (
     ...(unserved && { unserved }),
     ...(missed !== undefined && { missed }),
   };
-  const sights: Sights = Object.fromEntries(
+  const sights: ResponsesByMember = Object.fromEntries(
     counted.flatMap((round) => ('sights' in round ? Object.entries(round.sights) : [])),
   );
   const judged = counted.flatMap((round) =>

@@ -1,11 +1,11 @@
 /** Makes an observer send the verification rule's token with its verification request. */
-import type { Observer } from '../../controller/ports.ts';
+import type { Prober } from '../../controller/ports.ts';
 import type { TokenRequest } from '../../prober/protocol.ts';
 import { readingOf } from '../sdk/call.ts';
 import { type RoutingParts, readRules } from './routing.ts';
 import { tokenOf } from './rule-guards.ts';
 
-export const withToken = (observer: Observer, { fleet, clients }: RoutingParts): Observer => {
+export const withToken = (observer: Prober, { fleet, clients }: RoutingParts): Prober => {
   const { routing } = fleet;
   if (routing?.kind !== 'application') return observer;
   return {

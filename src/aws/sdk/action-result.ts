@@ -1,10 +1,10 @@
 /** How the result of an act is classified: certain, postponed, refused or unknown. */
-import type { Performed } from '../../core/model/actions.ts';
+import type { ActionResult } from '../../core/model/actions.ts';
 import { CallFailed, call } from './call.ts';
 import type { Failure } from './failure.ts';
 
 export type Result = Pick<
-  Performed,
+  ActionResult,
   'outcome' | 'detail' | 'commandId' | 'needsSchedule' | 'wasUnregistered'
 > & {
   /** AWS's refusal, for callers that can interpret it. */

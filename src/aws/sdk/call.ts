@@ -1,7 +1,7 @@
 /** One question to AWS: its answer, or a `CallFailed` that says which action, why, and what to do about it. */
 
 import { QuorateError } from '../../controller/errors.ts';
-import type { Reading } from '../../core/model/observed/fallible.ts';
+import type { Fallible } from '../../core/model/observed/fallible.ts';
 import { type Failure, failureOf, keptOut, sentenceOf } from './failure.ts';
 
 /** An AWS call that gave no answer. The message is a sentence for people. */
@@ -40,7 +40,7 @@ export const call = async <T>(action: string, answer: Promise<T>): Promise<T> =>
 };
 
 /** An answer as a value: never rejects for what AWS refuses, loses, or answers unusably. */
-export const readingOf = async <T>(answer: Promise<T>): Promise<Reading<T>> => {
+export const readingOf = async <T>(answer: Promise<T>): Promise<Fallible<T>> => {
   try {
     return { ok: true, value: await answer };
   } catch (error) {

@@ -4,7 +4,7 @@ import type { Fleet } from '../../config/fleet.ts';
 import type { InstanceId } from '../../core/model/observed/identity.ts';
 import { AnswerUnusable } from '../inventory/group.ts';
 import { memberParameters } from './member-parameters.ts';
-import { DELIVERY_S, orderByHand, outputOf } from './run-document.ts';
+import { DELIVERY_S, runDocument, outputOf } from './run-document.ts';
 
 interface Held {
   readonly member: Fleet['member'];
@@ -19,7 +19,7 @@ export const holdMemberStill = async (
   instanceId: InstanceId,
   { member, stage, seconds, nowMs }: Held,
 ): Promise<void> => {
-  const [told] = await orderByHand(client, {
+  const [told] = await runDocument(client, {
     document: `quorate-${stage}-hang-member`,
     hosts: [instanceId],
     comment: 'quorate rehearse',

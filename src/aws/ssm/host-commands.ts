@@ -4,7 +4,7 @@
  */
 import { SendCommandCommand, type SendCommandCommandInput } from '@aws-sdk/client-ssm';
 import type { Fleet } from '../../config/fleet.ts';
-import type { Act, HostQuery } from '../../core/model/actions.ts';
+import type { Action, HostQuery } from '../../core/model/actions.ts';
 import type { InstanceId } from '../../core/model/observed/identity.ts';
 import { done, explained, mutate, type Result } from '../sdk/action-result.ts';
 import type { FleetParts } from '../sdk/clients.ts';
@@ -13,11 +13,11 @@ import { reachedMemberParameters } from './member-parameters.ts';
 /** SSM's smallest allowed delivery deadline. The document's own `NotAfter` is the one that counts. */
 const DELIVERY_TIMEOUT_S = 30;
 
-type HostAct = Extract<Act, { kind: 'kill' | 'fence' | 'lift' | 'stop' | 'start' }>;
+type HostAct = Extract<Action, { kind: 'kill' | 'fence' | 'lift' | 'stop' | 'start' }>;
 
 type NamedOrder = HostOrder & { readonly words: readonly string[] };
 
-/** The call that `orderHosts` makes for a kill. `plan` prints it in shadow mode. */
+/** The call that `sendHostCommand` makes for a kill. `plan` prints it in shadow mode. */
 export const hostCommandOf = (parts: FleetParts, act: HostAct): SendCommandCommandInput =>
   inputOf(parts, numberedOrderOf(parts.fleet, act));
 
@@ -33,7 +33,7 @@ const numberedOrderOf = (fleet: Fleet, act: HostAct): NamedOrder => {
   return { document, hosts, parameters: numbered, words };
 };
 
-export const orderHosts = async (
+export const sendHostCommand = async (
   parts: FleetParts,
   act: HostAct,
   abortSignal: AbortSignal,

@@ -28,7 +28,7 @@ const POLL_MS = 1_000;
 const PATIENCE_MS = 45_000;
 
 /** @returns how far each host has come when all have ended, or no more is waited for. @throws CallFailed, AnswerUnusable */
-export const orderByHand = async (
+export const runDocument = async (
   client: SSMClient,
   { document, hosts, comment, parameters, signal }: HandOrder,
 ): Promise<readonly CommandInvocation[]> => {

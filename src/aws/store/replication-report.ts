@@ -4,7 +4,7 @@
  */
 
 import { ReplicationReport } from '../../core/model/observed/failover.ts';
-import type { Reading } from '../../core/model/observed/fallible.ts';
+import type { Fallible } from '../../core/model/observed/fallible.ts';
 import { done, mutate, type Result } from '../sdk/action-result.ts';
 import { changeItem } from './items.ts';
 import type { CourierTable } from './replication-row.ts';
@@ -14,7 +14,7 @@ import { readReport } from './report-item.ts';
 export const readCourierReport = async (
   parts: CourierTable,
   signal: AbortSignal,
-): Promise<Reading<ReplicationReport | null>> => {
+): Promise<Fallible<ReplicationReport | null>> => {
   const kind = { schema: ReplicationReport, whose: 'courier' };
   return await readReport(parts, `courier#${parts.fleet}`, kind, signal);
 };

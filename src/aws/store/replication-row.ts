@@ -3,7 +3,7 @@
  * writes `endJob`, which only grows.
  */
 import * as v from 'valibot';
-import type { Reading } from '../../core/model/observed/fallible.ts';
+import type { Fallible } from '../../core/model/observed/fallible.ts';
 import { type CourierRow, type Instruction, Standing } from '../../sessions/replication/ports.ts';
 import { parseJson } from '../../text/parse-json.ts';
 import { readingOf, within } from '../sdk/call.ts';
@@ -26,7 +26,7 @@ export const createCourierRow = ({ table, fleet, clients }: CourierTable): Couri
     own: Standing,
     onlyIf: string,
     before: Standing | null = null,
-  ): Promise<Reading<Item | 'refused'>> => {
+  ): Promise<Fallible<Item | 'refused'>> => {
     const values = { ...valuesOf(own), before: before?.holder, beatBefore: before?.word.beat };
     const change = { onlyIf, update: WRITE, values, isTold: true } as const;
     return await readingOf(changeItem(dynamo, place, change, within(ROW_DEADLINE_MS)));
@@ -75,7 +75,7 @@ const instructionIn = (item: Item): Instruction => ({
 
 const rowIn = (
   item: Item,
-): Reading<{ readonly standing: Standing | null; readonly instruction: Instruction }> => {
+): Fallible<{ readonly standing: Standing | null; readonly instruction: Instruction }> => {
   const instruction = instructionIn(item);
   const text = item['standing'];
   if (text === undefined) return { ok: true, value: { standing: null, instruction } };

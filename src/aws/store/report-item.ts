@@ -1,6 +1,6 @@
 /** What courier and vault report, each in an item of its own: JSON, in `word`. */
 import * as v from 'valibot';
-import type { Reading } from '../../core/model/observed/fallible.ts';
+import type { Fallible } from '../../core/model/observed/fallible.ts';
 import { parseJson } from '../../text/parse-json.ts';
 import { readingOf } from '../sdk/call.ts';
 import { type Item, readItem } from './items.ts';
@@ -18,12 +18,12 @@ export const readReport = async <T>(
   pk: string,
   kind: Kind<T>,
   signal: AbortSignal,
-): Promise<Reading<T | null>> => {
+): Promise<Fallible<T | null>> => {
   const item = await readingOf(readItem(clients.retried.dynamo, { table, pk }, signal));
   return item.ok ? reportIn(item.value ?? {}, kind) : item;
 };
 
-export const reportIn = <T>({ word }: Item, { schema, whose }: Kind<T>): Reading<T | null> => {
+export const reportIn = <T>({ word }: Item, { schema, whose }: Kind<T>): Fallible<T | null> => {
   if (word?.S === undefined) return { ok: true, value: null };
   const report = v.safeParse(schema, parseJson(word.S));
   return report.success

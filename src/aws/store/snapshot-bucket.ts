@@ -9,7 +9,7 @@ import {
   paginateListObjectsV2,
   S3Client,
 } from '@aws-sdk/client-s3';
-import type { Reading } from '../../core/model/observed/fallible.ts';
+import type { Fallible } from '../../core/model/observed/fallible.ts';
 import type { StoredObject, Vault, VaultObject } from '../../sessions/replication/ports.ts';
 import { CallFailed, call, pagesOf, readingOf, slicesOf, within } from '../sdk/call.ts';
 
@@ -95,7 +95,7 @@ const list = async (
   client: S3Client,
   Bucket: string,
   Prefix: string,
-): Promise<Reading<readonly VaultObject[]>> => {
+): Promise<Fallible<readonly VaultObject[]>> => {
   const abortSignal = within(LIST_DEADLINE_MS);
   const pages = paginateListObjectsV2({ client }, { Bucket, Prefix }, { abortSignal });
   const listed = await readingOf(pagesOf('s3:ListBucket', pages));
@@ -115,7 +115,7 @@ const remove = async (
   client: S3Client,
   { Bucket, prefix }: { readonly Bucket: string; readonly prefix: string },
   names: readonly string[],
-): Promise<Reading<null>> => {
+): Promise<Fallible<null>> => {
   for (const some of slicesOf(names, DELETED_MAX)) {
     const Objects = some.map((name) => ({ Key: prefix + name }));
     const command = new DeleteObjectsCommand({ Bucket, Delete: { Objects, Quiet: true } });

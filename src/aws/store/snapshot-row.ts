@@ -4,7 +4,7 @@
  */
 
 import { SnapshotReport } from '../../core/model/observed/failover.ts';
-import type { Reading } from '../../core/model/observed/fallible.ts';
+import type { Fallible } from '../../core/model/observed/fallible.ts';
 import type { KeeperRow } from '../../sessions/replication/ports.ts';
 import { readingOf, within } from '../sdk/call.ts';
 import { changeItem } from './items.ts';
@@ -19,7 +19,7 @@ const keyOf = (fleet: string): string => `courier#${fleet}#vault`;
 export const readVaultReport = async (
   parts: CourierTable,
   signal: AbortSignal,
-): Promise<Reading<SnapshotReport | null>> =>
+): Promise<Fallible<SnapshotReport | null>> =>
   await readReport(parts, keyOf(parts.fleet), VAULT, signal);
 
 export const createKeeperRow = ({ table, fleet, clients }: CourierTable): KeeperRow => {

@@ -1,6 +1,6 @@
 /** Announces that users are about to be moved to another cluster, and that they were: for client programs and support staff. */
 
-import type { Report } from '../../controller/ports.ts';
+import type { TickReport } from '../../controller/ports.ts';
 import { doubtAboutCopy } from '../../core/failover/copy-problems.ts';
 import { isRestoring } from '../../core/failover/sessions.ts';
 import type { ReplicationReport } from '../../core/model/observed/failover.ts';
@@ -10,7 +10,7 @@ import type { EventDetail, QuorateEvent } from './event-schemas.ts';
 /** The switch is asked for in the tick after it was decided, and `drain` begins when the load balancer shows it. */
 const MOMENTS = { switch: 'UsersMoving', drain: 'UsersMoved' } as const;
 
-export const announcements = (report: Report): readonly QuorateEvent[] => {
+export const announcements = (report: TickReport): readonly QuorateEvent[] => {
   const { failover, failoverBefore } = report;
   if (failover === null) return [];
   const { fence, phase } = failover;
@@ -20,7 +20,7 @@ export const announcements = (report: Report): readonly QuorateEvent[] => {
 };
 
 const detailOf = (
-  { fleet, atMs, mode, carried }: Report,
+  { fleet, atMs, mode, carried }: TickReport,
   failover: Failover,
 ): EventDetail<'UsersMoving'> => {
   const { fence, from, to } = failover;

@@ -3,11 +3,11 @@
  * what changes its meaning gets a new detail type.
  */
 import * as v from 'valibot';
-import type { Act } from '../../core/model/actions.ts';
+import type { Action } from '../../core/model/actions.ts';
 import { FAILOVER_PHASES } from '../../core/model/stored/failover.ts';
 import { CLUSTER_CONDITIONS, NODE_CONDITIONS, namesOf } from '../../core/model/stored/group.ts';
 
-const ACTS: readonly Act['kind'][] = [
+const ACTS: readonly Action['kind'][] = [
   'deregister',
   'register',
   'kill',
@@ -22,7 +22,7 @@ const ACTS: readonly Act['kind'][] = [
   'terminate',
 ];
 
-const FAILOVER_ACTS: readonly Act['kind'][] = [
+const FAILOVER_ACTS: readonly Action['kind'][] = [
   ...ACTS,
   'scale',
   'suspend',

@@ -1,20 +1,20 @@
 /** Turns one tick's report of a failover into events: its beginning, each step, and its end. */
 
-import type { Report } from '../../controller/ports.ts';
-import type { Act, Performed } from '../../core/model/actions.ts';
+import type { TickReport } from '../../controller/ports.ts';
+import type { Action, ActionResult } from '../../core/model/actions.ts';
 import { type Failover, reasonToUndo } from '../../core/model/stored/failover.ts';
 import { FAILOVER_PHASES } from '../../text/operations.ts';
 import { announcements, counted, sessionsOf } from './announcements.ts';
 import type { QuorateEvent } from './event-schemas.ts';
 
-export const failoverEvents = (report: Report): readonly QuorateEvent[] => [
+export const failoverEvents = (report: TickReport): readonly QuorateEvent[] => [
   ...startEvents(report),
   ...phaseEvents(report),
   ...announcements(report),
   ...endEvents(report),
 ];
 
-const everyOf = ({ fleet, atMs, mode }: Report, { fence, path, from, to }: Failover) => ({
+const everyOf = ({ fleet, atMs, mode }: TickReport, { fence, path, from, to }: Failover) => ({
   fleet,
   atMs,
   mode,
@@ -24,7 +24,7 @@ const everyOf = ({ fleet, atMs, mode }: Report, { fence, path, from, to }: Failo
   to,
 });
 
-const startEvents = (report: Report): readonly QuorateEvent[] => {
+const startEvents = (report: TickReport): readonly QuorateEvent[] => {
   const { failover, failoverBefore } = report;
   if (failover === null || failover.fence === failoverBefore?.fence) return [];
   const { begunBy, because, expected, size } = failover;
@@ -33,7 +33,7 @@ const startEvents = (report: Report): readonly QuorateEvent[] => {
 };
 
 /** Each phase is announced when it begins: `switch` before users move, `drain` after that. */
-const phaseEvents = (report: Report): readonly QuorateEvent[] => {
+const phaseEvents = (report: TickReport): readonly QuorateEvent[] => {
   const { failover, failoverBefore } = report;
   if (failover === null) return [];
   const { fence, phase } = failover;
@@ -56,9 +56,9 @@ const phaseEvents = (report: Report): readonly QuorateEvent[] => {
 
 /** `null`: the act is no failover's. */
 export const failoverActEvent = (
-  report: Report,
-  act: Act,
-  { outcome, detail }: Pick<Performed, 'outcome' | 'detail'>,
+  report: TickReport,
+  act: Action,
+  { outcome, detail }: Pick<ActionResult, 'outcome' | 'detail'>,
 ): QuorateEvent | null => {
   const failover = report.failover ?? report.failoverBefore;
   if (failover === null) return null;
@@ -73,7 +73,7 @@ export const failoverActEvent = (
   };
 };
 
-const endEvents = (report: Report): readonly QuorateEvent[] => {
+const endEvents = (report: TickReport): readonly QuorateEvent[] => {
   const { failover, failoverBefore: ended, carried } = report;
   if (ended === null || failover?.fence === ended.fence) return [];
   const undoneFor = reasonToUndo(ended) ?? failover?.because ?? null;

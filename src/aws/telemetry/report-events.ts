@@ -1,7 +1,7 @@
 /** One tick's report as events for other programs and for people. */
 
 import { describeTarget, type Target } from '../../config/target.ts';
-import type { Advice, Report } from '../../controller/ports.ts';
+import type { Advice, TickReport } from '../../controller/ports.ts';
 import { blocksOf, type Change } from '../../core/model/actions.ts';
 import { evictionsFrom } from '../../core/model/evictions.ts';
 import { unfinishedRestarts } from '../../core/model/restarts.ts';
@@ -13,7 +13,7 @@ import type { QuorateEvent } from './event-schemas.ts';
 import { failoverActEvent, failoverEvents } from './failover-events.ts';
 
 /** @param toldHolds keys of the holds that were reported already */
-export const eventsOf = (report: Report, toldHolds: readonly string[]): readonly QuorateEvent[] => [
+export const eventsOf = (report: TickReport, toldHolds: readonly string[]): readonly QuorateEvent[] => [
   ...report.changes.map((change) => changeEvent(report, change)),
   ...startEvents(report),
   ...stepEvents(report),
@@ -25,17 +25,17 @@ export const eventsOf = (report: Report, toldHolds: readonly string[]): readonly
   ...memoryEvents(report),
 ];
 
-export const holdKeysOf = (report: Report): readonly string[] => blocksOf(report.plan).map(keyOf);
+export const holdKeysOf = (report: TickReport): readonly string[] => blocksOf(report.plan).map(keyOf);
 
 /** What another invocation told, as the row says. */
-export const knownHoldsOf = ({ heldBefore = [] }: Report): readonly string[] =>
+export const knownHoldsOf = ({ heldBefore = [] }: TickReport): readonly string[] =>
   heldBefore.map(keyOf);
 
-const everyOf = ({ fleet, atMs, mode }: Report) => ({ fleet, atMs, mode });
+const everyOf = ({ fleet, atMs, mode }: TickReport) => ({ fleet, atMs, mode });
 
 const evictionOf = ({ fence, instanceId, address }: Eviction) => ({ fence, instanceId, address });
 
-const changeEvent = (report: Report, change: Change): QuorateEvent => {
+const changeEvent = (report: TickReport, change: Change): QuorateEvent => {
   const { from, because } = change;
   const every = { ...everyOf(report), from, because };
   if (change.instanceId === null) {
@@ -54,7 +54,7 @@ const changeEvent = (report: Report, change: Change): QuorateEvent => {
 };
 
 /** Both events carry the time of the tick that decided them, so they need no memory. */
-const startEvents = (report: Report): readonly QuorateEvent[] => {
+const startEvents = (report: TickReport): readonly QuorateEvent[] => {
   const { inFlight, plan } = report;
   if (inFlight === null || inFlight.startedAtMs !== report.atMs) return [];
   const detail = {
@@ -68,7 +68,7 @@ const startEvents = (report: Report): readonly QuorateEvent[] => {
 };
 
 /** An eviction that ends in a restart ends in the tick that finds its member gone. */
-const proofEvents = (report: Report): readonly QuorateEvent[] =>
+const proofEvents = (report: TickReport): readonly QuorateEvent[] =>
   [
     ...evictionsFrom(report).filter(({ evictedAtMs }) => evictedAtMs === report.atMs),
     ...endedIn(report).filter((each) => each.evictedAtMs === null && isRestarted(report, each)),
@@ -81,11 +81,11 @@ const proofEvents = (report: Report): readonly QuorateEvent[] =>
     },
   }));
 
-const isRestarted = ({ restarts = [] }: Report, { fence }: Eviction): boolean =>
+const isRestarted = ({ restarts = [] }: TickReport, { fence }: Eviction): boolean =>
   restarts.some((each) => each.fence === fence);
 
 /** Outcomes come in the order of the plan's acts. */
-const stepEvents = (report: Report): readonly QuorateEvent[] => {
+const stepEvents = (report: TickReport): readonly QuorateEvent[] => {
   const { plan, outcome } = report;
   const evictions = evictionsFrom(report);
   if (plan.kind !== 'act' || outcome?.kind !== 'acted') return [];
@@ -112,7 +112,7 @@ const stepEvents = (report: Report): readonly QuorateEvent[] => {
   });
 };
 
-const endedIn = (report: Report): readonly Eviction[] => {
+const endedIn = (report: TickReport): readonly Eviction[] => {
   // An eviction that stood down in the tick that decided it was never in flight.
   const { inFlightBefore: inFlight, finishingBefore: finishing } = report;
   const before = evictionsFrom({ inFlight, finishing });
@@ -120,7 +120,7 @@ const endedIn = (report: Report): readonly Eviction[] => {
   return before.filter(({ fence }) => left.every((each) => each.fence !== fence));
 };
 
-const endEvents = (report: Report): readonly QuorateEvent[] =>
+const endEvents = (report: TickReport): readonly QuorateEvent[] =>
   endedIn(report).map((ended) => ({
     name: 'EvictionEnded',
     detail: {
@@ -132,7 +132,7 @@ const endEvents = (report: Report): readonly QuorateEvent[] =>
     },
   }));
 
-const usersFailingEvents = (report: Report): readonly QuorateEvent[] => {
+const usersFailingEvents = (report: TickReport): readonly QuorateEvent[] => {
   const { usersFail, symptoms } = report;
   if (usersFail?.isNew !== true) return [];
   const detail = { ...everyOf(report), sinceMs: usersFail.sinceMs, instanceIds: [...symptoms] };
@@ -153,7 +153,7 @@ const signed = ({ subject, text }: Written, { target }: Sender): Written => ({
 });
 
 /** The notification of this tick, if there is one. */
-export const messageEvents = (report: Report, sender: Sender): readonly QuorateEvent[] => {
+export const messageEvents = (report: TickReport, sender: Sender): readonly QuorateEvent[] => {
   const { fleet, message } = report;
   if (message === undefined) return [];
   const written = writeMessage(report, message, sender.flags, sender.runbookUrl);
@@ -167,7 +167,7 @@ export const messageEvents = (report: Report, sender: Sender): readonly QuorateE
   return [{ name: 'Message', detail: { ...everyOf(report), ...told, ...posts } }];
 };
 
-export type Every = Pick<Report, 'fleet' | 'atMs' | 'mode'>;
+export type Every = Pick<TickReport, 'fleet' | 'atMs' | 'mode'>;
 
 /** As urgent as the worst of them: what it is to prove is that it wakes a person. */
 export const testEvent = (every: Every, by: string, sender: Sender): QuorateEvent =>
@@ -204,7 +204,7 @@ const SEVERITIES = {
 } as const;
 
 /** Once for each member, when it is foreseen. */
-const memoryEvents = (report: Report): readonly QuorateEvent[] =>
+const memoryEvents = (report: TickReport): readonly QuorateEvent[] =>
   report.nodes.flatMap(({ instanceId, address, shortage, because }): QuorateEvent[] =>
     shortage !== undefined && report.changes.some((change) => change.instanceId === instanceId)
       ? [
@@ -222,7 +222,7 @@ const memoryEvents = (report: Report): readonly QuorateEvent[] =>
       : [],
   );
 
-const holdEvents = (report: Report, told: readonly string[]): readonly QuorateEvent[] =>
+const holdEvents = (report: TickReport, told: readonly string[]): readonly QuorateEvent[] =>
   blocksOf(report.plan)
     .filter((hold) => !told.includes(keyOf(hold)))
     .map(({ rail, instanceId, reason, untilMs }) => ({

@@ -6,7 +6,7 @@
  * while all is well (docs/cost.md).
  */
 import type { MetricDatum } from '@aws-sdk/client-cloudwatch';
-import type { Report } from '../../controller/ports.ts';
+import type { TickReport } from '../../controller/ports.ts';
 import { latestSnapshotAgeMs } from '../../core/failover/sessions.ts';
 import { blocksOf } from '../../core/model/actions.ts';
 import { quorumOf } from '../../core/model/diagnosis.ts';
@@ -31,7 +31,7 @@ const TICKS_MAX = 150;
 /** A tick that follows this much later is another invocation's: the loop was not late, it was elsewhere. */
 const GAP_MS = 30_000;
 
-export const tallied = (tally: Tally, report: Report): Tally => {
+export const tallied = (tally: Tally, report: TickReport): Tally => {
   const delayMs = tally.dueAtMs === null ? 0 : report.atMs - tally.dueAtMs;
   return {
     actsStarted: tally.actsStarted + actsStartedIn(report),
@@ -47,7 +47,7 @@ export const tallied = (tally: Tally, report: Report): Tally => {
 export const emptied = ({ dueAtMs }: Tally): Tally => ({ ...NOTHING, dueAtMs });
 
 /** Calls that were made, whatever came of them. A generation for the vault changes nothing. */
-export const actsStartedIn = ({ outcome }: Report): number =>
+export const actsStartedIn = ({ outcome }: TickReport): number =>
   outcome?.kind === 'acted'
     ? outcome.outcomes.filter(
         ({ kind, outcome: how }) => kind !== 'keep' && how !== 'skipped' && how !== 'deferred',
@@ -55,16 +55,16 @@ export const actsStartedIn = ({ outcome }: Report): number =>
     : 0;
 
 /** Without its table (I6) Quorate can neither act nor notify, so the alarm `blind` has to. An empty group needs no judgement. */
-const canJudge = ({ cluster, plan, isScaledToZero }: Report): boolean =>
+const canJudge = ({ cluster, plan, isScaledToZero }: TickReport): boolean =>
   blocksOf(plan).every(({ rail }) => rail !== 'I6') &&
   (isScaledToZero === true || (cluster.condition !== 'Blind' && cluster.condition !== 'Unknown'));
 
 /** One more loss ends the quorum, or it is lost; and not by design: a fleet of two is always one loss away. */
-const isAtRisk = ({ cluster: { condition, core }, seats }: Report): boolean =>
+const isAtRisk = ({ cluster: { condition, core }, seats }: TickReport): boolean =>
   condition !== 'Blind' && core.length < seats && core.length <= quorumOf(seats);
 
 /** @param isFrugal the fleet is looked at once a minute */
-export const metricsOf = (report: Report, tally: Tally, isFrugal: boolean): MetricDatum[] => {
+export const metricsOf = (report: TickReport, tally: Tally, isFrugal: boolean): MetricDatum[] => {
   const { nodes, cluster } = report;
   const troubles: Readonly<Record<string, number>> = {
     NotQuorate: cluster.condition === 'Quorate' ? 0 : 1,

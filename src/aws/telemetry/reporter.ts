@@ -10,7 +10,7 @@ import {
 } from '@aws-sdk/client-eventbridge';
 import type { Fleet, Settings } from '../../config/fleet.ts';
 import { QuorateError } from '../../controller/errors.ts';
-import type { Clock, History, Report, Reporter } from '../../controller/ports.ts';
+import type { Clock, History, TickReport, Reporter } from '../../controller/ports.ts';
 import type { Log } from '../../system/log.ts';
 import { printableIn } from '../../text/printable.ts';
 import { call, slicesOf, within } from '../sdk/call.ts';
@@ -80,7 +80,7 @@ export const createReporter = (parts: ReporterParts): Reporter => {
   };
 };
 
-const logTick = (log: Log, report: Report): void => {
+const logTick = (log: Log, report: TickReport): void => {
   const { fleet, mode, tookMs, cluster, nodes, plan } = report;
   log.info(report.sentence, {
     fleet,
@@ -93,7 +93,7 @@ const logTick = (log: Log, report: Report): void => {
   });
 };
 
-type Send = (report: Report, signal: AbortSignal) => Promise<void>;
+type Send = (report: TickReport, signal: AbortSignal) => Promise<void>;
 
 const createEvents = (parts: ReporterParts): Send => {
   const { name, runbookUrl } = parts.fleet;

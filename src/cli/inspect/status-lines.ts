@@ -21,7 +21,7 @@ import {
 import { describeOperation, FAILOVER_PHASES } from '../../text/operations.ts';
 import { quoted } from '../../text/printable.ts';
 import { describeAside, describeTolerance, describeVault } from '../../text/tick.ts';
-import { adviceWords, RETIRE, situationOf } from '../../views/advisory.ts';
+import { adviceWords, RETIRE, advisoryOf } from '../../views/advisory.ts';
 import type { OrderStory } from '../../views/commands.ts';
 import { isStale, type Status } from '../../views/status.ts';
 import { statusCaveats } from '../../views/status-report.ts';
@@ -55,7 +55,7 @@ export const statusLines = (told: Told, flags: string, terminal: Terminal): read
   if (state === null) {
     return [
       `fleet ${fleet} has not been watched yet`,
-      ...labelled('you', adviceWords(situationOf(told), flags)),
+      ...labelled('you', adviceWords(advisoryOf(told), flags)),
       ...pauseLines(told.pause, nowMs),
     ];
   }
@@ -93,7 +93,7 @@ const firstLines = (
   terminal: Terminal,
 ): readonly string[] => {
   const { state, fleet, nowMs } = told;
-  const situation = situationOf(told);
+  const situation = advisoryOf(told);
   const age = span(nowMs - activeGroupState(state).lastTickMs);
   const mode = state.summary === undefined ? '' : `, mode ${state.summary.mode}`;
   return [
@@ -155,10 +155,10 @@ export const overviewLines = (
     const name = told.fleet.padEnd(width);
     if ('error' in told) return labelled(name, `cannot be read: ${told.error}`, width);
     const { state } = told;
-    if (state === null) return labelled(name, situationOf(told).now, width);
+    if (state === null) return labelled(name, advisoryOf(told).now, width);
     const mode = state.summary === undefined ? '' : `, mode ${state.summary.mode}`;
     const how = `${paintCondition(terminal, activeGroupState(state).cluster)}${lasting(told)}${mode}`;
-    return labelled(name, `${how}: ${situationOf(told).now}`, width);
+    return labelled(name, `${how}: ${advisoryOf(told).now}`, width);
   });
 };
 

@@ -4,7 +4,7 @@ import { describeTarget } from '../../config/target.ts';
 import { StateUnreadable, StoreUnavailable } from '../../controller/errors.ts';
 import { isLive } from '../../controller/lease.ts';
 import { readRecord } from '../../doctor/record.ts';
-import { situationOf } from '../../views/advisory.ts';
+import { advisoryOf } from '../../views/advisory.ts';
 import { type Status, statusOf, withUnwatched } from '../../views/status.ts';
 import { severityOf, statusReport, statusVerdict } from '../../views/status-report.ts';
 import { type Verdict, worstOf } from '../../views/verdict.ts';
@@ -76,7 +76,7 @@ const withScore = async (told: Status, store: OpenStore['store']): Promise<Told>
 /** For programs that page people: what these would read first, too. */
 const reportOf = (told: Told) => ({
   ...statusReport(told),
-  situation: situationOf(told),
+  situation: advisoryOf(told),
   ...(typeof told.shadow === 'object' && { shadow: told.shadow }),
   ...(told.doctor !== undefined && { doctor: told.doctor }),
 });

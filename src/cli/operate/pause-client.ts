@@ -35,14 +35,14 @@ const Reply: v.GenericSchema<unknown, PauseReply> = v.union([
   v.object({ ok: v.literal(true), fleets: v.array(v.string()) }),
 ]);
 
-export interface PauseDesk {
+export interface PauseClient {
   readonly change: (asked: Changing) => Promise<Paused | Refusal>;
   readonly fleets: () => Promise<Fleets | Refusal>;
   /** Why the function did not do it, in a line; `null`: it did, or was not to be asked. */
   readonly detour: () => string | null;
 }
 
-export const createPauseDesk = (options: GlobalOptions, terminal: Terminal): PauseDesk => {
+export const createPauseClient = (options: GlobalOptions, terminal: Terminal): PauseClient => {
   const { stage, store } = options;
   const isDeployed = store === `dynamodb:quorate-${stage}-state`;
   let detour: string | null = null;

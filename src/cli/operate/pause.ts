@@ -13,7 +13,7 @@ import { tellInvalid, tellRefusal } from '../shared/refusal.ts';
 import { inTarget } from '../shared/target.ts';
 import { EXIT, type Exit, paint, type Terminal } from '../shared/terminal.ts';
 import type { Run } from './action-commands.ts';
-import { createPauseDesk } from './pause-client.ts';
+import { createPauseClient } from './pause-client.ts';
 import { elbWarning } from './pause-warning.ts';
 import {
   describe,
@@ -41,7 +41,7 @@ export const pause = async (
 ): Promise<Exit> => {
   try {
     const options = { ...(await optionsOf({ isStoreOnly: true, isPause: true })), ...own };
-    const desk = createPauseDesk(options, terminal);
+    const desk = createPauseClient(options, terminal);
     const wanted = wantedBy(options, terminal);
     const where = inTarget(options.target);
     const fleets = await fleetsOf(options, desk);

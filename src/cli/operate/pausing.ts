@@ -10,7 +10,7 @@ import { caller } from '../shared/caller.ts';
 import { span } from '../shared/layout.ts';
 import { chooseFleet, type GlobalOptions, WrongUsage } from '../shared/options.ts';
 import { EXIT, type Exit, type Terminal } from '../shared/terminal.ts';
-import type { PauseDesk } from './pause-client.ts';
+import type { PauseClient } from './pause-client.ts';
 
 export interface Which extends GlobalOptions {
   /** Every fleet that there is. */
@@ -18,7 +18,7 @@ export interface Which extends GlobalOptions {
 }
 
 /** A fleet that is named needs no fleets file: a mistake in it must not prevent a pause. @throws WrongUsage, ConfigInvalid */
-export const fleetsOf = async (options: Which, desk: PauseDesk): Promise<Fleets | Refusal> => {
+export const fleetsOf = async (options: Which, desk: PauseClient): Promise<Fleets | Refusal> => {
   if (options.all !== true) {
     return { ok: true, fleets: [options.fleet ?? chooseFleet(options).name] };
   }

@@ -9,7 +9,7 @@ import { caller } from '../shared/caller.ts';
 import { wrapped } from '../shared/layout.ts';
 import { tellRefusal } from '../shared/refusal.ts';
 import { EXIT, type Exit, paint, type Session, type Terminal } from '../shared/terminal.ts';
-import { createPauseDesk, type PauseDesk } from './pause-client.ts';
+import { createPauseClient, type PauseClient } from './pause-client.ts';
 import { describe, fleetsOf, reasonOf, refusedFor, type Which, worst } from './pausing.ts';
 
 export interface ResumeOptions extends Which {
@@ -20,7 +20,7 @@ export interface ResumeOptions extends Which {
 }
 
 export const resume = async (options: ResumeOptions, terminal: Session): Promise<Exit> => {
-  const desk = createPauseDesk(options, terminal);
+  const desk = createPauseClient(options, terminal);
   const fleets = await fleetsOf(options, desk);
   if (!fleets.ok) return notResumed(fleets, terminal);
   const exits: Exit[] = [];
@@ -36,7 +36,7 @@ const notResumed = (reply: Refusal, terminal: Terminal): Exit =>
 /** Lifts the caller's own pause, and in CI those of CI. Any other pause needs a confirmation. */
 const resumeOne = async (
   fleet: string,
-  desk: PauseDesk,
+  desk: PauseClient,
   options: ResumeOptions,
   terminal: Session,
 ): Promise<Exit> => {

@@ -4,7 +4,7 @@ import { refusal } from '../../api/reply.ts';
 import { isAbsent, isKeptOut } from '../../aws/sdk/call.ts';
 import { createClients } from '../../aws/sdk/clients.ts';
 import { whyNoAws } from '../../aws/sdk/connections.ts';
-import { watch as watchFleet } from '../../controller/loop.ts';
+import { runLoop as watchFleet } from '../../controller/loop.ts';
 import { createLog } from '../../system/log.ts';
 import { createRecordingFolder } from '../../system/recording-folder.ts';
 import { composeRecorder } from '../../wiring/controller.ts';

@@ -4,7 +4,7 @@
  * left out, because AWS adds fields and contributor alarms have a form that is documented nowhere.
  */
 import * as v from 'valibot';
-import type { Reading } from '../../core/model/observed/fallible.ts';
+import type { Fallible } from '../../core/model/observed/fallible.ts';
 import type { InstanceId } from '../../core/model/observed/identity.ts';
 import { parseJson } from '../../text/parse-json.ts';
 import { quoted } from '../../text/printable.ts';
@@ -199,7 +199,7 @@ const Topic = v.pipe(
 const Any = v.union([DirectAlarm, BusAlarm, Notice, Topic]);
 
 /** @returns an error in words for what is none of them */
-export const readWakeUp = (event: unknown): Reading<WakeUp> => {
+export const readWakeUp = (event: unknown): Fallible<WakeUp> => {
   const parsed = v.safeParse(Any, event);
   return parsed.success
     ? { ok: true, value: parsed.output }

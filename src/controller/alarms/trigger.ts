@@ -2,12 +2,12 @@
  * An alarm wakes the loop and has no other effect: a fresh observation decides what is done, as in any minute. It does not replace
  * an invocation that already watches, so a repeated or forged alarm can at most make the loop look.
  */
-import type { Reading } from '../../core/model/observed/fallible.ts';
+import type { Fallible } from '../../core/model/observed/fallible.ts';
 import { activeGroupState, type State } from '../../core/model/state.ts';
 import { StateUnreadable, StoreUnavailable } from '../errors.ts';
 import { loadRow, type Watchable } from '../evaluate-once.ts';
 import { isLive } from '../lease.ts';
-import { type Watched, watch } from '../loop.ts';
+import { type Watched, runLoop } from '../loop.ts';
 import type { Clock } from '../ports.ts';
 import { readWakeUp, type Signs, type WakeUp } from './payloads.ts';
 
@@ -107,7 +107,7 @@ const fleetsOf = async ({ signs }: WakeUp, context: WakeContext): Promise<Found>
 const fleetsThatKnow = async (
   { instanceIds, groups }: Signs,
   fleets: readonly Alarmable[],
-): Promise<Reading<readonly Alarmable[]>> => {
+): Promise<Fallible<readonly Alarmable[]>> => {
   if (instanceIds.length === 0 && groups.length === 0) return { ok: true, value: [] };
   const knows = (state: State): boolean =>
     instanceIds.some((id) => activeGroupState(state).nodes[id] !== undefined) ||
@@ -135,7 +135,7 @@ const watchUnlessWatched = async (
     return `not begun: ${storeError(error)}`;
   }
   const { deps, policy, name } = fleet;
-  return await watch(deps, { fleet: name, policy, id, untilMs });
+  return await runLoop(deps, { fleet: name, policy, id, untilMs });
 };
 
 /** @throws every error that does not come from the store */

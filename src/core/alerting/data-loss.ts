@@ -8,7 +8,7 @@ import { ASSUMED_BACKUPS, backupsOf } from '../diagnosis/backups.ts';
 import { findingsOf } from '../diagnosis/round.ts';
 import { doubtAboutCopy } from '../failover/copy-problems.ts';
 import { isRestoring, reportOf } from '../failover/sessions.ts';
-import type { Situation } from '../model/actions.ts';
+import type { Assessment } from '../model/actions.ts';
 import { clusterHasQuorum } from '../model/diagnosis.ts';
 import { instanceIn } from '../model/observation.ts';
 import { isSame } from '../model/observed/identity.ts';
@@ -21,7 +21,7 @@ import { isScaledToZero } from './impact.ts';
 
 export type Estimate = Omit<DataLoss, 'atMs'>;
 
-interface Tick extends Situation {
+interface Tick extends Assessment {
   readonly before: State;
 }
 

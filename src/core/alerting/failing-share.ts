@@ -5,13 +5,13 @@
 
 import { peerVerdict } from '../diagnosis/peers.ts';
 import { findingsOf } from '../diagnosis/round.ts';
-import type { Situation } from '../model/actions.ts';
+import type { Assessment } from '../model/actions.ts';
 import { instanceIn } from '../model/observation.ts';
 import type { Address, InstanceId } from '../model/observed/identity.ts';
 import type { Instance, Inventory } from '../model/observed/inventory.ts';
 import { isLeaving } from '../model/observed/lifecycle.ts';
 import {
-  type Finding,
+  type ProbeResult,
   failingApplications,
   passedSelfTest,
   type UnservedData,
@@ -30,7 +30,7 @@ const mean = (values: readonly number[]): number =>
   values.reduce((sum, each) => sum + each, 0) / Math.max(1, values.length);
 
 /** The largest amount of data that a prober found unserved. To a prober, a ghost looks like a member outside the group. */
-export const unservedIn = ({ observation, nodes }: Situation): UnservedData | undefined =>
+export const unservedIn = ({ observation, nodes }: Assessment): UnservedData | undefined =>
   observation.rounds
     .filter(passedSelfTest)
     .flatMap(({ unserved }) => unserved ?? [])
@@ -41,7 +41,7 @@ export const unservedIn = ({ observation, nodes }: Situation): UnservedData | un
     )
     .toSorted((a, b) => b.share - a.share)[0];
 
-export const failingShareOf = (situation: Situation, inventory: Inventory): number => {
+export const failingShareOf = (situation: Assessment, inventory: Inventory): number => {
   const { state, observation } = situation;
   const { nodes, seats } = activeGroupState(state);
   const hasServed = Object.values(nodes).some(
@@ -83,7 +83,7 @@ export const failingShareOf = (situation: Situation, inventory: Inventory): numb
 };
 
 /** A load balancer without a healthy target sends requests to all of them. Where target health is unknown, clients are assumed to avoid stopped members. */
-const routedTargets = (situation: Situation, { instances }: Inventory): readonly Instance[] => {
+const routedTargets = (situation: Assessment, { instances }: Inventory): readonly Instance[] => {
   const { aside, evictions } = situation.state;
   const isOut = ({ instanceId }: Instance): boolean =>
     aside.some((each) => each.instanceId === instanceId && each.isOut) ||
@@ -98,9 +98,9 @@ const routedTargets = (situation: Situation, { instances }: Inventory): readonly
 
 /** The mean over the probers that reach the host, because one that does not may have a broken path. If none does, its peers decide. */
 const byProbers = (
-  { observation, nodes, cluster }: Situation,
+  { observation, nodes, cluster }: Assessment,
   instanceId: InstanceId,
-  shareOf: (finding: Finding) => number,
+  shareOf: (finding: ProbeResult) => number,
 ): number => {
   const findings = findingsOf(instanceId, observation.rounds);
   const reached = findings.filter(({ judgement }) => judgement.says !== 'unreached');
@@ -111,7 +111,7 @@ const byProbers = (
 };
 
 /** An island answers from a cluster of its own, which does not have its users' sessions. */
-const targetShare = (situation: Situation, instanceId: InstanceId): number => {
+const targetShare = (situation: Assessment, instanceId: InstanceId): number => {
   const { nodes, core } = activeGroupState(situation.state);
   const { lastView = null, listedSinceMs = null, coreUuid = null } = nodes[instanceId] ?? {};
   const isIsland =
@@ -124,7 +124,7 @@ const targetShare = (situation: Situation, instanceId: InstanceId): number => {
 };
 
 /** The peers of a process that has ended drop it before any request times out. */
-const ownerShare = (situation: Situation, instanceId: InstanceId): number =>
+const ownerShare = (situation: Assessment, instanceId: InstanceId): number =>
   byProbers(situation, instanceId, ({ judgement, latency }) => {
     if (judgement.says !== 'fails') return (latency?.fastestMs ?? 0) > PATIENCE_MS ? 1 : 0;
     const { late } = activeGroupState(situation.state).nodes[instanceId] ?? {};
@@ -137,7 +137,7 @@ const ownerShare = (situation: Situation, instanceId: InstanceId): number =>
 
 /** Where no member list can be read, every instance that has served is taken for a member. */
 const ownersOf = (
-  { state, observation }: Situation,
+  { state, observation }: Assessment,
   instanceId: InstanceId,
 ): readonly Address[] => {
   const { nodes } = activeGroupState(state);
@@ -151,7 +151,7 @@ const ownersOf = (
 };
 
 /** A member that has just paused has missed peer checks too. */
-const isLinkCut = ({ state }: Situation, ends: readonly InstanceId[]): boolean => {
+const isLinkCut = ({ state }: Assessment, ends: readonly InstanceId[]): boolean => {
   const { cuts, nodes } = activeGroupState(state);
   return (
     cuts.some(({ via, to }) => ends.includes(via) && ends.includes(to)) &&
@@ -161,7 +161,7 @@ const isLinkCut = ({ state }: Situation, ends: readonly InstanceId[]): boolean =
 
 /** A check that has never passed may have a wrong path in the fleets file, and says nothing about users. */
 const isApplicationBroken = (
-  { state, observation }: Situation,
+  { state, observation }: Assessment,
   instanceId: InstanceId,
   failing: readonly InstanceId[],
 ): boolean => {

@@ -9,7 +9,7 @@ import { majorityPartitionOf } from '../diagnosis/membership.ts';
 import { peerVerdict } from '../diagnosis/peers.ts';
 import { findingsOf } from '../diagnosis/round.ts';
 import { hasTrafficLeft } from '../group-by-tag.ts';
-import type { Situation } from '../model/actions.ts';
+import type { Assessment } from '../model/actions.ts';
 import { type Diagnosis, isSlotFilledFrom, quorumOf } from '../model/diagnosis.ts';
 import { instanceIn, type Observation } from '../model/observation.ts';
 import { type Address, type InstanceId, oppositeGroup } from '../model/observed/identity.ts';
@@ -78,7 +78,7 @@ const MEMBERS_MAX = 8;
 const QUORUM_DOUBT_MS = 5_000;
 
 /** The part of a tick's summary that alerts and `status` read. */
-export const impactSummaryOf = (situation: Situation, before: State): Partial<Summary> => {
+export const impactSummaryOf = (situation: Assessment, before: State): Partial<Summary> => {
   const { observation, cluster } = situation;
   const { inventory, nowMs } = observation;
   const { impacts: known = [], routingDueAtMs: due } = before.summary ?? {};
@@ -119,7 +119,7 @@ export const impactSummaryOf = (situation: Situation, before: State): Partial<Su
 };
 
 /** A suspension of Quorate's own does not count, because it ends by itself during a pause. */
-const hasElbHealthChecks = ({ state, observation: { inventory } }: Situation): boolean =>
+const hasElbHealthChecks = ({ state, observation: { inventory } }: Assessment): boolean =>
   inventory.ok &&
   inventory.value.isCheckedByBalancer === true &&
   (!inventory.value.suspended.includes('ReplaceUnhealthy') ||
@@ -150,7 +150,7 @@ const datedBy =
 
 /** Advances the outage clock, and names the forms that the outage has in this tick. */
 const outageOf = (
-  situation: Situation,
+  situation: Assessment,
   before: State,
   inventory: Inventory,
 ): { readonly outage: Outage | undefined; readonly forms: readonly Impact[] } => {
@@ -195,7 +195,7 @@ const visibleAmong = (impacts: readonly Impact[]): readonly Impact[] => {
 };
 
 const otherImpacts = (
-  situation: Situation,
+  situation: Assessment,
   before: State,
   inventory: Inventory,
   outageForms: readonly Impact[],
@@ -239,7 +239,7 @@ const inService = ({ instances }: Inventory): readonly Instance[] =>
   instances.filter((each) => each.ec2State === 'running' && !isLeaving(each));
 
 /** Probers that reach nothing are not blind when there is no cluster to reach. */
-const isBlind = ({ cluster, state }: Situation, inventory: Inventory): boolean =>
+const isBlind = ({ cluster, state }: Assessment, inventory: Inventory): boolean =>
   cluster.condition === 'Blind' &&
   activeGroupState(state).seats.length > 0 &&
   inService(inventory).length > 0;
@@ -248,7 +248,7 @@ const isBlind = ({ cluster, state }: Situation, inventory: Inventory): boolean =
  * A fleet of two serves with one member, as during each eviction and each rolling deploy. It has lost quorum if the
  * other member is still running apart from it, because that is a split-brain.
  */
-const lostQuorum = (situation: Situation): readonly Found[] => {
+const lostQuorum = (situation: Assessment): readonly Found[] => {
   const { cluster, state, nodes } = situation;
   const expected = activeGroupState(state).seats.length;
   const isRunningApart =
@@ -274,7 +274,7 @@ const lostQuorum = (situation: Situation): readonly Found[] => {
  * diagnosis believes a list only at its second reading, which in low-cost mode would delay the page by a minute. A
  * restarted process that lists only itself does not count, because it may not have joined yet.
  */
-const listsAreSplit = ({ state, nodes }: Situation): boolean => {
+const listsAreSplit = ({ state, nodes }: Assessment): boolean => {
   const { seats, nodes: memory } = activeGroupState(state);
   const listings = nodes.flatMap(({ instanceId, address }) => {
     const member = memory[instanceId];
@@ -295,7 +295,7 @@ const isFormerMember = ({ uuid, coreUuid }: MemberState): boolean =>
   uuid !== '' && uuid === coreUuid;
 
 /** A member that its peers have dropped, such as one that restarts, delays no request. */
-const hurtsCluster = (situation: Situation, node: Diagnosis): boolean => {
+const hurtsCluster = (situation: Assessment, node: Diagnosis): boolean => {
   const { policy, observation, state, cluster } = situation;
   const { instanceId, condition, suspicion } = node;
   const { rounds, nowMs } = observation;
@@ -327,7 +327,7 @@ const hurtsCluster = (situation: Situation, node: Diagnosis): boolean => {
  * so the impact lasts for as long as members answer only one prober.
  */
 const networkCut = (
-  { nodes, state }: Situation,
+  { nodes, state }: Assessment,
   known: readonly Impact[],
 ): readonly InstanceId[] => {
   const { cuts, nodes: memory } = activeGroupState(state);
@@ -350,7 +350,7 @@ const networkCut = (
 };
 
 /** Counts only members that have served before: one that warms up, or a wrong path in the fleets file, is no failure. */
-const routedAround = ({ state, observation }: Situation): readonly Found[] => {
+const routedAround = ({ state, observation }: Assessment): readonly Found[] => {
   const { nodes } = activeGroupState(state);
   const instanceIds = failingApplications(observation.rounds).filter(
     (id) => nodes[id]?.unservedSinceMs !== undefined && nodes[id].listedSinceMs !== null,
@@ -365,7 +365,7 @@ const countedErrors = ({ summary, incident }: State): readonly Found[] =>
     : [];
 
 const missingBackups = (
-  { cluster, state, observation }: Situation,
+  { cluster, state, observation }: Assessment,
   known: readonly Impact[],
 ): readonly Found[] => {
   const reports = cluster.core
@@ -382,7 +382,7 @@ const missingBackups = (
 const LAUNCH_MS = 60_000;
 
 const failedLaunches = (
-  { policy, nodes, state, cluster }: Situation,
+  { policy, nodes, state, cluster }: Assessment,
   inventory: Inventory,
 ): readonly Found[] => {
   const side = activeGroupState(state);
@@ -408,7 +408,7 @@ const areAllUnused = (inventory: Inventory): boolean => {
 };
 
 const unrouted = (
-  { state, observation }: Situation,
+  { state, observation }: Assessment,
   inventory: Inventory,
   known: readonly Impact[],
 ): readonly Found[] => {
@@ -431,7 +431,7 @@ const ROUTING_EVERY_MS = 60_000;
 
 /** When the routing is to be read next; `undefined`: the fleet has no standby, and so no permission to read it. */
 const routingDueAtMs = (
-  { policy, observation: { inventory, move, nowMs } }: Situation,
+  { policy, observation: { inventory, move, nowMs } }: Assessment,
   known: number | undefined,
   isNewlyUnrouted: boolean,
 ): number | undefined => {

@@ -1,7 +1,7 @@
 /** Updates the record of the current incident in each tick. The record is for reporting; no action depends on it. */
 
 import { requestsFailingSince } from '../diagnosis/request-failures.ts';
-import type { Diagnosed, Situation } from '../model/actions.ts';
+import type { Diagnosed, Assessment } from '../model/actions.ts';
 import {
   type ClusterDiagnosis,
   clusterHasQuorum,
@@ -21,7 +21,7 @@ import type { DataAccount, Estimate } from './data-loss.ts';
 import { confirmedImpacts, isScaledToZero } from './impact.ts';
 
 /** One tick, with the previous state (`before`) and the state after diagnosis but before planning (`learnt`). */
-interface TickRecord extends Situation {
+interface TickRecord extends Assessment {
   readonly before: State;
   readonly learnt: State;
 }

@@ -7,7 +7,7 @@
  */
 
 import { isPartlyServed, requestsFailingSince } from '../diagnosis/request-failures.ts';
-import { blocksOf, type Planned, type SafetyBlock } from '../model/actions.ts';
+import { blocksOf, type PlanAndState, type SafetyBlock } from '../model/actions.ts';
 import type { Observation } from '../model/observation.ts';
 import { unfinishedRestarts } from '../model/restarts.ts';
 import { activeGroupState, evictionsOf, type State } from '../model/state.ts';
@@ -195,7 +195,7 @@ export const TOLD_ONCE: readonly Message['topic'][] = [
 ];
 
 /** In shadow mode what would be done counts. */
-const plannedBy = ({ stepped: { plan, unheld } }: Tick, state: State): Planned =>
+const plannedBy = ({ stepped: { plan, unheld } }: Tick, state: State): PlanAndState =>
   unheld ?? { plan, state };
 
 interface Lasted extends Pick<NotificationState, 'sinceMs'> {

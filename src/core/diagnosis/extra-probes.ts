@@ -4,8 +4,8 @@
  */
 
 import type { OperatorCommand } from '../model/observed/commands.ts';
-import type { Reading } from '../model/observed/fallible.ts';
-import type { InstanceId, Target } from '../model/observed/identity.ts';
+import type { Fallible } from '../model/observed/fallible.ts';
+import type { InstanceId, InstanceRef } from '../model/observed/identity.ts';
 import type { Inventory } from '../model/observed/inventory.ts';
 import type { ExtraProbes } from '../model/observed/probes.ts';
 import { activeGroupState, type State } from '../model/state.ts';
@@ -69,7 +69,7 @@ const WATCHED_LINKS_MEMBERS_MAX = 6;
 
 export const questionsFor = (
   state: GroupState,
-  inventory: Reading<Inventory>,
+  inventory: Fallible<Inventory>,
   nowMs: number,
 ): ExtraProbes => {
   const turn = Math.floor(nowMs / TURN_MS);
@@ -90,8 +90,8 @@ export const questionsFor = (
 /** The questions for the final check before an action: repeat the unanswered canary read, and ask two peers. */
 export const finalCheckQuestions = (
   state: GroupState,
-  inventory: Reading<Inventory>,
-  target: Target,
+  inventory: Fallible<Inventory>,
+  target: InstanceRef,
   nowMs: number,
 ): ExtraProbes => {
   const plain = questionsFor(state, inventory, nowMs);
@@ -106,7 +106,7 @@ export const finalCheckQuestions = (
 };
 
 /** The members of the majority partition that still have a known address, oldest first. */
-const membersOf = (state: GroupState, inventory: Reading<Inventory>): readonly Target[] =>
+const membersOf = (state: GroupState, inventory: Fallible<Inventory>): readonly InstanceRef[] =>
   state.core.flatMap((id) => {
     const address = inventory.ok
       ? inventory.value.instances.find(({ instanceId }) => instanceId === id)?.address
@@ -121,7 +121,7 @@ const membersOf = (state: GroupState, inventory: Reading<Inventory>): readonly T
  */
 const peerChecksForSuspects = (
   state: GroupState,
-  core: readonly Target[],
+  core: readonly InstanceRef[],
 ): ExtraProbes['crossings'] => {
   const failing = Object.entries(state.nodes).filter(
     ([, { streaks }]) => Object.keys(streaks).length > 0,
@@ -137,7 +137,7 @@ const peerChecksForSuspects = (
   });
 };
 
-const peerChecksFor = (core: readonly Target[], to: Target): ExtraProbes['crossings'] =>
+const peerChecksFor = (core: readonly InstanceRef[], to: InstanceRef): ExtraProbes['crossings'] =>
   core
     .filter(({ instanceId }) => instanceId !== to.instanceId)
     .slice(0, PEERS_ASKED_MAX)
@@ -146,7 +146,7 @@ const peerChecksFor = (core: readonly Target[], to: Target): ExtraProbes['crossi
 /** A broken link between two members makes requests fail, and no other probe detects it. */
 const rotatingLinkChecks = (
   { symptomsSinceMs, cuts }: GroupState,
-  core: readonly Target[],
+  core: readonly InstanceRef[],
   turn: number,
 ): ExtraProbes['crossings'] => {
   const isSuspected = symptomsSinceMs !== null || cuts.length > 0;

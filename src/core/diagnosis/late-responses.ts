@@ -5,7 +5,7 @@
 
 import type { Observation } from '../model/observation.ts';
 import type { InstanceId } from '../model/observed/identity.ts';
-import type { Finding } from '../model/observed/probes.ts';
+import type { ProbeResult } from '../model/observed/probes.ts';
 import type { MemberState } from '../model/stored/group.ts';
 import type { Policy } from '../policy.ts';
 import { findingsOf } from './round.ts';
@@ -39,7 +39,7 @@ export const rechecksAfter = (
 };
 
 /** An `OutOfMemoryError` or a closed connection is a fault, and no answer. The member's health page alone is one. */
-const isAnswer = ({ judgement, cluster }: Finding): boolean =>
+const isAnswer = ({ judgement, cluster }: ProbeResult): boolean =>
   judgement.says === 'fails'
     ? judgement.evidence === 'stuck' || (judgement.evidence === 'silence' && cluster !== undefined)
     : judgement.says === 'works';

@@ -12,7 +12,7 @@ import type { Observation } from '../model/observation.ts';
 import type { Address, InstanceId } from '../model/observed/identity.ts';
 import type { Instance, Inventory } from '../model/observed/inventory.ts';
 import {
-  type Finding,
+  type ProbeResult,
   failingApplications,
   passedSelfTest,
   type Round,
@@ -271,7 +271,7 @@ export const withEc2Addresses = (
   if (!needsTranslation) return rounds;
   const addresses = addressesByUuid(rounds, nodes);
   // An entry whose UUID no instance claims stays unchanged. Without it, the member would appear to be gone.
-  const translate = (finding: Finding): Finding => ({
+  const translate = (finding: ProbeResult): ProbeResult => ({
     ...finding,
     members:
       finding.members?.map((member) => ({
@@ -296,7 +296,7 @@ export const withEc2Addresses = (
  * normally reports that itself, but cannot once it hangs.
  */
 const isAnyListedAtUnknownAddress = (
-  findings: readonly Finding[],
+  findings: readonly ProbeResult[],
   nodes: IdentitiesById,
 ): boolean => {
   const hosts = Object.values(nodes);
@@ -330,5 +330,5 @@ const addressesByUuid = (
   );
 };
 
-const ownUuidOf = ({ self, members }: Finding, own: Address): string | null =>
+const ownUuidOf = ({ self, members }: ProbeResult, own: Address): string | null =>
   self ?? members?.find(({ address }) => address === own)?.uuid ?? null;

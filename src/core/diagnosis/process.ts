@@ -13,7 +13,7 @@ import type { InstanceId } from '../model/observed/identity.ts';
 import type { Instance } from '../model/observed/inventory.ts';
 import {
   type Answered,
-  type Finding,
+  type ProbeResult,
   type MemberProbeHistory,
   passedSelfTest,
   type Round,
@@ -103,7 +103,7 @@ const mergeAnswered = (all: Answered, more: Answered): Answered => ({
 });
 
 /** The connection was refused: no process is listening. */
-export const isRefusal = ({ judgement }: Finding): boolean =>
+export const isRefusal = ({ judgement }: ProbeResult): boolean =>
   judgement.says === 'fails' && judgement.isRefused === true;
 
 const listsOfOthers = (

@@ -10,15 +10,15 @@ import type { Instance } from '../model/observed/inventory.ts';
 import {
   type Evidence,
   type Failure,
-  type Finding,
-  type Judgement,
+  type ProbeResult,
+  type ProbeVerdict,
   passedSelfTest,
   type Round,
   type ViewMember,
 } from '../model/observed/probes.ts';
 
 /** One prober's verdict on a member in one round. */
-export type ObserverVerdict = { readonly observer: string } & Judgement;
+export type ObserverVerdict = { readonly observer: string } & ProbeVerdict;
 
 export type Verdict =
   /** The member gave a good answer to every prober that reached it. Some probers may not have reached it. */
@@ -50,7 +50,7 @@ export const LATE_MS = 200;
 export const REPLY_MAX_MS = 10_000;
 
 /** The findings of all working probers for one member. */
-export const findingsOf = (instanceId: InstanceId, rounds: readonly Round[]): readonly Finding[] =>
+export const findingsOf = (instanceId: InstanceId, rounds: readonly Round[]): readonly ProbeResult[] =>
   rounds.filter(passedSelfTest).flatMap(({ findings }) => findings[instanceId] ?? []);
 
 /**
@@ -64,12 +64,12 @@ export const verdictOf = (
   as?: 'ifNew' | 'ifStuck',
   isReplyDue = false,
 ): Verdict => {
-  const judgementIn = (finding: Finding): Judgement => (as && finding[as]) ?? finding.judgement;
+  const judgementIn = (finding: ProbeResult): ProbeVerdict => (as && finding[as]) ?? finding.judgement;
   // One prober may still wait for the kind of reply that another one has just received. The member is then late, not stalled.
   const hasRepliedLate = findingsOf(instanceId, rounds).some(
     (each) => judgementIn(each).says === 'works' && (each.latency?.slowestMs ?? 0) >= LATE_MS,
   );
-  const isLate = (judgement: Judgement): boolean =>
+  const isLate = (judgement: ProbeVerdict): boolean =>
     judgement.says === 'fails' &&
     judgement.evidence === 'stuck' &&
     (hasRepliedLate || (isReplyDue && judgement.isOverdue !== true));

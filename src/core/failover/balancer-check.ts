@@ -4,7 +4,7 @@
  * Where Quorate's own request cannot pass the load balancer, the nodes are verified directly. A 5xx response, or no
  * response, may come from the new group, so neither leads to that fallback.
  */
-import type { ActionOutcome, GroupAction, Tick } from '../model/actions.ts';
+import type { ActionOutcome, GroupAction, PlanContext } from '../model/actions.ts';
 import type { Preview, Routing } from '../model/observed/failover.ts';
 import type { Failover } from '../model/stored/failover.ts';
 
@@ -53,7 +53,7 @@ export const judgeRequests = (
 const isRedirectOrClientError = (status: number): boolean => status >= 300 && status < 500;
 
 /** Why this failover has no verification rule and will not get one; `null`: it has one, or can get one. */
-export const reasonForNoRule = ({ observation }: Tick, { refused }: Failover): string | null => {
+export const reasonForNoRule = ({ observation }: PlanContext, { refused }: Failover): string | null => {
   const { routing } = observation.move ?? {};
   const obstacle = routing?.ok === true ? routing.value.obstacle : undefined;
   if (obstacle?.cause === 'rule') return obstacle.reason;
@@ -64,7 +64,7 @@ const describeRefusedRule = (detail: string): string =>
   `the verification rule cannot be created: ${detail}`;
 
 /** What the load balancer shows of the new group in this tick. */
-export const checkThroughBalancer = (tick: Tick, failover: Failover): BalancerCheck => {
+export const checkThroughBalancer = (tick: PlanContext, failover: Failover): BalancerCheck => {
   const { previews = [], routing } = tick.observation.move ?? {};
   if (routing?.ok !== true) {
     const error = routing?.error ?? 'it was not asked';
@@ -93,7 +93,7 @@ export const checkThroughBalancer = (tick: Tick, failover: Failover): BalancerCh
  * pass: a target that was never checked is healthy after one successful check, but one that failed while booting must
  * reach the healthy threshold, by default five checks 30 s apart.
  */
-export const addPreviewRule = (tick: Tick, failover: Failover): readonly GroupAction[] => {
+export const addPreviewRule = (tick: PlanContext, failover: Failover): readonly GroupAction[] => {
   const { routing } = tick.observation.move ?? {};
   const isMissing = routing?.ok === true && routing.value.preview !== failover.to;
   return tick.policy.verifyBy === 'balancer' &&

@@ -8,10 +8,10 @@ import {
   blockedPlan,
   idlePlan,
   type Member,
-  type Planned,
+  type PlanAndState,
   type SafetyBlock,
-  type Situation,
-  type Tick,
+  type Assessment,
+  type PlanContext,
   withOverride,
 } from '../model/actions.ts';
 import {
@@ -44,7 +44,7 @@ import { blocksDuringRestart } from '../safety/restart-grace.ts';
 import { EVERY_SESSION, totalLoss } from './sessions.ts';
 
 /** Begins an automatic failover when quorum is lost and evictions cannot restore it; `null`: no failover is needed. */
-export const planQuorumLoss = (tick: Tick): Planned | null => {
+export const planQuorumLoss = (tick: PlanContext): PlanAndState | null => {
   const { policy, state, observation } = tick;
   const sinceMs = lostSinceMs(tick);
   if (sinceMs === null) return null;
@@ -61,7 +61,7 @@ export const planQuorumLoss = (tick: Tick): Planned | null => {
   const confirmedAtMs = fromMs + policy.confirmMs;
   // While Quorate's own restarts can restore quorum, it neither announces nor suggests another path.
   const restarts = unfinishedRestarts(state).length > 0 ? blocksWhileRestarting(tick) : [];
-  const wait = (block: SafetyBlock): Planned =>
+  const wait = (block: SafetyBlock): PlanAndState =>
     blockedPlan(tick, state, restarts.length > 0 ? restarts : [block]);
   if (observation.nowMs < confirmedAtMs) return wait(awaitingConfirmationBlock(way, confirmedAtMs));
   // A deadlocked member may pass the load balancer's check for ever. Minutes of agreement between the probers replace that source.
@@ -85,7 +85,7 @@ export const planQuorumLoss = (tick: Tick): Planned | null => {
  * The host of every missing member reports its process gone or out of memory. None of them can come back with its data, so the loss is
  * confirmed alongside the tolerance, and not after it.
  */
-const areMissingMembersGone = ({ state, cluster }: Tick): boolean =>
+const areMissingMembersGone = ({ state, cluster }: PlanContext): boolean =>
   activeGroupState(state).seats.every(({ instanceId }) => {
     if (instanceId === null) return false;
     const { report, isExhausted = false } = hostOf(state, instanceId) ?? {};
@@ -93,7 +93,7 @@ const areMissingMembersGone = ({ state, cluster }: Tick): boolean =>
   });
 
 /** Records that the remaining members serve although they have no quorum. */
-export const withServing = (tick: Tick): Tick => {
+export const withServing = (tick: PlanContext): PlanContext => {
   const { state, cluster, observation } = tick;
   const { loss, seats } = activeGroupState(state);
   const isServing =
@@ -109,7 +109,7 @@ export const withServing = (tick: Tick): Tick => {
  * A stalled cluster still has all its data, and usually waits for something that comes back. It is never rebuilt automatically. A
  * deadlock does not end by itself, so after `stallFailoverMs` the cluster fails over to a standby, which destroys nothing.
  */
-const blocksWhileStalled = (tick: Tick, way: RecoveryPath): readonly SafetyBlock[] => {
+const blocksWhileStalled = (tick: PlanContext, way: RecoveryPath): readonly SafetyBlock[] => {
   const { policy, state, cluster, nodes, observation } = tick;
   if (cluster.isStalled !== true) return [];
   const stalled = nodes.filter(({ condition }) => condition === 'Stuck');
@@ -143,7 +143,7 @@ const STANDBY_READ_RETRY_MS = 30_000;
  * evidence: neither a target that it deregistered, nor a slot that it emptied. The exception is a member that a
  * failover has killed: that loss was confirmed before, and a rebuild must be able to follow a rollback.
  */
-const isConfirmedByAws = ({ nodes, state, cluster: { core }, observation }: Tick): boolean => {
+const isConfirmedByAws = ({ nodes, state, cluster: { core }, observation }: PlanContext): boolean => {
   const { inventory } = observation;
   if (!inventory.ok) return false;
   const { seats } = activeGroupState(state);
@@ -228,7 +228,7 @@ const approvalRequiredBlock = ({ path, expected }: RecoveryPath): SafetyBlock =>
   );
 
 /** No failover begins while stopped and restarting members can restore quorum between them: operators start one after another. */
-const blocksWhileRestarting = (tick: Tick): readonly SafetyBlock[] => {
+const blocksWhileRestarting = (tick: PlanContext): readonly SafetyBlock[] => {
   const { state, cluster, nodes } = tick;
   const { seats } = activeGroupState(state);
   const expected = nodes
@@ -251,7 +251,7 @@ const blocksWhileRestarting = (tick: Tick): readonly SafetyBlock[] => {
 };
 
 /** Until when a member is expected back; `untilMs: null` if an operator has stopped it. @returns `null` when it is not expected back */
-const expectedBack = (tick: Tick, node: Member): Pick<SafetyBlock, 'untilMs'> | null => {
+const expectedBack = (tick: PlanContext, node: Member): Pick<SafetyBlock, 'untilMs'> | null => {
   const [block] = blocksDuringRestart(tick, node.facts);
   const { outage, report } = hostOf(tick.state, node.instanceId) ?? {};
   const memory = activeGroupState(tick.state).nodes[node.instanceId];
@@ -286,7 +286,7 @@ export interface RecoveryPath {
   readonly against: readonly SafetyBlock[];
 }
 
-export const chooseRecoveryPath = (situation: Situation, kind: 'loss' | 'order'): RecoveryPath => {
+export const chooseRecoveryPath = (situation: Assessment, kind: 'loss' | 'order'): RecoveryPath => {
   const { policy, cluster, observation } = situation;
   const isSeen = observation.inventory.ok;
   const isLost = activeGroupState(situation.state).loss !== null;
@@ -306,7 +306,7 @@ export const chooseRecoveryPath = (situation: Situation, kind: 'loss' | 'order')
   return { path: 'rebuild', because, expected: isSeen ? lostInPlace : UNKNOWN_LOSS, against };
 };
 
-const lossWithQuorum = (situation: Situation): string => {
+const lossWithQuorum = (situation: Assessment): string => {
   const { policy, nodes } = situation;
   if (!policy.standby) return NO_LOSS;
   if (!policy.sessions) return NO_MAPS;
@@ -333,7 +333,7 @@ const REPAIRABLE =
   'the remaining members are healthy and nothing blocks them: the missing members are replaced';
 
 const blocksUsingStandby = (
-  { policy, state, observation }: Situation,
+  { policy, state, observation }: Assessment,
   kind: 'loss' | 'order',
 ): readonly SafetyBlock[] => {
   if (!policy.standby) return [];
@@ -374,7 +374,7 @@ const blocksUsingStandby = (
 };
 
 /** With one backup, a partition is lost when its owner and its backup both fail: the loss is the share of such pairs. */
-const expectedLoss = (situation: Situation, kind: 'loss' | 'order'): string => {
+const expectedLoss = (situation: Assessment, kind: 'loss' | 'order'): string => {
   const { policy, state, cluster } = situation;
   const { seats } = activeGroupState(state);
   const all = seats.length;
@@ -391,10 +391,10 @@ const expectedLoss = (situation: Situation, kind: 'loss' | 'order'): string => {
 
 /** Creates the failover record, with a new fence number and the changes to roll back later. plan.ts continues from it. */
 export const begin = (
-  tick: Tick,
+  tick: PlanContext,
   way: RecoveryPath,
   asked: Pick<Failover, 'begunBy' | 'isPlanned' | 'isForced' | 'orderId' | 'allowsEmptyMaps'>,
-): Planned => {
+): PlanAndState => {
   const { policy, state, observation } = tick;
   const { nowMs } = observation;
   const path = way.path === 'move' ? 'move' : 'rebuild';

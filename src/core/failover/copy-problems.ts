@@ -3,7 +3,7 @@
  * difference there is a defect of the copy. A planned switchover is then rolled back. Any other failover continues, pages,
  * and keeps the old group running.
  */
-import type { Tick } from '../model/actions.ts';
+import type { PlanContext } from '../model/actions.ts';
 import { BLOCKING_CONDITIONS } from '../model/diagnosis.ts';
 import { describeWrongMapNames } from '../model/map-sizes.ts';
 import type { ReplicationReport } from '../model/observed/failover.ts';
@@ -29,7 +29,7 @@ const NO_REPORT = `${SILENT}: it does not report. Check that its subnets have a 
  * After a loss of quorum, the remaining members may serve requests again once they have dropped the failed ones. Waiting for the
  * copy then costs users nothing. A shallow health check can pass while requests fail, so each such wait has a deadline.
  */
-export const isOldGroupServing = ({ observation, nodes }: Tick): boolean =>
+export const isOldGroupServing = ({ observation, nodes }: PlanContext): boolean =>
   !nodes.some(({ condition }) => BLOCKING_CONDITIONS.includes(condition)) &&
   observation.rounds
     .filter(passedSelfTest)
@@ -38,7 +38,7 @@ export const isOldGroupServing = ({ observation, nodes }: Tick): boolean =>
 
 /** After a loss of quorum, the worker has not reported progress although it was started again. `prefer: data` waits on. */
 export const isReplicationAbandoned = (
-  tick: Tick,
+  tick: PlanContext,
   { begunBy, courier, phase }: Failover,
 ): boolean => {
   const { policy } = tick;
@@ -55,14 +55,14 @@ export const isReplicationAbandoned = (
 };
 
 /** Records what is wrong with the copy. The record is frozen at the switch, because users then change the new group. */
-export const withCopyProblem = (tick: Tick, failover: Failover): Failover => {
+export const withCopyProblem = (tick: PlanContext, failover: Failover): Failover => {
   if (!JUDGED_PHASES.includes(failover.phase)) return failover;
   const problem = copyProblemOf(tick, failover);
   const { copyProblem: _before, ...rest } = failover;
   return problem === null ? rest : { ...rest, copyProblem: problem.slice(0, PROBLEM_LENGTH_MAX) };
 };
 
-const copyProblemOf = (tick: Tick, failover: Failover): string | null => {
+const copyProblemOf = (tick: PlanContext, failover: Failover): string | null => {
   const report = reportOf(tick.observation, failover);
   if (isReplicationAbandoned(tick, failover)) {
     return report?.phase === 'failed' ? `${SILENT}: ${report.detail}` : NO_REPORT;
@@ -101,7 +101,7 @@ export const EMPTY_MAPS_REMEDY =
   'Correct sessions.maps and deploy, or repeat the command with --allow-empty-maps';
 
 /** Why a planned switchover must be rolled back; `null` if its copy has no known problem. */
-export const reasonToStopSwitchover = (tick: Tick, failover: Failover): string | null => {
+export const reasonToStopSwitchover = (tick: PlanContext, failover: Failover): string | null => {
   const { isPlanned, phase, copyProblem } = failover;
   if (!isPlanned || copyProblem === undefined || !JUDGED_PHASES.includes(phase)) return null;
   const report = reportOf(tick.observation, failover);

@@ -9,10 +9,10 @@ import {
   blockedBy,
   blockedPlan,
   type GroupAction,
-  type Planned,
+  type PlanAndState,
   type SafetyBlock,
-  type Situation,
-  type Tick,
+  type Assessment,
+  type PlanContext,
   withOverride,
 } from '../model/actions.ts';
 import { clusterHasQuorum, type GroupDiagnosis, quorumOf } from '../model/diagnosis.ts';
@@ -44,18 +44,18 @@ const OLD_GROUP_KEPT_BLOCK = withOverride(
 );
 
 /** @param seen the old group; `null`: no prober can see it */
-const hasOnlyOldGroupQuorum = ({ cluster }: Tick, seen: GroupDiagnosis | null): boolean =>
+const hasOnlyOldGroupQuorum = ({ cluster }: PlanContext, seen: GroupDiagnosis | null): boolean =>
   seen !== null && clusterHasQuorum(seen.cluster) && !clusterHasQuorum(cluster);
 
 /** The new cluster needs the next failover, so this one does not wait for its targets. */
-const hasLostQuorumAgain = ({ policy, state, observation }: Tick): boolean =>
+const hasLostQuorumAgain = ({ policy, state, observation }: PlanContext): boolean =>
   observation.nowMs - (activeGroupState(state).loss?.sureSinceMs ?? Infinity) >= policy.confirmMs;
 
 /**
  * The states of the new targets while too few of them are healthy; `null`: the old group may go. Without a verification
  * rule, their health checks began only with the switch.
  */
-const unhealthyNewTargets = (tick: Tick, { to, size }: Failover): readonly TargetState[] | null => {
+const unhealthyNewTargets = (tick: PlanContext, { to, size }: Failover): readonly TargetState[] | null => {
   const group = inventoryOf(tick, to);
   if (!group.ok) return null;
   const states = group.value.instances
@@ -81,7 +81,7 @@ const unhealthyTargetsBlock = (states: readonly TargetState[]): SafetyBlock =>
   );
 
 /** The old group finishes its open requests and their writes are replicated. A replication worker that died is restarted. */
-export const drain = (tick: Tick, failover: Failover, seen: GroupDiagnosis | null): Planned => {
+export const drain = (tick: PlanContext, failover: Failover, seen: GroupDiagnosis | null): PlanAndState => {
   const { policy, observation } = tick;
   const isBehind =
     isReplicationRequested(failover) &&
@@ -126,7 +126,7 @@ export const drain = (tick: Tick, failover: Failover, seen: GroupDiagnosis | nul
  * @param old the old group; `null` while it cannot be read
  */
 export const mayRetireGroup = (
-  situation: Situation,
+  situation: Assessment,
   failover: Failover,
   old: GroupDiagnosis | null,
 ): boolean => {
@@ -154,7 +154,7 @@ export const mayRetireGroup = (
 };
 
 /** The failover ends, and the old group keeps running. */
-const retain = (tick: Tick, failover: Failover): Planned => {
+const retain = (tick: PlanContext, failover: Failover): PlanAndState => {
   const kept = withRetainedGroup(tick, failover, failover.from);
   return nextPhase(tick, kept.failover, 'settle', kept.state);
 };
@@ -166,7 +166,7 @@ const hasReplicationEnded = (observation: Observation, failover: Failover): bool
 export const isEnded = ({ ec2State }: Instance): boolean => ec2State === 'terminated';
 
 /** Removes the old group and resumes Auto Scaling processes. The group stays while any instance is tagged to be kept, and is retained if it may have traffic. */
-export const retire = (tick: Tick, failover: Failover): Planned => {
+export const retire = (tick: PlanContext, failover: Failover): PlanAndState => {
   const { policy, state, observation } = tick;
   const old = inventoryOf(tick, failover.from);
   const { left, acts } = restore(tick, failover);

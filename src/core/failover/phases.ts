@@ -12,12 +12,12 @@
 
 import { diagnoseOtherSide } from '../diagnosis/diagnose.ts';
 import {
-  type Act,
+  type Action,
   blockedPlan,
   type GroupAction,
   type Member,
-  type Planned,
-  type Tick,
+  type PlanAndState,
+  type PlanContext,
 } from '../model/actions.ts';
 import { type GroupDiagnosis, quorumOf } from '../model/diagnosis.ts';
 import { inventoryOf } from '../model/observation.ts';
@@ -75,7 +75,7 @@ import {
   verifyNewGroup,
 } from './verify.ts';
 
-export const planMove = (given: Tick, known: Failover): Planned => {
+export const planStandbyFailover = (given: PlanContext, known: Failover): PlanAndState => {
   const { policy, state: before, observation } = given;
   const other = oppositeGroup(before.active);
   const seen = diagnoseOtherSide(policy, before, observation);
@@ -106,7 +106,7 @@ const ANNOUNCED_PHASES: readonly FailoverPhase[] = ['switch', 'undo'];
  * Advances through as many phases as this tick's observation allows. A completed phase leads to the next one at once; the
  * first phase that acts or has to wait ends the tick. All transitions are committed before any action runs.
  */
-const advancePhases = (tick: Tick, failover: Failover, seen: GroupDiagnosis | null): Planned => {
+const advancePhases = (tick: PlanContext, failover: Failover, seen: GroupDiagnosis | null): PlanAndState => {
   const needless = reasonToCancel(tick, failover) ?? reasonToStopSwitchover(tick, failover);
   const why = needless ?? reasonAgainstNewGroup(tick, failover, seen);
   const planned =
@@ -122,14 +122,14 @@ const advancePhases = (tick: Tick, failover: Failover, seen: GroupDiagnosis | nu
 };
 
 /** After a completed phase, the next tick runs immediately. */
-const checkAgainNow = ({ observation: { nowMs } }: Tick, planned: Planned): Planned =>
+const checkAgainNow = ({ observation: { nowMs } }: PlanContext, planned: PlanAndState): PlanAndState =>
   planned.plan.kind === 'watch'
     ? { ...planned, plan: { ...planned.plan, nextCheckAtMs: nowMs } }
     : planned;
 
 /** Time during which a safety rule blocks the failover does not count toward any deadline. */
 const withoutBlockedTime = (
-  { observation: { nowMs } }: Tick,
+  { observation: { nowMs } }: PlanContext,
   failover: Failover,
   seenAtMs: number,
 ): Failover => ({
@@ -143,7 +143,7 @@ const withoutBlockedTime = (
  * it, the failover continues, unless that group is already being scaled in. No action is taken while the load balancer
  * cannot be read.
  */
-const afterSwitch = (tick: Tick, failover: Failover): Failover | Planned => {
+const afterSwitch = (tick: PlanContext, failover: Failover): Failover | PlanAndState => {
   const { state, observation } = tick;
   const { routing } = observation.move ?? {};
   const { phase, to, size } = failover;
@@ -162,7 +162,7 @@ const afterSwitch = (tick: Tick, failover: Failover): Failover | Planned => {
   return failover;
 };
 
-const completeSwitch = (tick: Tick, { refused: _over, ...switched }: Failover): Planned => {
+const completeSwitch = (tick: PlanContext, { refused: _over, ...switched }: Failover): PlanAndState => {
   const { state } = tick;
   const failover = withDeregisteredMembers(switched, state);
   // The new group has the traffic, so its size is no longer a change to roll back.
@@ -198,7 +198,7 @@ const withGroupsSwapped = (state: State): State => {
 };
 
 /** Launches the standby group's instances. */
-const launch = (tick: Tick, failover: Failover): Planned => {
+const launch = (tick: PlanContext, failover: Failover): PlanAndState => {
   const { policy, observation } = tick;
   const { size, to } = failover;
   const standby = inventoryOf(tick, to);
@@ -252,7 +252,7 @@ const shortageOf = ([first]: readonly Instance[]): string =>
 /**
  * All new members must list each other and no other member. At the deadline quorum is enough; the rest are evicted later.
  */
-const form = (tick: Tick, failover: Failover, seen: GroupDiagnosis | null): Planned => {
+const form = (tick: PlanContext, failover: Failover, seen: GroupDiagnosis | null): PlanAndState => {
   const { policy } = tick;
   const standby = inventoryOf(tick, failover.to);
   const leaving = (standby.ok ? standby.value.instances : []).filter(isLeaving);
@@ -277,13 +277,13 @@ const form = (tick: Tick, failover: Failover, seen: GroupDiagnosis | null): Plan
 };
 
 /** Sessions are copied from readable members, or restored from a snapshot if there is none. */
-const afterForm = (tick: Tick): ForwardPhase => {
+const afterForm = (tick: PlanContext): ForwardPhase => {
   const { policy } = tick;
   if (isAllGone(tick)) return policy.vault === null ? 'verify' : 'restore';
   return policy.sessions ? 'copy' : 'verify';
 };
 
-const copy = (tick: Tick, failover: Failover): Planned => {
+const copy = (tick: PlanContext, failover: Failover): PlanAndState => {
   const { policy } = tick;
   if (isAllGone(tick) || isReplicationAbandoned(tick, failover))
     return nextPhase(tick, failover, 'verify');
@@ -300,14 +300,14 @@ const copy = (tick: Tick, failover: Failover): Planned => {
 
 /** Keeps session replication running while the load balancer checks the new group's targets. */
 const continueReplication = (
-  tick: Tick,
+  tick: PlanContext,
   before: Failover,
 ): ReturnType<typeof ensureReplication> => {
   const [, failover, acts] = ensureReplication(tick, before);
   return [tick, failover, [...prepareForTraffic(tick, failover), ...acts]];
 };
 
-const isolate = (tick: Tick, failover: Failover): Planned => {
+const isolate = (tick: PlanContext, failover: Failover): PlanAndState => {
   if (failover.isPlanned) return nextPhase(tick, failover, 'level');
   const isolated = killUnhealthy(tick, failover);
   if (isolated.acts.length > 0) {
@@ -330,7 +330,7 @@ const TOLERANCES_MAX = 3;
  * A gap between ticks restarts a zombie's tolerance, and the gate spares it meanwhile. The backups of its sessions
  * cannot be read while it is a member, so the deadline counts from the end of that tolerance.
  */
-const isWaitingForKills = (tick: Tick, failover: Failover): boolean => {
+const isWaitingForKills = (tick: PlanContext, failover: Failover): boolean => {
   const { policy, nodes, cluster, observation } = tick;
   const toleratedUntilMs = nodes
     .filter(({ condition }) => condition === 'Zombie' && cluster.core.length > 0)
@@ -349,10 +349,10 @@ const isWaitingForKills = (tick: Tick, failover: Failover): boolean => {
  * only those members hold.
  */
 const killUnhealthyEarly = (
-  tick: Tick,
+  tick: PlanContext,
   failover: Failover,
-  acts: readonly Act[],
-): [tick: Tick, failover: Failover, acts: readonly Act[]] => {
+  acts: readonly Action[],
+): [tick: PlanContext, failover: Failover, acts: readonly Action[]] => {
   const isUrgent = failover.begunBy === 'loss' && tick.policy.prefer === 'mitigation';
   if (!isUrgent) return [tick, failover, acts];
   const isolated = killUnhealthy(tick, failover);
@@ -366,9 +366,9 @@ const killUnhealthyEarly = (
  * @returns the actions that are due, and the tick and the failover that record them
  */
 const killUnhealthy = (
-  tick: Tick,
+  tick: PlanContext,
   failover: Failover,
-): { readonly tick: Tick; readonly failover: Failover; readonly acts: readonly Act[] } => {
+): { readonly tick: PlanContext; readonly failover: Failover; readonly acts: readonly Action[] } => {
   const { nowMs } = tick.observation;
   const victims = nowMs - failover.isolatedAtMs >= KILL_RETRY_MS ? membersToKill(tick) : [];
   if (victims.length === 0) return { tick, failover, acts: [] };
@@ -383,7 +383,7 @@ const killUnhealthy = (
 const KILL_RETRY_MS = 8_000;
 
 /** The unhealthy members that healthy members wait for, and that the permit allows to be killed. */
-const membersToKill = (tick: Tick): readonly Member[] =>
+const membersToKill = (tick: PlanContext): readonly Member[] =>
   tick.nodes.filter(
     (node) =>
       (node.condition === 'Zombie' ||
@@ -394,13 +394,13 @@ const membersToKill = (tick: Tick): readonly Member[] =>
   );
 
 /** The switch would log out the users whose partitions are unread. */
-const awaitsUnreadSessions = (tick: Tick, failover: Failover): boolean =>
+const awaitsUnreadSessions = (tick: PlanContext, failover: Failover): boolean =>
   failover.begunBy === 'loss' &&
   isOldGroupServing(tick) &&
   (reportOf(tick.observation, failover)?.unreachable ?? 0) > 0 &&
   !isLate(tick, failover, tick.policy.levelDeadlineMs);
 
-const catchUp = (tick: Tick, failover: Failover): Planned => {
+const catchUp = (tick: PlanContext, failover: Failover): PlanAndState => {
   const { policy } = tick;
   if (isAllGone(tick) || isReplicationAbandoned(tick, failover))
     return nextPhase(tick, failover, 'verify');
@@ -419,7 +419,7 @@ const catchUp = (tick: Tick, failover: Failover): Planned => {
  * Restores the latest snapshot into the new group when no member of the old group can be read. A failed restore never
  * stops the failover, because a cluster without sessions is better than no cluster.
  */
-const restoreSnapshot = (tick: Tick, failover: Failover): Planned => {
+const restoreSnapshot = (tick: PlanContext, failover: Failover): PlanAndState => {
   const { policy, observation } = tick;
   const report = reportOf(observation, failover);
   const isFailing = report?.phase === 'failed' && isLate(tick, failover, RESTORE_RETRY_MS);
@@ -449,7 +449,7 @@ const describeRestored = (report: ReplicationReport | null): string =>
     : `snapshot: ${report.moved} sessions restored, ${report.detail}`;
 
 /** Proceeds to the switch once the new group is verified and the load balancer still routes to the old group. */
-const verify = (tick: Tick, failover: Failover): Planned => {
+const verify = (tick: PlanContext, failover: Failover): PlanAndState => {
   const { policy } = tick;
   if (policy.sessions && canStartReplicationLate(tick, failover))
     return nextPhase(tick, failover, 'copy');
@@ -468,7 +468,7 @@ const verify = (tick: Tick, failover: Failover): Planned => {
   );
 };
 
-const problemWithRouting = ({ observation }: Tick, { from }: Failover): string | null => {
+const problemWithRouting = ({ observation }: PlanContext, { from }: Failover): string | null => {
   const { routing } = observation.move ?? {};
   if (routing?.ok !== true)
     return `the load balancer cannot be read: ${routing?.error ?? 'it was not asked'}`;
@@ -476,13 +476,13 @@ const problemWithRouting = ({ observation }: Tick, { from }: Failover): string |
 };
 
 /** No member of the old group could be read before, and now one can. */
-const canStartReplicationLate = (tick: Tick, failover: Failover): boolean => {
+const canStartReplicationLate = (tick: PlanContext, failover: Failover): boolean => {
   const [, , acts] = ensureReplication(tick, failover);
   return !isReplicationRequested(failover) && !isAllGone(tick) && acts.length > 0;
 };
 
 /** The switch is requested only while the new group still passes verification. */
-const switchOver = (tick: Tick, failover: Failover): Planned => {
+const switchOver = (tick: PlanContext, failover: Failover): PlanAndState => {
   const refusal = fatalRefusal(failover);
   if (refusal !== null) return beginUndo(tick, failover, refusal);
   const { problem } = verifyNewGroup(tick, failover);
@@ -492,7 +492,7 @@ const switchOver = (tick: Tick, failover: Failover): Planned => {
   return planFailoverActions(tick, failover, acts, 'routing all traffic to the new group');
 };
 
-type PhasePlanner = (tick: Tick, failover: Failover, seen: GroupDiagnosis | null) => Planned;
+type PhasePlanner = (tick: PlanContext, failover: Failover, seen: GroupDiagnosis | null) => PlanAndState;
 
 const PHASE_PLANNERS: Readonly<Record<FailoverPhase, PhasePlanner>> = {
   launch,

@@ -9,12 +9,12 @@
 import { graceOf } from '../diagnosis/grace.ts';
 import { hasTrafficLeft } from '../group-by-tag.ts';
 import {
-  type Act,
+  type Action,
   blockedBy,
   blockedPlan,
   type Member,
-  type Planned,
-  type Tick,
+  type PlanAndState,
+  type PlanContext,
 } from '../model/actions.ts';
 import { clusterHasQuorum, type Diagnosis } from '../model/diagnosis.ts';
 import { instanceIn } from '../model/observation.ts';
@@ -35,7 +35,7 @@ import {
   planUndo,
 } from './transitions.ts';
 
-export const planRebuild = (tick: Tick, failover: Failover): Planned => {
+export const planRebuild = (tick: PlanContext, failover: Failover): PlanAndState => {
   const { policy, state, cluster, observation } = tick;
   const { nowMs, inventory } = observation;
   const { holds } = tick;
@@ -94,7 +94,7 @@ export const planRebuild = (tick: Tick, failover: Failover): Planned => {
 const SUSPEND_DEADLINE_MS = 15_000;
 
 /** The failed members whose instances are not leaving the group. */
-const replaceableFailedMembers = ({ nodes, observation }: Tick): readonly Member[] =>
+const replaceableFailedMembers = ({ nodes, observation }: PlanContext): readonly Member[] =>
   nodes.filter(({ condition, instanceId }) => {
     const instance = instanceIn(observation, instanceId);
     return FAILED_CONDITIONS.includes(condition) && instance !== undefined && !isLeaving(instance);
@@ -103,9 +103,9 @@ const replaceableFailedMembers = ({ nodes, observation }: Tick): readonly Member
 const FAILED_CONDITIONS: readonly Diagnosis['condition'][] = ['Zombie', 'Stuck', 'Dead'];
 
 /** A member that its peers still list blocks them, so it is killed too. The replacement does not wait for the kill. */
-const removalActions = (tick: Tick, node: Diagnosis, failover: Failover): readonly Act[] => {
+const removalActions = (tick: PlanContext, node: Diagnosis, failover: Failover): readonly Action[] => {
   const target = targetOf(node);
-  const replace: Act = { kind: 'replace', target, shrink: false };
+  const replace: Action = { kind: 'replace', target, shrink: false };
   if (node.condition === 'Dead') return [replace];
   return [killActionFor(tick, node, failover), replace];
 };

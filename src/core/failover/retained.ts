@@ -7,31 +7,31 @@ import {
   type GroupAction,
   idlePlan,
   type MaintenanceActions,
-  type Planned,
+  type PlanAndState,
   type SafetyBlock,
-  type Tick,
+  type PlanContext,
 } from '../model/actions.ts';
 import { inventoryOf } from '../model/observation.ts';
 import { isSame } from '../model/observed/identity.ts';
 import { type Inventory, isDetached, isInForeignStandby } from '../model/observed/inventory.ts';
 import { type OperatorCommandRecord, type State, withCommandResult } from '../model/state.ts';
 import type { Retained } from '../model/stored/failover.ts';
-import { refusalsOf } from '../safety/permit.ts';
+import { blocksFor } from '../safety/permit.ts';
 import { isEnded, SCALE_IN_WAIT_MS, terminateLeftoverInstances } from './old-group.ts';
 
-type RetainedUpkeep = MaintenanceActions & Pick<Planned, 'state'>;
+type RetainedUpkeep = MaintenanceActions & Pick<PlanAndState, 'state'>;
 
 /** Why the `retire` command cannot run now. */
-export const blocksRetiringGroup = (tick: Tick): readonly SafetyBlock[] => {
+export const blocksRetiringGroup = (tick: PlanContext): readonly SafetyBlock[] => {
   const { retained } = tick.state;
   if (retained === undefined)
     return [blockedBy('I1', 'no group was kept running after a failover')];
   if (retained.retiring !== undefined)
     return [blockedBy('I1', 'the group is being retired already')];
-  return refusalsOf(tick, { kind: 'scale', side: retained.side, desired: 0 });
+  return blocksFor(tick, { kind: 'scale', side: retained.side, desired: 0 });
 };
 
-export const beginRetiringGroup = (tick: Tick, orderId: string): Planned => {
+export const beginRetiringGroup = (tick: PlanContext, orderId: string): PlanAndState => {
   const { state, observation } = tick;
   const retiring = { orderId, sinceMs: observation.nowMs };
   return idlePlan(tick, {
@@ -41,7 +41,7 @@ export const beginRetiringGroup = (tick: Tick, orderId: string): Planned => {
 };
 
 /** Retires the group if an operator has asked for that. @param state includes what this tick has planned so far */
-export const maintainRetainedGroup = (tick: Tick, state: State): RetainedUpkeep => {
+export const maintainRetainedGroup = (tick: PlanContext, state: State): RetainedUpkeep => {
   const { retained } = state;
   const idle = { state, acts: [], reason: '' };
   // A version that does not know the record has moved the traffic back to the retained group.
@@ -93,7 +93,7 @@ const scaleInActions = (
 const RETIRED = { status: 'done', detail: 'the group is retired' } as const;
 
 const withoutRetainedGroup = (
-  { observation: { nowMs } }: Tick,
+  { observation: { nowMs } }: PlanContext,
   { retained, ...state }: State,
   result: Pick<OperatorCommandRecord, 'status' | 'detail'> = RETIRED,
 ): State => {

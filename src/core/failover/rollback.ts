@@ -2,7 +2,7 @@
  * What a failover has changed, and how each change is undone. A change is recorded before it is made, and removed from the record only
  * when AWS shows the earlier state again (I8).
  */
-import type { GroupAction, Tick } from '../model/actions.ts';
+import type { GroupAction, PlanContext } from '../model/actions.ts';
 import { inventoryOf, type Observation } from '../model/observation.ts';
 import type { GroupColor } from '../model/observed/identity.ts';
 import { type Inventory, isDetached, isInForeignStandby } from '../model/observed/inventory.ts';
@@ -16,7 +16,7 @@ import { blocksGroupWithTraffic } from '../safety/group.ts';
  * Whether AWS shows the earlier state. An unreadable state does not count as restored, nor does one that was read before the last
  * change could have been made.
  */
-const isRestored = (tick: Tick, failover: Failover, entry: FailoverChange): boolean => {
+const isRestored = (tick: PlanContext, failover: Failover, entry: FailoverChange): boolean => {
   switch (entry.what) {
     case 'preview': {
       const { routing } = tick.observation.move ?? {};
@@ -96,7 +96,7 @@ const rollbackAction = (
 
 /** The remaining changes and the actions that undo them, the last change first. */
 export const restore = (
-  tick: Tick,
+  tick: PlanContext,
   failover: Failover,
 ): { readonly left: readonly FailoverChange[]; readonly acts: readonly GroupAction[] } => {
   const left = failover.changed.flatMap((entry) =>
@@ -129,7 +129,7 @@ export const withStale = ({ changed, to }: Failover, isCarried: boolean): Failov
 
 /** Keeps a group running after the failover. A member in Standby there stays until the group is retired (retained.ts). */
 export const withRetainedGroup = (
-  { state, observation }: Tick,
+  { state, observation }: PlanContext,
   failover: Failover,
   side: GroupColor,
 ): { readonly state: State; readonly failover: Failover } => {
@@ -169,7 +169,7 @@ const TRAFFIC_TIMEOUT_MS = 60_000;
  *
  * @returns the same object while nothing is abandoned
  */
-export const dropUnreachableUndo = (tick: Tick, failover: Failover): Failover => {
+export const dropUnreachableUndo = (tick: PlanContext, failover: Failover): Failover => {
   const isLost = (entry: FailoverChange): boolean =>
     reasonToAbandon(tick, failover, entry) !== null;
   const [lost] = failover.changed.filter(isLost);
@@ -183,7 +183,7 @@ export const dropUnreachableUndo = (tick: Tick, failover: Failover): Failover =>
 };
 
 /** The active group is never abandoned for being unreadable: without its inventory no action is taken at all (I2). */
-const reasonToAbandon = (tick: Tick, failover: Failover, entry: FailoverChange): string | null => {
+const reasonToAbandon = (tick: PlanContext, failover: Failover, entry: FailoverChange): string | null => {
   if (entry.what === 'preview' || entry.what === 'courier') return null;
   const { state, observation } = tick;
   const { phaseSinceMs } = failover;
@@ -214,7 +214,7 @@ const reasonToAbandon = (tick: Tick, failover: Failover, entry: FailoverChange):
  * @returns the rollback actions, and the state that waits for the backups
  */
 export const shrinkOneByOne = (
-  tick: Tick,
+  tick: PlanContext,
   { path, from, to }: Failover,
   acts: readonly GroupAction[],
 ): { readonly acts: readonly GroupAction[]; readonly state: State } => {

@@ -8,16 +8,16 @@
  */
 
 import {
-  type Act,
+  type Action,
   type ActionOutcome,
   actionPlan,
-  type Planned,
-  type Situation,
-  type Tick,
+  type PlanAndState,
+  type Assessment,
+  type PlanContext,
 } from '../model/actions.ts';
 import type { Observation } from '../model/observation.ts';
 import type { ReplicationReport } from '../model/observed/failover.ts';
-import type { GroupColor, Target } from '../model/observed/identity.ts';
+import type { GroupColor, InstanceRef } from '../model/observed/identity.ts';
 import type { State } from '../model/state.ts';
 import type { Failover, SnapshotState } from '../model/stored/failover.ts';
 import { remediationsOf } from '../operations.ts';
@@ -73,7 +73,7 @@ const RESTART_DELAY_MS = 5_000;
  * must have been read, because the old cluster is healthy.
  */
 export const hasReplicationCaughtUp = (
-  { policy, observation }: Pick<Tick, 'policy' | 'observation'>,
+  { policy, observation }: Pick<PlanContext, 'policy' | 'observation'>,
   failover: Failover,
 ): boolean => {
   const report = reportOf(observation, failover);
@@ -91,7 +91,7 @@ export const hasReplicationCaughtUp = (
 
 /** Replication read every partition of the old group, caught up, had no problem before the switch, and ended when it was told to. */
 export const isCopyVerified = (
-  { policy, observation }: Pick<Situation, 'policy' | 'observation'>,
+  { policy, observation }: Pick<Assessment, 'policy' | 'observation'>,
   failover: Failover,
 ): boolean => {
   const report = reportOf(observation, failover);
@@ -107,7 +107,7 @@ export const isCopyVerified = (
 };
 
 /** No worker was started, or it stopped reporting, or it failed a while ago. A job that has ended needs no worker. */
-const needsNewWorker = ({ policy, observation }: Tick, failover: Failover): boolean => {
+const needsNewWorker = ({ policy, observation }: PlanContext, failover: Failover): boolean => {
   const silentMs =
     failover.courier === null ? Infinity : observation.nowMs - failover.courier.heardAtMs;
   const phase = reportOf(observation, failover)?.phase;
@@ -117,7 +117,7 @@ const needsNewWorker = ({ policy, observation }: Tick, failover: Failover): bool
 
 /** Records that a replication worker is requested in this tick. */
 export const withReplicationRequested = (
-  { observation }: Pick<Tick, 'observation'>,
+  { observation }: Pick<PlanContext, 'observation'>,
   failover: Failover,
   more: { readonly isRestoring?: true } = {},
 ): Failover => ({
@@ -143,10 +143,10 @@ export const isRestoring = ({ changed }: Failover): boolean =>
  * @param isFromVault restore a snapshot, because no member of the old group can be read
  */
 export const ensureReplication = (
-  tick: Tick,
+  tick: PlanContext,
   before: Failover,
   isFromVault: boolean = isRestoring(before),
-): [tick: Tick, failover: Failover, acts: readonly Act[]] => {
+): [tick: PlanContext, failover: Failover, acts: readonly Action[]] => {
   const [from, to] = [
     readableMembersOf(tick.state, before.from),
     readableMembersOf(tick.state, before.to),
@@ -182,7 +182,7 @@ export const withReplicationOutcome = (
 };
 
 /** The healthy members of a group, and its stalled members, some of whose partitions may still respond. */
-export const readableMembersOf = ({ sides }: State, side: GroupColor): readonly Target[] => {
+export const readableMembersOf = ({ sides }: State, side: GroupColor): readonly InstanceRef[] => {
   const { core, nodes } = sides[side];
   const stalled = Object.keys(nodes).filter((id) => nodes[id]?.condition === 'Stuck');
   return [...new Set([...core, ...stalled])].flatMap((instanceId) => {
@@ -210,7 +210,7 @@ export const latestSnapshotAgeMs = (vault: SnapshotState | null, nowMs: number):
 export const EVERY_SESSION = 'every session: no member that holds one is left';
 
 /** Describes the expected data loss when no member is left, including the logouts that a snapshot would undo. */
-export const totalLoss = ({ policy: { vault }, state, observation }: Situation): string => {
+export const totalLoss = ({ policy: { vault }, state, observation }: Assessment): string => {
   if (vault === null) return EVERY_SESSION;
   const ageMs = latestSnapshotAgeMs(state.vault, observation.nowMs);
   if (ageMs === null) return `${EVERY_SESSION}, and there is no snapshot`;
@@ -227,7 +227,7 @@ const SNAPSHOT_RETRY_MS = 60_000;
  * Replaces an idle plan with a snapshot when one is due, the cluster is fully healthy and no safety rule blocks actions.
  * Every other plan is returned unchanged.
  */
-export const planSessionSnapshot = (tick: Tick, planned: Planned): Planned => {
+export const planSessionSnapshot = (tick: PlanContext, planned: PlanAndState): PlanAndState => {
   const { policy, cluster, observation } = tick;
   const { nowMs } = observation;
   const { state, plan } = planned;
@@ -242,7 +242,7 @@ export const planSessionSnapshot = (tick: Tick, planned: Planned): Planned => {
   return actionPlan(plan, next, [act], 'a session snapshot is due');
 };
 
-const isSnapshotDue = (vault: Tick['policy']['vault'], state: State, nowMs: number): boolean => {
+const isSnapshotDue = (vault: PlanContext['policy']['vault'], state: State, nowMs: number): boolean => {
   if (vault === null) return false;
   const ageMs = latestSnapshotAgeMs(state.vault, nowMs);
   const restMs = Math.min(vault.everyMs, SNAPSHOT_RETRY_MS);

@@ -1,12 +1,12 @@
 /** The phase transitions of a failover: advance, roll back, fail back and finish. */
 
 import {
-  type Act,
+  type Action,
   actionPlan,
   idlePlan,
-  type Planned,
+  type PlanAndState,
   type SafetyBlock,
-  type Tick,
+  type PlanContext,
 } from '../model/actions.ts';
 import type { Diagnosis } from '../model/diagnosis.ts';
 import { interrupted } from '../model/evictions.ts';
@@ -18,11 +18,11 @@ import {
   reasonToUndo,
   toForwardPhase,
 } from '../model/stored/failover.ts';
-import { refusalsOf } from '../safety/permit.ts';
+import { blocksFor } from '../safety/permit.ts';
 import { restore, shrinkOneByOne, withRetainedGroup, withStale } from './rollback.ts';
 import { isReplicationRequested, isRestoring, jobToUndo, reportOf } from './sessions.ts';
 
-const enterPhase = (tick: Tick, state: State, failover: Failover): Planned => {
+const enterPhase = (tick: PlanContext, state: State, failover: Failover): PlanAndState => {
   const phaseSinceMs = tick.observation.nowMs;
   // The next phase is checked immediately.
   return idlePlan(
@@ -32,18 +32,18 @@ const enterPhase = (tick: Tick, state: State, failover: Failover): Planned => {
 };
 
 export const nextPhase = (
-  tick: Tick,
+  tick: PlanContext,
   failover: Failover,
   phase: ForwardPhase,
   state: State = tick.state,
-): Planned => enterPhase(tick, state, toForwardPhase(failover, phase));
+): PlanAndState => enterPhase(tick, state, toForwardPhase(failover, phase));
 
 export const beginUndo = (
-  tick: Tick,
+  tick: PlanContext,
   given: Failover,
   undoneFor: string,
   more: { readonly abortedFor?: string; readonly isStandbyFit?: true } = {},
-): Planned => {
+): PlanAndState => {
   // After a failed failback, the original group holds the only copy of the sessions that were never replicated.
   const isRetained = given.wasCopied === false && given.phase !== 'undo';
   const { state, failover } = isRetained
@@ -61,11 +61,11 @@ export const beginUndo = (
 };
 
 export const planFailoverActions = (
-  tick: Tick,
+  tick: PlanContext,
   failover: Failover,
-  acts: readonly Act[],
+  acts: readonly Action[],
   reason: string,
-): Planned => {
+): PlanAndState => {
   const state = { ...tick.state, failover };
   if (acts.length === 0) return idlePlan(tick, state);
   return actionPlan(tick, state, acts, `failover: ${reason}`);
@@ -73,17 +73,17 @@ export const planFailoverActions = (
 
 /** Why a failover may not remove this member. */
 export const blocksInFailover = (
-  tick: Tick,
+  tick: PlanContext,
   kind: 'kill' | 'replace',
   { instanceId }: Diagnosis,
-): readonly SafetyBlock[] => refusalsOf(tick, { kind, purpose: 'failover', instanceId });
+): readonly SafetyBlock[] => blocksFor(tick, { kind, purpose: 'failover', instanceId });
 
 /** The action that asks an unhealthy member's host to kill the process. */
 export const killActionFor = (
-  { policy, observation: { nowMs } }: Tick,
+  { policy, observation: { nowMs } }: PlanContext,
   node: Diagnosis,
   { fence }: Failover,
-): Act => ({
+): Action => ({
   kind: 'kill',
   target: targetOf(node),
   fence,
@@ -92,7 +92,7 @@ export const killActionFor = (
 });
 
 /** Rolls back every recorded change, retrying until AWS shows the earlier state, and then ends the failover. */
-export const planUndo = (tick: Tick, failover: Failover): Planned => {
+export const planUndo = (tick: PlanContext, failover: Failover): PlanAndState => {
   const { policy, state, observation } = tick;
   const { left, acts } = restore(tick, failover);
   if (left.length > 0) {
@@ -139,7 +139,7 @@ const FALSE_START_DELAY_MAX_MS = 120_000;
  * false start delays nothing, because a real outage may follow a scare.
  */
 const withFalseStart = (
-  { policy: { failoverBackoffMs }, observation: { nowMs } }: Tick,
+  { policy: { failoverBackoffMs }, observation: { nowMs } }: PlanContext,
   state: State,
 ): State => {
   const { falseStarts: last, failoverAfterMs } = state;
@@ -156,7 +156,7 @@ const withFalseStart = (
 const MIN_TICKS_PER_PHASE = 2;
 
 export const isLate = (
-  { policy: { suspectTickEveryMs }, observation: { nowMs } }: Tick,
+  { policy: { suspectTickEveryMs }, observation: { nowMs } }: PlanContext,
   { phaseSinceMs }: Failover,
   deadlineMs: number,
 ): boolean =>
@@ -168,7 +168,7 @@ export const isLate = (
  *
  * @returns the plan, or the reason why the abort is refused
  */
-export const abort = (tick: Tick, failover: Failover, by: string): Planned | string => {
+export const abort = (tick: PlanContext, failover: Failover, by: string): PlanAndState | string => {
   const why = `aborted by ${by}`;
   if (failover.phase === 'drain') return beginFailback(tick, failover, why);
   const isUndone =
@@ -185,11 +185,11 @@ export const abort = (tick: Tick, failover: Failover, by: string): Planned | str
  * direction, which first replicates the new group's writes.
  */
 export const beginFailback = (
-  tick: Tick,
+  tick: PlanContext,
   failover: Failover,
   why: string,
   state: State = tick.state,
-): Planned => {
+): PlanAndState => {
   const fence = state.fence + 1;
   const report = reportOf(tick.observation, failover);
   const { copyProblem, ...kept } = failover;

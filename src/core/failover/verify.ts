@@ -1,7 +1,7 @@
 /** Verifies the new group before traffic is switched to it (I10): it serves requests, and its sessions are up to date. */
 
 import { lostSinceMs } from '../diagnosis/quorum-loss.ts';
-import type { Act, GroupAction, Situation, Tick } from '../model/actions.ts';
+import type { Action, GroupAction, Assessment, PlanContext } from '../model/actions.ts';
 import {
   clusterHasQuorum,
   type GroupDiagnosis,
@@ -28,7 +28,7 @@ import { hasReplicationCaughtUp, isReplicationRequested } from './sessions.ts';
 const PHASES_BEFORE_SWITCH: readonly FailoverPhase[] = ['launch', ...PREPARING_PHASES];
 
 /** A planned switchover becomes an emergency failover if the cluster loses quorum in the meantime. */
-export const escalateOnQuorumLoss = (tick: Tick, failover: Failover): Failover => {
+export const escalateOnQuorumLoss = (tick: PlanContext, failover: Failover): Failover => {
   const { nowMs } = tick.observation;
   const { condition, because: how } = tick.cluster;
   if (!failover.isPlanned || !PHASES_BEFORE_SWITCH.includes(failover.phase)) return failover;
@@ -43,7 +43,7 @@ export const escalateOnQuorumLoss = (tick: Tick, failover: Failover): Failover =
 };
 
 /** Why the failover should be cancelled before the switch, for a reason that is not the standby's fault. */
-export const reasonToCancel = (tick: Tick, failover: Failover): string | null => {
+export const reasonToCancel = (tick: PlanContext, failover: Failover): string | null => {
   const { begunBy, isPlanned, phase } = failover;
   if (!PHASES_BEFORE_SWITCH.includes(phase)) return null;
   const { condition } = tick.cluster;
@@ -53,7 +53,7 @@ export const reasonToCancel = (tick: Tick, failover: Failover): string | null =>
 
 /** Why the new group must not get the traffic; `null` if no problem is known. */
 export const reasonAgainstNewGroup = (
-  tick: Tick,
+  tick: PlanContext,
   { phase, size }: Failover,
   seen: GroupDiagnosis | null,
 ): string | null => {
@@ -67,14 +67,14 @@ export const reasonAgainstNewGroup = (
  * Evictions are suspended before the switch, but an unhealthy member makes requests fail now, so the switchover gives
  * way. Without quorum no member can be evicted, and the switchover continues as the remediation.
  */
-const pendingEvictionReason = ({ nodes, cluster, observation }: Tick): string | null => {
+const pendingEvictionReason = ({ nodes, cluster, observation }: PlanContext): string | null => {
   const sick = nodes.find((node) => isEvictable(node, observation.nowMs));
   return sick === undefined || !clusterHasQuorum(cluster)
     ? null
     : `${sick.instanceId} is ${sick.condition} and is evicted first: try again when the cluster has recovered`;
 };
 
-const mixedWithOldCluster = ({ state, observation }: Tick, seen: GroupDiagnosis): string | null => {
+const mixedWithOldCluster = ({ state, observation }: PlanContext, seen: GroupDiagnosis): string | null => {
   const old = activeGroupState(state);
   const standby = observation.move?.other?.inventory;
   const address =
@@ -100,7 +100,7 @@ export const unknownMemberSuffix = (seen: GroupDiagnosis | null): string => {
 };
 
 const failsToForm = (
-  { observation: { nowMs } }: Tick,
+  { observation: { nowMs } }: PlanContext,
   seen: GroupDiagnosis,
   size: number,
 ): string | null => {
@@ -119,7 +119,7 @@ const failsToForm = (
  * rolled back.
  */
 const dismissIslands = (
-  { state, observation }: Tick,
+  { state, observation }: PlanContext,
   { to, size }: Failover,
 ): readonly GroupAction[] => {
   const standby = inventoryOf({ state, observation }, to);
@@ -143,14 +143,14 @@ const dismissIslands = (
 };
 
 /** Prepares the new group for traffic: starts the load balancer's checks, and replaces members that have not joined. */
-export const prepareForTraffic = (tick: Tick, failover: Failover): readonly Act[] => [
+export const prepareForTraffic = (tick: PlanContext, failover: Failover): readonly Action[] => [
   ...addPreviewRule(tick, failover),
   ...dismissIslands(tick, failover),
 ];
 
 /** All members of the new group are healthy, and the application check fails on none of them. */
 export const areUp = (
-  { observation: { move } }: Tick,
+  { observation: { move } }: PlanContext,
   { size }: Failover,
   seen: GroupDiagnosis | null,
 ): boolean => {
@@ -172,7 +172,7 @@ export interface Verification {
  * The new group responds, a majority of its members is healthy, all healthy members form one cluster, and its sessions
  * are up to date where required.
  */
-export const verifyNewGroup = (tick: Tick, failover: Failover): Verification => {
+export const verifyNewGroup = (tick: PlanContext, failover: Failover): Verification => {
   const check = tick.policy.verifyBy === 'balancer' ? checkThroughBalancer(tick, failover) : null;
   if (check?.result === 'failed') return { problem: check.reason, directBecause: null };
   const problem =
@@ -181,7 +181,7 @@ export const verifyNewGroup = (tick: Tick, failover: Failover): Verification => 
   return { problem, directBecause: check?.result === 'direct' ? check.reason : null };
 };
 
-const problemWithSessions = (tick: Tick, failover: Failover): string | null => {
+const problemWithSessions = (tick: PlanContext, failover: Failover): string | null => {
   // With `prefer: mitigation` after a loss of quorum, or with no readable member left, replication is not awaited.
   const mayLag =
     (failover.begunBy === 'loss' && tick.policy.prefer === 'mitigation') || isAllGone(tick);
@@ -191,7 +191,7 @@ const problemWithSessions = (tick: Tick, failover: Failover): string | null => {
 };
 
 /** @param isDirect the probers' application checks stand in for the request through the load balancer */
-const problemWithMembers = (tick: Tick, failover: Failover, isDirect: boolean): string | null => {
+const problemWithMembers = (tick: PlanContext, failover: Failover, isDirect: boolean): string | null => {
   const { to, size } = failover;
   const standby = inventoryOf(tick, to);
   if (!standby.ok) return `the new group cannot be read: ${standby.error}`;
@@ -219,7 +219,7 @@ const problemWithMembers = (tick: Tick, failover: Failover, isDirect: boolean): 
 };
 
 /** A target that no rule forwards to has no health checks before the switch. old-group.ts waits for them afterwards. */
-const mayServe = (tick: Tick, failover: Failover, target: TargetState): boolean => {
+const mayServe = (tick: PlanContext, failover: Failover, target: TargetState): boolean => {
   if (tick.policy.verifyBy === 'nodes') return true;
   const isChecked = reasonForNoRule(tick, failover) === null;
   return target === 'healthy' || (!isChecked && (target === 'unused' || target === 'initial'));
@@ -235,7 +235,7 @@ const passesApplicationCheck = (rounds: readonly Round[], instanceId: string): b
 };
 
 /** No member of the old group can be read any more, for certain. A single failed probe round is not enough. */
-export const isAllGone = ({ cluster, state }: Situation): boolean => {
+export const isAllGone = ({ cluster, state }: Assessment): boolean => {
   const { loss, nodes } = activeGroupState(state);
   const isPartlyStalled = Object.values(nodes).some(({ streaks }) =>
     Object.values(streaks).some(({ stall }) => stall?.allMs === null && stall.seenAtMs !== null),

@@ -4,16 +4,16 @@ import type { Policy } from '../policy.ts';
 import type { Facts, MemberFacts } from '../safety/facts/facts.ts';
 import type { ClusterDiagnosis, Diagnosis } from './diagnosis.ts';
 import type { Observation } from './observation.ts';
-import type { Address, GroupColor, InstanceId, Target } from './observed/identity.ts';
+import type { Address, GroupColor, InstanceId, InstanceRef } from './observed/identity.ts';
 import type { State } from './state.ts';
 
 /** One call to AWS or to a host. Ids come from AWS or the fleets file, never from a member (I12). */
-export type Act = MemberAction | GroupAction | HostQuery;
+export type Action = MemberAction | GroupAction | HostQuery;
 
 /** A read-only query to a host about its member's service. */
 export interface HostQuery {
   readonly kind: 'ask';
-  readonly target: Target;
+  readonly target: InstanceRef;
   /** Where the probers reached the member's present process; 0: on `member.port`. The loop adds it just before the call. */
   readonly port?: number;
 }
@@ -21,13 +21,13 @@ export interface HostQuery {
 /** An action on one member. `fence` is the fencing token: hosts refuse a lower number for the same victim. */
 export type MemberAction =
   /** Removes the member from the load balancer. Skipped if it is the last healthy target. */
-  | { readonly kind: 'deregister'; readonly target: Target }
+  | { readonly kind: 'deregister'; readonly target: InstanceRef }
   /** Reverts `deregister` when the member has recovered. `side` names its group if that is not the active one. */
-  | { readonly kind: 'register'; readonly target: Target; readonly side?: GroupColor }
+  | { readonly kind: 'register'; readonly target: InstanceRef; readonly side?: GroupColor }
   /** Asks the victim's host to kill the member's process. */
   | {
       readonly kind: 'kill';
-      readonly target: Target;
+      readonly target: InstanceRef;
       readonly fence: number;
       /** The host refuses the SSM command after this time. */
       readonly notAfterMs: number;
@@ -41,7 +41,7 @@ export type MemberAction =
   /** Asks the host to start a service that has failed, or that the kill or stop with this fence number took down. */
   | {
       readonly kind: 'start';
-      readonly target: Target;
+      readonly target: InstanceRef;
       readonly fence: number;
       readonly notAfterMs: number;
       /** As in `HostQuery`. */
@@ -50,7 +50,7 @@ export type MemberAction =
   /** Asks the peers' hosts to block the victim's address until `untilMs`, or until the fence is lifted. */
   | {
       readonly kind: 'fence';
-      readonly target: Target;
+      readonly target: InstanceRef;
       readonly otherAddresses?: readonly Address[];
       readonly hosts: readonly InstanceId[];
       readonly fence: number;
@@ -62,7 +62,7 @@ export type MemberAction =
   /** Reverts `fence`. */
   | {
       readonly kind: 'lift';
-      readonly target: Target;
+      readonly target: InstanceRef;
       readonly hosts: readonly InstanceId[];
       readonly fence: number;
       readonly notAfterMs: number;
@@ -71,7 +71,7 @@ export type MemberAction =
   /** Asks the host to stop the member gracefully within `stopMs`. */
   | {
       readonly kind: 'stop';
-      readonly target: Target;
+      readonly target: InstanceRef;
       readonly fence: number;
       readonly notAfterMs: number;
       readonly stopMs: number;
@@ -79,15 +79,15 @@ export type MemberAction =
       readonly port?: number;
     }
   /** Auto Scaling drains the instance and launches a spare. The member stays in the cluster. */
-  | { readonly kind: 'enterStandby'; readonly target: Target }
+  | { readonly kind: 'enterStandby'; readonly target: InstanceRef }
   /** Reverts `enterStandby`, and raises the desired capacity by one. */
-  | { readonly kind: 'exitStandby'; readonly target: Target }
+  | { readonly kind: 'exitStandby'; readonly target: InstanceRef }
   /** Restores the group's desired capacity after `exitStandby`. */
-  | { readonly kind: 'resize'; readonly target: Target; readonly desired: number }
+  | { readonly kind: 'resize'; readonly target: InstanceRef; readonly desired: number }
   /** Terminates the instance through Auto Scaling. `shrink` also lowers the desired capacity, for an unneeded spare. */
-  | { readonly kind: 'replace'; readonly target: Target; readonly shrink: boolean }
+  | { readonly kind: 'replace'; readonly target: InstanceRef; readonly shrink: boolean }
   /** Forces an EC2 termination, skipping the OS shutdown. */
-  | { readonly kind: 'terminate'; readonly target: Target };
+  | { readonly kind: 'terminate'; readonly target: InstanceRef };
 
 /** An action on a whole group, mostly for a failover or its rollback. Each one is safe to repeat. */
 export type GroupAction =
@@ -113,7 +113,7 @@ export type GroupAction =
       readonly isScheduled?: true;
     }
   /** Clears Auto Scaling's `Unhealthy` mark, which Auto Scaling never clears by itself. */
-  | { readonly kind: 'markHealthy'; readonly side: GroupColor; readonly node: Target }
+  | { readonly kind: 'markHealthy'; readonly side: GroupColor; readonly node: InstanceRef }
   /** Adds a listener rule that forwards requests with Quorate's header to this group. That starts its health checks. */
   | { readonly kind: 'preview'; readonly side: GroupColor }
   | { readonly kind: 'endPreview'; readonly side: GroupColor }
@@ -124,32 +124,32 @@ export type GroupAction =
       readonly kind: 'carry';
       readonly side: GroupColor;
       readonly job: number;
-      readonly from: readonly Target[];
-      readonly to: readonly Target[];
+      readonly from: readonly InstanceRef[];
+      readonly to: readonly InstanceRef[];
       /** The earlier replication job that this one reverses; `null`: none. */
       readonly undoes: number | null;
     }
   /** Terminates an instance in Standby in a group that is being retired. Scaling to zero would not remove it. */
-  | { readonly kind: 'dismiss'; readonly side: GroupColor; readonly node: Target }
+  | { readonly kind: 'dismiss'; readonly side: GroupColor; readonly node: InstanceRef }
   /** Restores sessions from the last complete snapshot, when no member is readable. */
   | {
       readonly kind: 'restore';
       readonly side: GroupColor;
       readonly job: number;
-      readonly to: readonly Target[];
+      readonly to: readonly InstanceRef[];
     }
   /** Takes a session snapshot from these members. */
-  | { readonly kind: 'keep'; readonly side: GroupColor; readonly nodes: readonly Target[] }
+  | { readonly kind: 'keep'; readonly side: GroupColor; readonly nodes: readonly InstanceRef[] }
   /** Tells the replication job to finish its work in progress and end. */
   | { readonly kind: 'endCarry'; readonly side: GroupColor; readonly job: number };
 
 /** The group that an action applies to. */
-export const groupOfAction = (act: Act, active: GroupColor): GroupColor =>
+export const groupOfAction = (act: Action, active: GroupColor): GroupColor =>
   ('side' in act ? act.side : undefined) ?? active;
 
 /** The result of one action. */
-export interface Performed {
-  readonly kind: Act['kind'];
+export interface ActionResult {
+  readonly kind: Action['kind'];
   readonly startedAtMs: number;
   readonly finishedAtMs: number;
   /**
@@ -166,7 +166,7 @@ export interface Performed {
 }
 
 /** A result together with its member and, for an SSM command to peers, the fence number and the hosts. */
-export interface ActionOutcome extends Performed {
+export interface ActionOutcome extends ActionResult {
   /** `null`: the action applied to a whole group. */
   readonly instanceId: InstanceId | null;
   readonly fence: number | null;
@@ -175,7 +175,7 @@ export interface ActionOutcome extends Performed {
   readonly side?: GroupColor;
 }
 
-type RailId =
+type SafetyRuleId =
   | 'I1'
   | 'I2'
   | 'I3'
@@ -193,7 +193,7 @@ type RailId =
 
 /** A safety rule (`rail`) that blocks an action. `untilMs` is when the block ends; `null`: when the situation changes. */
 export interface SafetyBlock {
-  readonly rail: RailId;
+  readonly rail: SafetyRuleId;
   readonly instanceId: InstanceId | null;
   readonly reason: string;
   readonly untilMs: number | null;
@@ -210,7 +210,7 @@ interface Override {
 
 /** Creates a block. By default it applies to the whole fleet and has no end time. */
 export const blockedBy = (
-  rail: RailId,
+  rail: SafetyRuleId,
   reason: string,
   instanceId: InstanceId | null = null,
   untilMs: number | null = null,
@@ -240,7 +240,7 @@ export type Plan =
     }
   | {
       readonly kind: 'act';
-      readonly acts: readonly Act[];
+      readonly acts: readonly Action[];
       /** Run the final check first: probe the victim once more, and cancel the plan if it is healthy. */
       readonly lastLook: boolean;
       readonly reason: string;
@@ -255,7 +255,7 @@ export const blocksOf = (plan: Plan): readonly SafetyBlock[] =>
 
 /** Maintenance actions that are due in addition to any plan. */
 export interface MaintenanceActions {
-  readonly acts: readonly Act[];
+  readonly acts: readonly Action[];
   readonly reason: string;
   readonly holds?: readonly SafetyBlock[];
 }
@@ -276,26 +276,26 @@ export interface Member extends Diagnosis {
 }
 
 /** All inputs of a decision. */
-export interface Situation extends Diagnosed {
+export interface Assessment extends Diagnosed {
   readonly nodes: readonly Member[];
   readonly facts: Facts;
 }
 
 /** A plan, and the state that records it. */
-export interface Planned {
+export interface PlanAndState {
   readonly plan: Plan;
   readonly state: State;
 }
 
-export interface Tick extends Situation {
+export interface PlanContext extends Assessment {
   readonly nextCheckAtMs: number;
   /** The blocks that apply to every action. */
   readonly holds: readonly SafetyBlock[];
 }
 
-type Next = Pick<Tick, 'nextCheckAtMs'>;
+type Next = Pick<PlanContext, 'nextCheckAtMs'>;
 
-export const idlePlan = ({ nextCheckAtMs }: Next, state: State): Planned => ({
+export const idlePlan = ({ nextCheckAtMs }: Next, state: State): PlanAndState => ({
   plan: { kind: 'watch', nextCheckAtMs },
   state,
 });
@@ -304,15 +304,15 @@ export const blockedPlan = (
   { nextCheckAtMs }: Next,
   state: State,
   holds: readonly SafetyBlock[],
-): Planned => ({ plan: { kind: 'hold', holds, nextCheckAtMs }, state });
+): PlanAndState => ({ plan: { kind: 'hold', holds, nextCheckAtMs }, state });
 
 /** A plan with actions and no final check. */
 export const actionPlan = (
   { nextCheckAtMs }: Next,
   state: State,
-  acts: readonly Act[],
+  acts: readonly Action[],
   reason: string,
-): Planned => ({ plan: { kind: 'act', acts, lastLook: false, reason, nextCheckAtMs }, state });
+): PlanAndState => ({ plan: { kind: 'act', acts, lastLook: false, reason, nextCheckAtMs }, state });
 
 /** Adds blocks to a plan, whether or not it has actions. */
 export const withBlocks = (plan: Plan, more: readonly SafetyBlock[]): Plan => {
@@ -324,7 +324,7 @@ export const withBlocks = (plan: Plan, more: readonly SafetyBlock[]): Plan => {
 };
 
 /** The result of a plan, for `settle`. `untouched`: no action of this eviction can have been attempted yet. */
-export type Outcome =
+export type PlanOutcome =
   | {
       readonly kind: 'acted';
       readonly confirmed: boolean;
@@ -335,7 +335,7 @@ export type Outcome =
   /** A check just before the action failed (lease lost, target changed, no prober available). Nothing was done. */
   | {
       readonly kind: 'prevented';
-      readonly rail: RailId | 'lease';
+      readonly rail: SafetyRuleId | 'lease';
       readonly reason: string;
       readonly untouched: boolean;
     };

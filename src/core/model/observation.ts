@@ -5,7 +5,7 @@
  */
 import type { CommandResult, OperatorCommand, Pause } from './observed/commands.ts';
 import type { Preview, ReplicationReport, Routing, SnapshotReport } from './observed/failover.ts';
-import type { Reading } from './observed/fallible.ts';
+import type { Fallible } from './observed/fallible.ts';
 import type { GroupColor, InstanceId } from './observed/identity.ts';
 import type { Instance, Inventory } from './observed/inventory.ts';
 import type { Round } from './observed/probes.ts';
@@ -13,7 +13,7 @@ import type { BalancerCounts } from './stored/history.ts';
 
 /** One tick's observation of one group. */
 interface GroupObservation {
-  readonly inventory: Reading<Inventory>;
+  readonly inventory: Fallible<Inventory>;
   readonly rounds: readonly Round[];
 }
 
@@ -21,11 +21,11 @@ interface GroupObservation {
 export interface FailoverObservation {
   /** The group that is not active; `null`: the fleet has no standby. */
   readonly other: GroupObservation | null;
-  readonly routing: Reading<Routing>;
+  readonly routing: Fallible<Routing>;
   /** The verification requests through the load balancer; empty while there is no verification rule. */
   readonly previews: readonly Preview[];
   /** The last session replication report, of any job. The value is `null` if there is none yet. */
-  readonly courier: Reading<ReplicationReport | null>;
+  readonly courier: Fallible<ReplicationReport | null>;
 }
 
 /** All input of one tick. The inherited fields describe the active group, and `move` describes the other one. */
@@ -46,9 +46,9 @@ export interface Observation extends GroupObservation {
   /** `null`: not read, because no failover is in progress or likely. */
   readonly move: FailoverObservation | null;
   /** The last snapshot report; `null`: snapshots are not configured. The value is `null` if there is no report yet. */
-  readonly vault: Reading<SnapshotReport | null> | null;
+  readonly vault: Fallible<SnapshotReport | null> | null;
   /** The load balancer's counts, oldest first; `null`: no read has ended since the last tick. Absent: they are not read. */
-  readonly counts?: Reading<readonly BalancerCounts[]> | null;
+  readonly counts?: Fallible<readonly BalancerCounts[]> | null;
 }
 
 /** Returns `undefined` if the instance is not listed or the inventory cannot be read. */
@@ -77,7 +77,7 @@ interface ObservedState {
 export const inventoryOf = (
   { state, observation }: ObservedState,
   side: GroupColor,
-): Reading<Inventory> =>
+): Fallible<Inventory> =>
   side === state.active
     ? observation.inventory
     : (observation.move?.other?.inventory ?? {

@@ -5,7 +5,7 @@
  */
 
 import { isNewProcess } from '../diagnosis/host-reports.ts';
-import type { Member, Tick } from '../model/actions.ts';
+import type { Member, PlanContext } from '../model/actions.ts';
 import { isEvictable } from '../model/diagnosis.ts';
 import { instanceIn } from '../model/observation.ts';
 import { isSame, targetOf } from '../model/observed/identity.ts';
@@ -19,7 +19,7 @@ import { blocksDeregistration } from '../safety/rules.ts';
 import { mayDrainEarly } from './early-drain.ts';
 
 /** Adds a record for each member that is newly outside the cluster or may be drained early, and updates the records from the host reports. */
-export const trackRestarts = (tick: Tick): Tick => {
+export const trackRestarts = (tick: PlanContext): PlanContext => {
   const { state, nodes } = tick;
   const added = nodes
     .filter((node) => ![...evictionsOf(state), ...state.aside].some(isSame(node)))
@@ -39,7 +39,7 @@ export const trackRestarts = (tick: Tick): Tick => {
   return { ...tick, state: { ...state, aside: [...known, ...added] } };
 };
 
-export const restartRecordOf = (tick: Tick, node: Member): DeregisteredMember => ({
+export const restartRecordOf = (tick: PlanContext, node: Member): DeregisteredMember => ({
   ...targetOf(node),
   failingSinceMs: node.suspicion?.sinceMs ?? tick.observation.nowMs,
   isOut: false,
@@ -47,7 +47,7 @@ export const restartRecordOf = (tick: Tick, node: Member): DeregisteredMember =>
 });
 
 const fromHostRecord = (
-  tick: Tick,
+  tick: PlanContext,
   node: Member,
 ): Pick<
   DeregisteredMember,
@@ -67,7 +67,7 @@ const fromHostRecord = (
  * Whether the member is past its tolerance and is either `Dead`, or an `Island` that the gate protects. A new member
  * that never started is replaced instead, once the gate allows it.
  */
-export const isOutsideCluster = (tick: Tick, node: Member): boolean => {
+export const isOutsideCluster = (tick: PlanContext, node: Member): boolean => {
   const { instanceId, condition } = node;
   const instance = instanceIn(tick.observation, instanceId);
   if (!isEvictable(node, tick.observation.nowMs) || instance?.ec2State !== 'running') return false;
@@ -82,7 +82,7 @@ export const isOutsideCluster = (tick: Tick, node: Member): boolean => {
  * Whether the member is within its startup grace period, which is not reported as a block. The exception is a stopped
  * member once quorum is lost.
  */
-export const isInStartupGrace = (tick: Tick, node: Member): boolean => {
+export const isInStartupGrace = (tick: PlanContext, node: Member): boolean => {
   const [block] = node.isResponsive === true ? [] : blocksDestruction(tick, node.instanceId);
   if (block === undefined || tick.holds.length > 0) return false;
   const isInGrace = tick.observation.nowMs < node.facts.graceEndMs;

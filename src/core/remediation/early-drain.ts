@@ -5,7 +5,7 @@
 
 import { peerVerdict } from '../diagnosis/peers.ts';
 import { recentSilencesOf } from '../diagnosis/silences.ts';
-import type { Member, Tick } from '../model/actions.ts';
+import type { Member, PlanContext } from '../model/actions.ts';
 import { instanceIn } from '../model/observation.ts';
 import { isSame } from '../model/observed/identity.ts';
 import { standingOf } from '../model/observed/lifecycle.ts';
@@ -15,7 +15,7 @@ import { blocksDeregistration } from '../safety/rules.ts';
 
 const PROBERS = 2;
 
-export const mayDrainEarly = (tick: Tick, node: Member): boolean => {
+export const mayDrainEarly = (tick: PlanContext, node: Member): boolean => {
   const { policy, state, observation } = tick;
   const { inventory, rounds, startedAtMs } = observation;
   const { instanceId, suspicion, facts } = node;
@@ -52,7 +52,7 @@ export const mayDrainEarly = (tick: Tick, node: Member): boolean => {
 
 /** Moving a member's requests to peers that are suspect or slow would deepen an overload. */
 export const areOthersHealthy = (
-  { state, nodes, observation }: Tick,
+  { state, nodes, observation }: PlanContext,
   { instanceId }: Pick<Member, 'instanceId'>,
 ): boolean =>
   nodes
@@ -75,7 +75,7 @@ const DOUBLINGS_MAX = 3;
 
 /** A member that pauses often stays deregistered for longer each time. A new process owes nothing. */
 export const isStableAgain = (
-  tick: Tick,
+  tick: PlanContext,
   { instanceId, condition }: Member,
   failingSinceMs: number,
 ): boolean => {

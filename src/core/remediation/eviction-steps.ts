@@ -17,7 +17,7 @@
  * number and AWS accepts a repeated termination.
  */
 
-import type { Act, ActionOutcome, Situation } from '../model/actions.ts';
+import type { Action, ActionOutcome, Assessment } from '../model/actions.ts';
 import type { CommandStatus } from '../model/observed/commands.ts';
 import { targetOf } from '../model/observed/identity.ts';
 import type { Instance } from '../model/observed/inventory.ts';
@@ -103,7 +103,7 @@ export const withActionOutcome = (
 
 /** An accepted kill, fence or termination stays pending until its effect is observed. */
 const outcomeOf = (
-  kind: Act['kind'],
+  kind: Action['kind'],
   outcome: ActionOutcome['outcome'],
 ): Pick<EvictionStep, 'outcome'> => {
   if (outcome === 'deferred') return { outcome: 'unknown' };
@@ -113,7 +113,7 @@ const outcomeOf = (
 };
 
 /** What is currently observed about the victim. */
-export interface EvictionContext extends Pick<Situation, 'policy'> {
+export interface EvictionContext extends Pick<Assessment, 'policy'> {
   /** Whether any cluster member lists the victim; `null` when there is no majority partition to ask. */
   readonly listed: boolean | null;
   /** Whether any peer listed the victim in the latest probe round. A single round does not confirm that it has left. */
@@ -141,7 +141,7 @@ export interface EvictionContext extends Pick<Situation, 'policy'> {
 export interface EvictionProgress {
   readonly eviction: Eviction;
   readonly fence: Fence | null;
-  readonly acts: readonly Act[];
+  readonly acts: readonly Action[];
   readonly lastLook: boolean;
   readonly reason: string;
 }
@@ -184,7 +184,7 @@ export const firstEvictionSteps = (
   return context.hostSilent ? withFence(step, context) : step;
 };
 
-const firstActs = (eviction: Eviction): readonly Extract<Act, { kind: EvictionStepName }>[] => [
+const firstActs = (eviction: Eviction): readonly Extract<Action, { kind: EvictionStepName }>[] => [
   { kind: 'deregister', target: targetOf(eviction) },
   {
     kind: 'kill',
@@ -301,7 +301,7 @@ const terminationTimeoutMs = (
   return evictedAtMs === null ? policy.replaceUnprovenDeadlineMs : policy.replaceDeadlineMs;
 };
 
-const terminationAction = (kind: 'replace' | 'terminate', eviction: Eviction): Act =>
+const terminationAction = (kind: 'replace' | 'terminate', eviction: Eviction): Action =>
   kind === 'replace'
     ? { kind, target: targetOf(eviction), shrink: false }
     : { kind, target: targetOf(eviction) };

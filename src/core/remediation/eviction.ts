@@ -9,8 +9,8 @@ import {
   blockedPlan,
   idlePlan,
   type Member,
-  type Planned,
-  type Tick,
+  type PlanAndState,
+  type PlanContext,
 } from '../model/actions.ts';
 import { clusterHasQuorum, type Diagnosis, isEvictable, quorumOf } from '../model/diagnosis.ts';
 import { withEviction, withoutEviction } from '../model/evictions.ts';
@@ -31,7 +31,7 @@ import type { WitnessedKill } from '../model/stored/restart.ts';
 import { withAttemptsOf, withBackOff, withoutAttempts } from '../safety/back-off.ts';
 import { destructionOf } from '../safety/destruction.ts';
 import { blocksDestruction } from '../safety/gate.ts';
-import { blocksEvictionUnderWay, refusalsOf } from '../safety/permit.ts';
+import { blocksEvictionUnderWay, blocksFor } from '../safety/permit.ts';
 import { symptomOf } from '../safety/remedy.ts';
 import { blocksDroppedMember } from '../safety/stale-member.ts';
 import {
@@ -50,7 +50,7 @@ import { isDeregisteredByOthers, withSparedMember } from './reversible/registrat
 type Origin = Pick<Eviction, 'begunBy' | 'orderId' | 'isRestart'>;
 
 /** Begins an eviction with a new fence number, a record and the first steps. */
-export const beginEviction = (tick: Tick, node: Diagnosis, how: Origin): Planned => {
+export const beginEviction = (tick: PlanContext, node: Diagnosis, how: Origin): PlanAndState => {
   const reason = how.begunBy === 'tolerance' ? 'evict' : `evict, by ${how.begunBy}`;
   const state = how.begunBy === 'order' ? withoutAttempts(tick.state, node.instanceId) : tick.state;
   return evict({ ...tick, state }, recordOf(tick, node, how), reason);
@@ -60,7 +60,7 @@ export const beginEviction = (tick: Tick, node: Diagnosis, how: Origin): Planned
  * Begins the eviction of a member that was stopped gracefully. What remains is to confirm that it has left the cluster,
  * and to replace its instance.
  */
-export const beginEvictionAfterStop = (tick: Tick, node: Diagnosis, how: Origin): Planned => {
+export const beginEvictionAfterStop = (tick: PlanContext, node: Diagnosis, how: Origin): PlanAndState => {
   const { policy, state, observation } = tick;
   const startedAtMs = observation.nowMs;
   const deadlineMs = startedAtMs + policy.killDeadlineMs;
@@ -77,7 +77,7 @@ export const beginEvictionAfterStop = (tick: Tick, node: Diagnosis, how: Origin)
 
 /** Begins the eviction of a member that its host has already killed (witnessed-kill.ts). */
 export const beginEvictionAfterKill = (
-  tick: Tick,
+  tick: PlanContext,
   node: Diagnosis,
   {
     fence,
@@ -85,7 +85,7 @@ export const beginEvictionAfterKill = (
     commandId,
     detail,
   }: Pick<WitnessedKill, 'fence' | 'failingSinceMs' | 'commandId'> & { readonly detail: string },
-): Planned => {
+): PlanAndState => {
   const { nowMs } = tick.observation;
   const isOut = tick.state.aside.find(isSame(node))?.isOut === true;
   const rung = { startedAtMs: nowMs, deadlineMs: nowMs + tick.policy.killDeadlineMs };
@@ -110,7 +110,7 @@ export const beginEvictionAfterKill = (
   return idlePlan(tick, withEviction(tick.state, eviction));
 };
 
-const recordOf = (tick: Tick, node: Diagnosis, how: Origin): Eviction => {
+const recordOf = (tick: PlanContext, node: Diagnosis, how: Origin): Eviction => {
   const { nowMs } = tick.observation;
   return {
     fence: tick.state.fence + 1,
@@ -137,7 +137,7 @@ const diagnosisOf = (
   };
 };
 
-const evict = (tick: Tick, eviction: Eviction, reason: string): Planned => {
+const evict = (tick: PlanContext, eviction: Eviction, reason: string): PlanAndState => {
   const context = contextOf(tick, eviction);
   return context.isGone
     ? planOfStep(tick, nextEvictionStep(confirmed(eviction, tick), context))
@@ -145,12 +145,12 @@ const evict = (tick: Tick, eviction: Eviction, reason: string): Planned => {
 };
 
 /** Marks the eviction as confirmed. A victim whose instance is gone needs no final check. */
-const confirmed = (eviction: Eviction, { observation: { nowMs } }: Tick): Eviction => ({
+const confirmed = (eviction: Eviction, { observation: { nowMs } }: PlanContext): Eviction => ({
   ...eviction,
   confirmedAtMs: eviction.confirmedAtMs ?? nowMs,
 });
 
-const planOfStep = (tick: Tick, step: EvictionProgress): Planned => {
+const planOfStep = (tick: PlanContext, step: EvictionProgress): PlanAndState => {
   const { state } = tick;
   const { eviction, fence } = step;
   const next = {
@@ -172,7 +172,7 @@ const withFence = (fences: readonly Fence[], fence: Fence | null): readonly Fenc
   fence === null ? fences : [...fences.filter((each) => each.fence !== fence.fence), fence];
 
 /** Plans the next step of one eviction, whether it is in flight or finishing. */
-export const planEviction = (tick: Tick, eviction: Eviction): Planned => {
+export const planEviction = (tick: PlanContext, eviction: Eviction): PlanAndState => {
   const { state, nodes, observation } = tick;
   const context = contextOf(tick, eviction);
   if (context.isGone && isEvictionComplete(eviction, context)) {
@@ -197,7 +197,7 @@ export const planEviction = (tick: Tick, eviction: Eviction): Planned => {
   const holds =
     destruction === undefined || tick.holds.length > 0
       ? blocksEvictionUnderWay(tick, eviction.instanceId)
-      : refusalsOf(tick, destruction);
+      : blocksFor(tick, destruction);
   if (holds.length > 0) {
     // The member has recovered and the next step is blocked, as when quorum depends on it. The eviction becomes
     // unconfirmed, so that the member is registered again instead of staying deregistered after a failed kill.
@@ -219,15 +219,15 @@ const DETACHED_REASON = 'its instance was detached from the group and must be te
  * @returns `null` if the eviction takes its next step
  */
 const planIfDetached = (
-  tick: Tick,
+  tick: PlanContext,
   eviction: Eviction,
   { instance, listedLast, nowMs }: EvictionContext,
   isReplacing: boolean,
-): Planned | null => {
+): PlanAndState | null => {
   const { state, cluster, observation } = tick;
   const { begunBy, instanceId, evictedAtMs } = eviction;
   if (begunBy === 'order' || instance === null || !isDetached(instance)) return null;
-  const end = (detail: string): Planned =>
+  const end = (detail: string): PlanAndState =>
     idlePlan(tick, endEviction(state, observation, eviction, detail));
   // Member lists lag behind a new fence, and ending the eviction would lift it.
   const isFencing = nowMs < (evictionStepOf(eviction, 'fence')?.deadlineMs ?? 0);
@@ -253,7 +253,7 @@ const isLeftToHook = (eviction: Eviction, context: EvictionContext): boolean =>
   isKilledAndOut(eviction, context);
 
 /** The eviction ends first, so that an earlier version that takes over does not replace the member after it has rejoined. */
-const asRestart = (tick: Tick, eviction: Eviction, node: Member): State => {
+const asRestart = (tick: PlanContext, eviction: Eviction, node: Member): State => {
   const { fence, orderId, isRestart, wasOut } = eviction;
   const about = { fence, orderId, phase: 'start', cause: isRestart ? 'commanded' : 'killed' };
   const spared = withSparedMember(tick, withoutEviction(tick.state, eviction), node, {
@@ -271,7 +271,7 @@ const isRestarted = ({ begunBy, rungs }: Eviction, { command }: EvictionContext)
   rungs.every(({ rung }) => rung === 'deregister' || rung === 'kill');
 
 /** Restarts the diagnosis. The new process gets its own tolerance, and is registered again if it is healthy. */
-const restartDiagnosis = (tick: Tick, eviction: Eviction): Planned => {
+const restartDiagnosis = (tick: PlanContext, eviction: Eviction): PlanAndState => {
   const fresh = { ...STOPPED_TIMERS, uuidSinceMs: tick.observation.nowMs, answered: NO_ANSWERS };
   const state = withNode(tick.state, eviction.instanceId, fresh);
   return idlePlan(tick, withEviction(state, asUnconfirmed(eviction)));
@@ -329,7 +329,7 @@ const endEviction = (
  * check found the victim healthy. The member is evaluated from the start. If it should no longer be evicted, the
  * eviction ends.
  */
-const resume = (tick: Tick, eviction: Eviction): Planned => {
+const resume = (tick: PlanContext, eviction: Eviction): PlanAndState => {
   const { state, nodes, observation } = tick;
   const { instanceId } = eviction;
   const instance = instanceIn(observation, instanceId);
@@ -346,7 +346,7 @@ const resume = (tick: Tick, eviction: Eviction): Planned => {
       isProtected(tick, eviction, node)
     )
       return awaitRejoin(tick, eviction, node);
-    const holds = refusalsOf(tick, { kind: 'kill', purpose: 'eviction', instanceId });
+    const holds = blocksFor(tick, { kind: 'kill', purpose: 'eviction', instanceId });
     if (holds.length > 0) return blockedPlan(tick, state, holds);
     const again = { ...eviction, ...diagnosisOf(node, eviction.failingSinceMs) };
     return evict(tick, again, 'evict, resumed');
@@ -361,15 +361,15 @@ const resume = (tick: Tick, eviction: Eviction): Planned => {
 };
 
 /** The victim's data or its restart is protected, which may last for minutes. */
-const isProtected = (tick: Tick, { begunBy }: Eviction, { instanceId, facts }: Member): boolean =>
+const isProtected = (tick: PlanContext, { begunBy }: Eviction, { instanceId, facts }: Member): boolean =>
   begunBy !== 'order' &&
   [...blocksDestruction(tick, instanceId), ...blocksDroppedMember(tick, facts)].length > 0;
 
 /** Ends the eviction. The member is registered again when it is healthy and in the cluster. */
-const awaitRejoin = (tick: Tick, eviction: Eviction, node: Member): Planned =>
+const awaitRejoin = (tick: PlanContext, eviction: Eviction, node: Member): PlanAndState =>
   idlePlan(tick, withSparedMember(tick, withoutEviction(tick.state, eviction), node));
 
-const contextOf = (tick: Tick, eviction: Eviction): EvictionContext => {
+const contextOf = (tick: PlanContext, eviction: Eviction): EvictionContext => {
   const { state, nodes, observation } = tick;
   const { inventory, commands, nowMs } = observation;
   const { instanceId } = eviction;
@@ -408,7 +408,7 @@ const contextOf = (tick: Tick, eviction: Eviction): EvictionContext => {
 };
 
 /** Whether any cluster member still lists the victim; `null` when there is no majority partition to ask. */
-const isListed = (tick: Tick, { instanceId, address }: Eviction): boolean | null => {
+const isListed = (tick: PlanContext, { instanceId, address }: Eviction): boolean | null => {
   const { state, cluster, observation } = tick;
   const { inventory } = observation;
   if (inventory.ok && isReused(inventory.value, { instanceId, address })) return false;
@@ -433,5 +433,5 @@ const isListed = (tick: Tick, { instanceId, address }: Eviction): boolean | null
   );
 };
 
-const peersIn = (tick: Tick, instanceId: InstanceId) =>
+const peersIn = (tick: PlanContext, instanceId: InstanceId) =>
   peerIds(tick, instanceId).flatMap((id) => activeGroupState(tick.state).nodes[id] ?? []);

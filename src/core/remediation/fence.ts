@@ -15,12 +15,12 @@
  * A master is therefore fenced on all peers or on none. The fence starts only if every peer can run commands, is rolled
  * back only while no peer has applied it, and is completed once one has (docs/adr/0006).
  */
-import type { Act, ActionOutcome, Situation, Tick } from '../model/actions.ts';
+import type { Action, ActionOutcome, Assessment, PlanContext } from '../model/actions.ts';
 import type { CommandResult } from '../model/observed/commands.ts';
 import {
   type Address,
   type InstanceId,
-  type Target,
+  type InstanceRef,
   targetOf,
 } from '../model/observed/identity.ts';
 import type { Instance, Inventory } from '../model/observed/inventory.ts';
@@ -72,7 +72,7 @@ const FENCE_MEMBERS_MIN = 3;
 const requiredPeers = ({ hosts, isMaster, master }: Peers): readonly InstanceId[] =>
   isMaster || master === null ? hosts : [master];
 
-interface FenceContext extends Pick<Situation, 'policy'> {
+interface FenceContext extends Pick<Assessment, 'policy'> {
   readonly instance: Pick<Instance, 'otherAddresses'> | null;
   readonly peers: Peers;
   readonly nowMs: number;
@@ -218,7 +218,7 @@ const EXPIRY_MARGIN_MS = 10_000;
 
 interface FenceUpdate {
   readonly fences: readonly Fence[];
-  readonly acts: readonly Act[];
+  readonly acts: readonly Action[];
 }
 
 /**
@@ -226,7 +226,7 @@ interface FenceUpdate {
  * victim may be alive, and lifts it as soon as it is no longer needed. A safety rule can block a retry or a renewal,
  * but never the lifting of a fence.
  */
-export const maintainFences = (tick: Tick): FenceUpdate => {
+export const maintainFences = (tick: PlanContext): FenceUpdate => {
   const { fences } = tick.state;
   const { inventory } = tick.observation;
   if (!inventory.ok || fences.length === 0) return { fences, acts: [] };
@@ -235,7 +235,7 @@ export const maintainFences = (tick: Tick): FenceUpdate => {
 };
 
 /** Maintains one fence. The result has no fence once it has expired or is lifted everywhere. */
-const maintainFence = (tick: Tick, asked: Fence, inventory: Inventory): FenceUpdate => {
+const maintainFence = (tick: PlanContext, asked: Fence, inventory: Inventory): FenceUpdate => {
   const { instances, departed, outside = [] } = inventory;
   const { policy, state, observation } = tick;
   const { commands, nowMs } = observation;
@@ -330,7 +330,7 @@ const isNeededFor = (
  * what the partitions have in common.
  */
 export const peerIds = (
-  { state, cluster }: Situation,
+  { state, cluster }: Assessment,
   instanceId: InstanceId,
 ): readonly InstanceId[] => {
   const working = Object.entries(activeGroupState(state).nodes).flatMap(([id, { worksSinceMs }]) =>
@@ -341,7 +341,7 @@ export const peerIds = (
 };
 
 /** The peers whose hosts can run SSM commands. */
-const reachablePeers = (tick: Tick, victim: InstanceId): readonly InstanceId[] =>
+const reachablePeers = (tick: PlanContext, victim: InstanceId): readonly InstanceId[] =>
   peerIds(tick, victim).filter((id) =>
     tick.nodes.some(({ instanceId, hostSilent }) => instanceId === id && !hostSilent),
   );
@@ -351,7 +351,7 @@ const isRetryDue = ({ status, commandId, askedAtMs }: FencedHost, nowMs: number)
   return nowMs - askedAtMs >= (isLost ? RETRY_LOST_CALL_MS : RETRY_UNANSWERED_MS);
 };
 
-const renewed = ({ fenceMs }: Situation['policy'], fence: Fence, nowMs: number): Fence =>
+const renewed = ({ fenceMs }: Assessment['policy'], fence: Fence, nowMs: number): Fence =>
   fence.untilMs - nowMs > fenceMs * RENEW_FRACTION
     ? fence
     : {
@@ -369,7 +369,7 @@ export const fenceAct = (
   hosts: readonly InstanceId[],
   nowMs: number,
   seats: number,
-): Act => ({
+): Action => ({
   kind: 'fence',
   target: targetOf(fence),
   ...(fence.otherAddresses !== undefined && { otherAddresses: fence.otherAddresses }),
@@ -380,7 +380,7 @@ export const fenceAct = (
   seats,
 });
 
-const liftAct = (fence: Fence, host: InstanceId, nowMs: number, seats: number): Act => ({
+const liftAct = (fence: Fence, host: InstanceId, nowMs: number, seats: number): Action => ({
   kind: 'lift',
   target: targetOf(fence),
   hosts: [host],
@@ -390,7 +390,7 @@ const liftAct = (fence: Fence, host: InstanceId, nowMs: number, seats: number): 
 });
 
 /** The victim's peers, and which member they regard as the master. */
-export const peersOf = (tick: Situation, { instanceId, address }: Target): Peers => {
+export const peersOf = (tick: Assessment, { instanceId, address }: InstanceRef): Peers => {
   const { inventory } = tick.observation;
   const known = activeGroupState(tick.state).nodes;
   const hosts = peerIds(tick, instanceId);

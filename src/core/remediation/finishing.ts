@@ -8,13 +8,13 @@
 import { isRefusal } from '../diagnosis/process.ts';
 import { findingsOf } from '../diagnosis/round.ts';
 import {
-  type Act,
+  type Action,
   blocksOf,
   type MaintenanceActions,
   type Plan,
-  type Planned,
+  type PlanAndState,
   type SafetyBlock,
-  type Tick,
+  type PlanContext,
 } from '../model/actions.ts';
 import { type Diagnosis, isEvictable } from '../model/diagnosis.ts';
 import {
@@ -38,7 +38,7 @@ import { stateOfFence } from './fence.ts';
  * Marks the eviction in flight as finishing if its victim is out of the cluster or protected, or if another member of
  * the same incident is due for eviction.
  */
-export const releaseInFlightSlot = (tick: Tick): Tick => {
+export const releaseInFlightSlot = (tick: PlanContext): PlanContext => {
   const { state } = tick;
   const { retirement } = state;
   const inFlight = inFlightOf(state);
@@ -68,7 +68,7 @@ const requiresFinalCheck = (plan: Plan): boolean => plan.kind === 'act' && plan.
  * Whether no member lists the victim and it cannot come back: its host has killed it, or its peers have fenced it. If
  * SSM never reports the kill, a closed port is accepted as evidence.
  */
-const isPermanentlyOut = ({ state, observation }: Tick, eviction: Eviction): boolean => {
+const isPermanentlyOut = ({ state, observation }: PlanContext, eviction: Eviction): boolean => {
   const fence = state.fences.find((each) => each.fence === eviction.fence);
   const isClosed = findingsOf(eviction.instanceId, observation.rounds).some(isRefusal);
   const isKilled = evictionStepOf(eviction, 'kill')?.outcome === 'done' || isClosed;
@@ -87,7 +87,7 @@ const isKillSent = (eviction: Eviction): boolean =>
  * Whether another member is due for eviction, was failing before this eviction began, and is confirmed as unhealthy by
  * a source other than our probers.
  */
-const isOtherMemberDue = (tick: Tick, { instanceId, startedAtMs }: Eviction): boolean =>
+const isOtherMemberDue = (tick: PlanContext, { instanceId, startedAtMs }: Eviction): boolean =>
   tick.nodes.some(
     (node) =>
       node.instanceId !== instanceId &&
@@ -99,7 +99,7 @@ const isOtherMemberDue = (tick: Tick, { instanceId, startedAtMs }: Eviction): bo
   );
 
 export const isFinishing = (
-  { state }: Tick,
+  { state }: PlanContext,
   { instanceId }: Pick<Diagnosis, 'instanceId'>,
 ): boolean => finishingOf(state).some((each) => each.instanceId === instanceId);
 
@@ -108,10 +108,10 @@ export const isFinishing = (
  * needs another final check becomes the one in flight as soon as there is no other.
  */
 export const advanceFinishingEvictions = (
-  tick: Tick,
+  tick: PlanContext,
   planned: State,
-): MaintenanceActions & Pick<Planned, 'state'> => {
-  const acts: Act[] = [];
+): MaintenanceActions & Pick<PlanAndState, 'state'> => {
+  const acts: Action[] = [];
   const holds: SafetyBlock[] = [];
   let reason = '';
   let state = planned;

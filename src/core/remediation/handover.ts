@@ -10,13 +10,13 @@
 import { ASSUMED_BACKUPS, backupsOf } from '../diagnosis/backups.ts';
 import { findingsOf } from '../diagnosis/round.ts';
 import {
-  type Act,
+  type Action,
   type ActionOutcome,
   actionPlan,
   idlePlan,
   type Member,
-  type Planned,
-  type Tick,
+  type PlanAndState,
+  type PlanContext,
 } from '../model/actions.ts';
 import { instanceIn } from '../model/observation.ts';
 import { isSame, targetOf } from '../model/observed/identity.ts';
@@ -28,7 +28,7 @@ import {
 import { departureOf, isDraining, isHeldByHook } from '../model/observed/lifecycle.ts';
 import { activeGroupState, type State, withGroupState } from '../model/state.ts';
 import type { Handover } from '../model/stored/departures.ts';
-import { refusalsOf } from '../safety/permit.ts';
+import { blocksFor } from '../safety/permit.ts';
 import { restartRecordOf } from './deregistered.ts';
 import { COMMAND_EXPIRY_MS, commandResult, stopAction } from './host-commands.ts';
 
@@ -53,7 +53,7 @@ interface Leaver {
 }
 
 /** The members with data whose departure is announced, the earliest first. */
-const leaversOf = (tick: Tick, inventory: Inventory, sinceMs: number): readonly Leaver[] =>
+const leaversOf = (tick: PlanContext, inventory: Inventory, sinceMs: number): readonly Leaver[] =>
   tick.nodes
     .flatMap((node) => {
       const instance = inventory.instances.find(isSame(node));
@@ -66,7 +66,7 @@ const leaversOf = (tick: Tick, inventory: Inventory, sinceMs: number): readonly 
     .toSorted((a, b) => a.atMs - b.atMs || a.node.instanceId.localeCompare(b.node.instanceId));
 
 /** @returns `null` if no handover is needed, and then the record has to be dropped */
-export const planHandover = (tick: Tick): Planned | null => {
+export const planHandover = (tick: PlanContext): PlanAndState | null => {
   const { state, observation } = tick;
   const { inventory, nowMs } = observation;
   const known = state.handover;
@@ -104,13 +104,13 @@ export const withoutHandover = (state: State): State => {
   return rest;
 };
 
-const haveAnswered = ({ cluster, observation }: Tick): boolean =>
+const haveAnswered = ({ cluster, observation }: PlanContext): boolean =>
   cluster.core
     .flatMap((id) => findingsOf(id, observation.rounds))
     .some(({ copies }) => copies !== undefined && copies.isUntold !== true);
 
 const problemOf = (
-  tick: Tick,
+  tick: PlanContext,
   { sinceMs, isReadable, members }: Handover,
   leavers: readonly Leaver[],
 ): HandoverProblem | null => {
@@ -124,10 +124,10 @@ const problemOf = (
   return isLate ? 'late' : null;
 };
 
-const stopRefusals = (tick: Tick, { instanceId }: Member): ReturnType<typeof refusalsOf> =>
-  refusalsOf(tick, { kind: 'stop', purpose: 'handover', instanceId, isCommanded: false });
+const stopRefusals = (tick: PlanContext, { instanceId }: Member): ReturnType<typeof blocksFor> =>
+  blocksFor(tick, { kind: 'stop', purpose: 'handover', instanceId, isCommanded: false });
 
-const takeTurn = (tick: Tick, handover: Handover, leavers: readonly Leaver[]): Planned => {
+const takeTurn = (tick: PlanContext, handover: Handover, leavers: readonly Leaver[]): PlanAndState => {
   const { policy, state, observation } = tick;
   const { nowMs } = observation;
   const { resync } = activeGroupState(state);
@@ -164,7 +164,7 @@ const takeTurn = (tick: Tick, handover: Handover, leavers: readonly Leaver[]): P
 type Turn = NonNullable<Handover['turn']>;
 
 /** A stop that fails is reported, and never followed by a kill or by another stop. */
-const followStop = (tick: Tick, known: Handover, turn: Turn): Planned => {
+const followStop = (tick: PlanContext, known: Handover, turn: Turn): PlanAndState => {
   const { turn: _, ...handover } = known;
   const { policy, state, nodes, observation } = tick;
   const { nowMs } = observation;
@@ -175,7 +175,7 @@ const followStop = (tick: Tick, known: Handover, turn: Turn): Planned => {
     // A Spot instance is still in service, and its successor can start at once.
     const isInService = instanceIn(observation, turn.instanceId)?.lifecycle === 'InService';
     const { instanceId } = turn;
-    const refusals = refusalsOf(tick, { kind: 'replace', purpose: 'handover', instanceId });
+    const refusals = blocksFor(tick, { kind: 'replace', purpose: 'handover', instanceId });
     const isDue = isInService && refusals.length === 0 && nowMs < atMs + policy.stopDeadlineMs;
     return isDue
       ? planned(tick, state, { kind: 'replace', target: targetOf(turn), shrink: false })
@@ -192,7 +192,7 @@ const followStop = (tick: Tick, known: Handover, turn: Turn): Planned => {
     : idlePlan(tick, state);
 };
 
-const planned = (tick: Tick, state: State, act: Act): Planned =>
+const planned = (tick: PlanContext, state: State, act: Action): PlanAndState =>
   actionPlan(tick, state, [act], 'hand the data over before AWS takes several members away');
 
 /** A member that shuts down gracefully fails its probes while it hands its partitions over. */

@@ -1,13 +1,13 @@
 /** What operations share when they send a command to a host through SSM. */
-import type { Act, Tick } from '../model/actions.ts';
+import type { Action, PlanContext } from '../model/actions.ts';
 import type { Observation } from '../model/observation.ts';
-import { type Target, targetOf } from '../model/observed/identity.ts';
+import { type InstanceRef, targetOf } from '../model/observed/identity.ts';
 
 /** A host refuses a command that is older than this. SSM dispatches a command and reports its result in 3 s; a busy host takes longer. */
 export const COMMAND_EXPIRY_MS = 15_000;
 
 /** Stops a member gracefully. */
-export const stopAction = ({ policy, observation }: Tick, member: Target, fence: number): Act => ({
+export const stopAction = ({ policy, observation }: PlanContext, member: InstanceRef, fence: number): Action => ({
   kind: 'stop',
   target: targetOf(member),
   fence,
@@ -16,7 +16,7 @@ export const stopAction = ({ policy, observation }: Tick, member: Target, fence:
 });
 
 export const commandResult = (
-  { observation }: Tick,
+  { observation }: PlanContext,
   commandId: string | null,
 ): Observation['commands'][number] | undefined =>
   observation.commands.find((each) => each.commandId === commandId);

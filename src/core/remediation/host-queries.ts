@@ -10,7 +10,7 @@
 
 import { EMPTY_MEMORY_HISTORY, isMetered } from '../diagnosis/forecast/memory.ts';
 import { HOST_ANSWER_MS, reportCountsFromMs } from '../diagnosis/host-reports.ts';
-import type { HostQuery, Member, Planned, Situation } from '../model/actions.ts';
+import type { HostQuery, Member, PlanAndState, Assessment } from '../model/actions.ts';
 import type { Diagnosis } from '../model/diagnosis.ts';
 import { instanceIn, type Observation } from '../model/observation.ts';
 import { type InstanceId, isSame, targetOf } from '../model/observed/identity.ts';
@@ -33,8 +33,8 @@ const QUERY_INTERVAL_MAX_MS = 60_000;
 const QUERY_INTERVAL_STOPPED_MS = 600_000;
 
 export const planHostQueries = (
-  situation: Situation,
-  planned: Planned,
+  situation: Assessment,
+  planned: PlanAndState,
 ): { readonly state: State; readonly questions: readonly HostQuery[] } => {
   const { nodes, observation } = situation;
   const { nowMs } = observation;
@@ -56,7 +56,7 @@ export const planHostQueries = (
 };
 
 /** A host's record is kept while its member is known and is failing, has an outage, or has a command pending. */
-const isRecordNeeded = ({ state, nodes }: Situation, host: HostRecord): boolean =>
+const isRecordNeeded = ({ state, nodes }: Assessment, host: HostRecord): boolean =>
   activeGroupState(state).nodes[host.instanceId] !== undefined &&
   (host.commandId !== null ||
     host.outage !== undefined ||
@@ -64,7 +64,7 @@ const isRecordNeeded = ({ state, nodes }: Situation, host: HostRecord): boolean 
     nodes.some((node) => isSame(host)(node) && isFailing(state, node)));
 
 /** The kill is recorded before it is sent, so that the stopped service is never attributed to an operator. */
-const withKill = (host: HostRecord, { plan }: Planned): HostRecord => {
+const withKill = (host: HostRecord, { plan }: PlanAndState): HostRecord => {
   const kill = (plan.kind === 'act' ? plan.acts : [])
     .filter((act) => act.kind === 'kill')
     .find(({ target }) => isSame(host)(target));
@@ -73,7 +73,7 @@ const withKill = (host: HostRecord, { plan }: Planned): HostRecord => {
     : { ...host, killDeadlineMs: kill.notAfterMs, outage: { ...host.outage, wasKilled: true } };
 };
 
-const isDue = (tick: Situation, node: Member): boolean => {
+const isDue = (tick: Assessment, node: Member): boolean => {
   if (!needsHostReport(tick, node)) return false;
   const { nowMs } = tick.observation;
   const host = hostOf(tick.state, node.instanceId);
@@ -102,7 +102,7 @@ const isDue = (tick: Situation, node: Member): boolean => {
 };
 
 /** Whether the member is failing and the host's answer could change the decision. */
-const needsHostReport = (tick: Situation, node: Member): boolean => {
+const needsHostReport = (tick: Assessment, node: Member): boolean => {
   const { state, observation } = tick;
   if (!isFailing(state, node) || !mayQueryHost(observation, node.instanceId)) return false;
   if (blocksDuringRestart(tick, node.facts).length > 0) return true;
@@ -126,7 +126,7 @@ const SAMPLES_PER_TICK_MAX = 5;
 
 /** The members without usable heap metrics that are due for a sample. None is sampled during an incident. */
 const dueForMemorySample = (
-  { observation, nodes }: Situation,
+  { observation, nodes }: Assessment,
   state: State,
 ): readonly Diagnosis[] => {
   const { nowMs } = observation;

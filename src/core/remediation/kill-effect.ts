@@ -3,7 +3,7 @@
  * name a member that has just left. A fence against it would be needless, and would prevent its restart.
  */
 import type { CommandStatus } from '../model/observed/commands.ts';
-import type { Finding } from '../model/observed/probes.ts';
+import type { ProbeResult } from '../model/observed/probes.ts';
 import type { EvictionStep } from '../model/stored/eviction.ts';
 
 /** Weakest first. A victim that is out of memory gives bad responses before the kill too, so each stronger sign counts anew. */
@@ -16,7 +16,7 @@ const PEERS_DROP_MS = 400;
 
 /** What this tick shows of the victim's end; `null`: nothing. */
 export const killSignOf = (
-  findings: readonly Finding[],
+  findings: readonly ProbeResult[],
   command: CommandStatus | null,
 ): string | null => {
   if (command?.status === 'succeeded') return 'hostResult';

@@ -2,7 +2,7 @@
  * Decides when an instance refresh must wait. Auto Scaling terminates the next old instance once a new one has passed its health check
  * and its warm-up, whether or not its member has joined the cluster. reversible/suspensions.ts suspends the refresh meanwhile.
  */
-import type { Tick } from '../model/actions.ts';
+import type { PlanContext } from '../model/actions.ts';
 import { instanceIn } from '../model/observation.ts';
 import {
   INVENTORY_MAX_AGE_MS,
@@ -19,7 +19,7 @@ export const isHolding = (hold: RefreshHold | undefined): hold is RefreshHold =>
   hold?.status === 'asked' || hold?.status === 'held';
 
 /** Brings the record up to date. It stays until its suspension has ended, and for as long as a refresh that an operator resumed. */
-export const withRefreshHold = (tick: Tick): State => {
+export const withRefreshHold = (tick: PlanContext): State => {
   const { refreshHold: known, ...state } = tick.state;
   const { inventory } = tick.observation;
   if (!inventory.ok || tick.holds.length > 0) return tick.state;
@@ -37,7 +37,7 @@ export const withRefreshHold = (tick: Tick): State => {
 };
 
 const holdOf = (
-  tick: Tick,
+  tick: PlanContext,
   { instances, suspended, desired, readAtMs }: Inventory,
   { id, group, region, isAdvancing, startedAtMs, warmupMs }: NonNullable<Inventory['refresh']>,
   known: RefreshHold | undefined,
@@ -74,7 +74,7 @@ const holdOf = (
 };
 
 /** Its service has failed, or its startup grace is over. */
-const hasFailed = ({ state, nodes, observation }: Tick, instanceId: string): boolean =>
+const hasFailed = ({ state, nodes, observation }: PlanContext, instanceId: string): boolean =>
   instanceIn(observation, instanceId)?.ec2State === 'running' &&
   (hostOf(state, instanceId)?.report?.service === 'failed' ||
     nodes.some(

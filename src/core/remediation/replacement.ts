@@ -13,14 +13,14 @@
 
 import { mayBeLoad } from '../diagnosis/forecast/memory.ts';
 import {
-  type Act,
+  type Action,
   type ActionOutcome,
   actionPlan,
   blockedPlan,
   idlePlan,
-  type Planned,
+  type PlanAndState,
   type SafetyBlock,
-  type Tick,
+  type PlanContext,
 } from '../model/actions.ts';
 import type { Diagnosis } from '../model/diagnosis.ts';
 import { instanceIn } from '../model/observation.ts';
@@ -35,14 +35,14 @@ import { isLeaving } from '../model/observed/lifecycle.ts';
 import { activeGroupState, type State, withCommandResult, withGroupState } from '../model/state.ts';
 import type { GracefulReplacement } from '../model/stored/eviction.ts';
 import { blocksReplacement, blocksSharedInstance } from '../safety/operator-intent.ts';
-import { blocksRemoval, refusalsOf } from '../safety/permit.ts';
+import { blocksRemoval, blocksFor } from '../safety/permit.ts';
 import { blocksQuorumLoss } from '../safety/quorum.ts';
 import { beginEviction, beginEvictionAfterStop } from './eviction.ts';
 import { isFinishing } from './finishing.ts';
 import { commandResult, stopAction } from './host-commands.ts';
 
 /** Continues the replacement in progress, or begins the next one if the cluster is healthy. */
-export const planReplacement = (tick: Tick): Planned => {
+export const planReplacement = (tick: PlanContext): PlanAndState => {
   const { state, cluster, observation } = tick;
   if (state.retirement !== null) return continueReplacement(tick, state.retirement);
   const node = nextToReplace(tick);
@@ -61,7 +61,7 @@ export const planReplacement = (tick: Tick): Planned => {
 };
 
 /** The member to replace next: the first that AWS will retire or that will run out of memory. */
-const nextToReplace = ({ state, nodes, observation }: Tick): Diagnosis | null => {
+const nextToReplace = ({ state, nodes, observation }: PlanContext): Diagnosis | null => {
   const short = nodes.filter(({ shortage }) => shortage !== undefined);
   const isEach = short.some(({ shortage }) => shortage?.isShared === true);
   const filling = isEach ? nodes.length : short.length;
@@ -99,7 +99,7 @@ const LEAD_TIME_PER_MEMBER_MS = 1_800_000;
 
 /** The safety rules that currently block the graceful replacement of a member. */
 export const blocksGracefulReplacement = (
-  tick: Tick,
+  tick: PlanContext,
   instanceId: InstanceId,
   isOrdered = false,
 ): readonly SafetyBlock[] => [
@@ -109,10 +109,10 @@ export const blocksGracefulReplacement = (
 ];
 
 export const beginGracefulReplacement = (
-  tick: Tick,
+  tick: PlanContext,
   { instanceId, address }: Diagnosis,
   { because, orderId }: Pick<GracefulReplacement, 'because' | 'orderId'>,
-): Planned => {
+): PlanAndState => {
   const { state, observation } = tick;
   const { inventory, nowMs } = observation;
   if (!inventory.ok) return idlePlan(tick, state);
@@ -134,7 +134,7 @@ export const beginGracefulReplacement = (
   return planAction(tick, next, retirement, { kind: 'enterStandby', target: targetOf(retirement) });
 };
 
-const continueReplacement = (tick: Tick, retirement: GracefulReplacement): Planned => {
+const continueReplacement = (tick: PlanContext, retirement: GracefulReplacement): PlanAndState => {
   const { state, nodes, observation } = tick;
   // The member has left the cluster. Its eviction waits for the instance to terminate, and then ends this replacement
   // too.
@@ -170,7 +170,7 @@ const continueReplacement = (tick: Tick, retirement: GracefulReplacement): Plann
   }
 };
 
-const waitForSpare = (tick: Tick, retirement: GracefulReplacement, instance: Instance): Planned => {
+const waitForSpare = (tick: PlanContext, retirement: GracefulReplacement, instance: Instance): PlanAndState => {
   const { policy, state, observation } = tick;
   const isOut = isInOwnStandby(instance);
   if (isOut && hasSpareJoined(tick, retirement)) return beginBackupSync(tick, retirement);
@@ -183,7 +183,7 @@ const waitForSpare = (tick: Tick, retirement: GracefulReplacement, instance: Ins
 
 /** Whether a new member has joined, and the cluster has quorum without the member that is being replaced. */
 const hasSpareJoined = (
-  tick: Tick,
+  tick: PlanContext,
   { instanceId: leaving, veterans }: GracefulReplacement,
 ): boolean =>
   activeGroupState(tick.state).seats.some(
@@ -197,7 +197,7 @@ const hasSpareJoined = (
   );
 
 /** Enters the `safe` phase. The spare's backups must be in sync before the member is stopped. */
-const beginBackupSync = (tick: Tick, retirement: GracefulReplacement): Planned => {
+const beginBackupSync = (tick: PlanContext, retirement: GracefulReplacement): PlanAndState => {
   const { state, observation } = tick;
   const resync = { sinceMs: observation.nowMs, safeRounds: 0 };
   return enterPhase(
@@ -207,7 +207,7 @@ const beginBackupSync = (tick: Tick, retirement: GracefulReplacement): Planned =
   );
 };
 
-const waitForBackups = (tick: Tick, retirement: GracefulReplacement): Planned => {
+const waitForBackups = (tick: PlanContext, retirement: GracefulReplacement): PlanAndState => {
   const { policy, state, observation } = tick;
   const isLate = observation.nowMs >= retirement.phaseSinceMs + policy.safetyDeadlineMs;
   if (activeGroupState(state).resync === null || (isLate && policy.prefer === 'mitigation')) {
@@ -216,14 +216,14 @@ const waitForBackups = (tick: Tick, retirement: GracefulReplacement): Planned =>
   return idlePlan(tick, state);
 };
 
-const drain = (tick: Tick, retirement: GracefulReplacement, instance: Instance): Planned => {
+const drain = (tick: PlanContext, retirement: GracefulReplacement, instance: Instance): PlanAndState => {
   const { policy, state, observation } = tick;
   const isLate = observation.nowMs >= retirement.phaseSinceMs + policy.drainMs;
   if (!isLate && !isDrained(instance)) return idlePlan(tick, state);
   // The deadline of the phase `stop` must not run while the stop is refused.
   const { instanceId, orderId } = retirement;
   const isCommanded = orderId !== null;
-  const holds = refusalsOf(tick, { kind: 'stop', purpose: 'replacement', instanceId, isCommanded });
+  const holds = blocksFor(tick, { kind: 'stop', purpose: 'replacement', instanceId, isCommanded });
   return holds.length > 0 ? blockedPlan(tick, state, holds) : enterPhase(tick, retirement, 'stop');
 };
 
@@ -231,7 +231,7 @@ const drain = (tick: Tick, retirement: GracefulReplacement, instance: Instance):
  * Stops the member gracefully. If that fails or times out, the member is killed. If it succeeds, the eviction only has
  * to replace the instance.
  */
-const stop = (tick: Tick, retirement: GracefulReplacement): Planned => {
+const stop = (tick: PlanContext, retirement: GracefulReplacement): PlanAndState => {
   const { policy, state, nodes, observation } = tick;
   const { nowMs } = observation;
   const node = nodes.find(isSame(retirement));
@@ -245,7 +245,7 @@ const stop = (tick: Tick, retirement: GracefulReplacement): Planned => {
     const how = { begunBy: 'retirement', orderId } as const;
     if (isOut) return beginEvictionAfterStop(tick, node, how);
     const { instanceId } = node;
-    const holds = refusalsOf(tick, { kind: 'kill', purpose: 'replacement', instanceId });
+    const holds = blocksFor(tick, { kind: 'kill', purpose: 'replacement', instanceId });
     return holds.length > 0 ? blockedPlan(tick, state, holds) : beginEviction(tick, node, how);
   }
   if (retirement.isAsked) return idlePlan(tick, state);
@@ -259,7 +259,7 @@ const GIVEN_UP =
   'given up: no spare took its place in time, or its instance has gone, is kept, or was put back in service';
 
 /** Rolls the replacement back, but only with an inventory that was read after the rollback began. */
-const rollBack = (tick: Tick, retirement: GracefulReplacement, inventory: Inventory): Planned => {
+const rollBack = (tick: PlanContext, retirement: GracefulReplacement, inventory: Inventory): PlanAndState => {
   const { policy, state, observation } = tick;
   const { nowMs } = observation;
   if (inventory.readAtMs <= retirement.phaseSinceMs) return idlePlan(tick, state);
@@ -276,10 +276,10 @@ const rollBack = (tick: Tick, retirement: GracefulReplacement, inventory: Invent
 };
 
 const returnToService = (
-  tick: Tick,
+  tick: PlanContext,
   retirement: GracefulReplacement,
   instance: Instance,
-): Planned => {
+): PlanAndState => {
   const { state, observation } = tick;
   const target = targetOf(retirement);
   // Auto Scaling does not check the health of instances in Standby, and would keep this one forever.
@@ -304,10 +304,10 @@ const returnToService = (
  * would choose the instance itself, and might choose a healthy member.
  */
 const restoreSize = (
-  tick: Tick,
+  tick: PlanContext,
   retirement: GracefulReplacement,
   inventory: Inventory,
-): Planned => {
+): PlanAndState => {
   const { state, cluster } = tick;
   const { desired, veterans } = retirement;
   const others = inventory.instances.filter((each) => !isLeaving(each));
@@ -319,7 +319,7 @@ const restoreSize = (
     );
   if (spare !== undefined && others.length > desired) {
     const { instanceId } = spare;
-    const holds = refusalsOf(tick, { kind: 'replace', purpose: 'replacement', instanceId });
+    const holds = blocksFor(tick, { kind: 'replace', purpose: 'replacement', instanceId });
     if (holds.length > 0) return blockedPlan(tick, state, holds);
     return planAction(tick, state, retirement, {
       kind: 'replace',
@@ -335,10 +335,10 @@ const restoreSize = (
 };
 
 const enterPhase = (
-  tick: Tick,
+  tick: PlanContext,
   retirement: GracefulReplacement,
   phase: GracefulReplacement['phase'],
-): Planned => {
+): PlanAndState => {
   const { state } = tick;
   const phaseSinceMs = tick.observation.nowMs;
   const next = { ...retirement, phase, phaseSinceMs, isAsked: false, commandId: null };
@@ -346,11 +346,11 @@ const enterPhase = (
 };
 
 const planAction = (
-  tick: Tick,
+  tick: PlanContext,
   state: State,
   retirement: GracefulReplacement,
-  each: Act,
-): Planned => {
+  each: Action,
+): PlanAndState => {
   const reason = `replace ${retirement.instanceId} gracefully (${retirement.because})`;
   return actionPlan(tick, { ...state, retirement }, [each], reason);
 };

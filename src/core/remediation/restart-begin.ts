@@ -1,9 +1,9 @@
 /** Decides which members are started again on their host. Every other failed member has its instance replaced. */
 
 import { latestSnapshotAgeMs } from '../failover/sessions.ts';
-import type { Member, Situation, Tick } from '../model/actions.ts';
+import type { Member, Assessment, PlanContext } from '../model/actions.ts';
 import { instanceIn } from '../model/observation.ts';
-import { type InstanceId, isSame, type Target, targetOf } from '../model/observed/identity.ts';
+import { type InstanceId, isSame, type InstanceRef, targetOf } from '../model/observed/identity.ts';
 import { standingOf } from '../model/observed/lifecycle.ts';
 import { isRestarting, restartOf, withRestart } from '../model/restarts.ts';
 import { activeGroupState, hostOf, type State } from '../model/state.ts';
@@ -12,8 +12,8 @@ import type { Restart } from '../model/stored/restart.ts';
 import { harmProblems } from '../safety/ownership.ts';
 
 export const newRestart = (
-  { observation: { nowMs } }: Situation,
-  target: Target,
+  { observation: { nowMs } }: Assessment,
+  target: InstanceRef,
   about: Pick<Restart, 'fence' | 'cause' | 'phase' | 'orderId'>,
 ): Restart => ({
   ...targetOf(target),
@@ -24,7 +24,7 @@ export const newRestart = (
 });
 
 /** The instance stays in service, and AWS reports nothing against it. */
-export const isHostFit = ({ observation }: Situation, instanceId: InstanceId): boolean => {
+export const isHostFit = ({ observation }: Assessment, instanceId: InstanceId): boolean => {
   const instance = instanceIn(observation, instanceId);
   return (
     instance !== undefined &&
@@ -36,7 +36,7 @@ export const isHostFit = ({ observation }: Situation, instanceId: InstanceId): b
 };
 
 /** Whether this eviction ends in a restart, as far as is known now. A fenced member is never let back in. */
-export const endsInRestart = (situation: Situation, eviction: Eviction): boolean => {
+export const endsInRestart = (situation: Assessment, eviction: Eviction): boolean => {
   const { policy, state, facts } = situation;
   const { instanceId, condition, begunBy, isRestart } = eviction;
   const isWanted =
@@ -61,7 +61,7 @@ export const endsInRestart = (situation: Situation, eviction: Eviction): boolean
  * Records a restart for each member whose service has failed. Such a member holds no data, so this needs no quorum and no tolerance. The
  * host checks again that no operator has stopped it.
  */
-export const withCrashRestarts = (tick: Tick): State => {
+export const withCrashRestarts = (tick: PlanContext): State => {
   const { policy, state, nodes, holds } = tick;
   if (policy.restart !== true || holds.length > 0 || state.failover !== null) return state;
   const crashed = nodes.filter((node) => hasCrashed(tick, node));
@@ -74,7 +74,7 @@ export const withCrashRestarts = (tick: Tick): State => {
   });
 };
 
-const hasCrashed = (tick: Tick, { instanceId, facts }: Member): boolean => {
+const hasCrashed = (tick: PlanContext, { instanceId, facts }: Member): boolean => {
   const { state, observation } = tick;
   const { outage, report } = hostOf(state, instanceId) ?? {};
   return (
@@ -92,7 +92,7 @@ const hasCrashed = (tick: Tick, { instanceId, facts }: Member): boolean => {
 };
 
 /** New processes that cannot join a silent or stalled member would form an empty cluster without it. */
-export const mayFormOwnCluster = ({ state, nodes, facts: { cluster } }: Situation): boolean =>
+export const mayFormOwnCluster = ({ state, nodes, facts: { cluster } }: Assessment): boolean =>
   nodes.some(({ instanceId, facts }) => {
     const { uuid, coreUuid } = activeGroupState(state).nodes[instanceId] ?? {};
     const isMember = coreUuid === uuid && (facts.isListed || !cluster.canServe);
@@ -105,7 +105,7 @@ const awaitsSnapshot = ({
   state,
   cluster,
   observation,
-}: Tick): boolean => {
+}: PlanContext): boolean => {
   const ageMs = latestSnapshotAgeMs(state.vault, observation.nowMs) ?? Infinity;
   return cluster.core.length === 0 && standby && vault !== null && ageMs <= vault.maxAgeMs;
 };

@@ -9,12 +9,12 @@
  */
 
 import { restartGraceOf } from '../diagnosis/host-reports.ts';
-import type { Act, MaintenanceActions, Planned, Tick } from '../model/actions.ts';
+import type { Action, MaintenanceActions, PlanAndState, PlanContext } from '../model/actions.ts';
 import { isSame, targetOf } from '../model/observed/identity.ts';
 import { isUnfinished, withRestarts } from '../model/restarts.ts';
 import { activeGroupState, hostOf, type State, withCommandResult } from '../model/state.ts';
 import type { Restart } from '../model/stored/restart.ts';
-import { refusalsOf } from '../safety/permit.ts';
+import { blocksFor } from '../safety/permit.ts';
 import { COMMAND_EXPIRY_MS, commandResult, stopAction } from './host-commands.ts';
 import { isHostFit, mayFormOwnCluster } from './restart-begin.ts';
 
@@ -29,13 +29,13 @@ type Phase = 'stop' | 'start' | 'join' | 'rejoined' | 'failed';
 
 interface Progress {
   readonly restart: Restart;
-  readonly act?: Act;
+  readonly act?: Action;
 }
 
 export const planRestarts = (
-  given: Tick,
+  given: PlanContext,
   state: State,
-): MaintenanceActions & Pick<Planned, 'state'> => {
+): MaintenanceActions & Pick<PlanAndState, 'state'> => {
   const tick = { ...given, state };
   const { nowMs } = tick.observation;
   const steps = (state.restarts ?? [])
@@ -60,7 +60,7 @@ export const planRestarts = (
   };
 };
 
-const advance = (tick: Tick, restart: Restart): Progress => {
+const advance = (tick: PlanContext, restart: Restart): Progress => {
   const { state, holds, observation } = tick;
   const { instanceId, phase } = restart;
   if (!observation.inventory.ok) return { restart };
@@ -93,34 +93,34 @@ const advance = (tick: Tick, restart: Restart): Progress => {
 };
 
 /** The cluster may list the new process before SSM reports that it was started. */
-const isNewProcess = ({ state }: Tick, { instanceId, phase, phaseSinceMs }: Restart): boolean =>
+const isNewProcess = ({ state }: PlanContext, { instanceId, phase, phaseSinceMs }: Restart): boolean =>
   phase === 'start' &&
   (activeGroupState(state).nodes[instanceId]?.listedSinceMs ?? 0) > phaseSinceMs;
 
-const enter = ({ observation }: Tick, restart: Restart, phase: Phase): Progress => ({
+const enter = ({ observation }: PlanContext, restart: Restart, phase: Phase): Progress => ({
   restart: { ...restart, phase, phaseSinceMs: observation.nowMs, commandId: null },
 });
 
-const fail = (tick: Tick, restart: Restart, detail: string): Progress =>
+const fail = (tick: PlanContext, restart: Restart, detail: string): Progress =>
   enter(
     tick,
     { ...restart, detail: `the restart failed: ${detail}`.slice(0, DETAIL_MAX) },
     'failed',
   );
 
-const drain = (tick: Tick, restart: Restart): Progress =>
+const drain = (tick: PlanContext, restart: Restart): Progress =>
   tick.observation.nowMs < restart.phaseSinceMs + tick.policy.drainMs
     ? { restart }
     : stop(tick, enter(tick, restart, 'stop').restart);
 
-const stop = (tick: Tick, restart: Restart): Progress => {
+const stop = (tick: PlanContext, restart: Restart): Progress => {
   const { policy, observation } = tick;
   const { instanceId, fence, commandId, phaseSinceMs } = restart;
   if (observation.nowMs >= phaseSinceMs + policy.stopDeadlineMs + COMMAND_EXPIRY_MS)
     return fail(tick, restart, 'the member did not stop in time');
   if (commandId !== null) return { restart };
   const isRunning = tick.facts.members.get(instanceId)?.isResponsive === true;
-  const [refusal] = refusalsOf(tick, { kind: 'stop', purpose: 'restart', instanceId });
+  const [refusal] = blocksFor(tick, { kind: 'stop', purpose: 'restart', instanceId });
   if (refusal !== undefined)
     return isRunning
       ? fail(tick, restart, refusal.reason)
@@ -128,7 +128,7 @@ const stop = (tick: Tick, restart: Restart): Progress => {
   return { restart, act: stopAction(tick, restart, fence) };
 };
 
-const start = (tick: Tick, restart: Restart): Progress => {
+const start = (tick: PlanContext, restart: Restart): Progress => {
   const { nowMs } = tick.observation;
   const { fence, commandId, phaseSinceMs } = restart;
   if (nowMs >= phaseSinceMs + START_MS) return fail(tick, restart, 'its host did not start it');
@@ -139,7 +139,7 @@ const start = (tick: Tick, restart: Restart): Progress => {
   };
 };
 
-const awaitJoin = (tick: Tick, restart: Restart): Progress => {
+const awaitJoin = (tick: PlanContext, restart: Restart): Progress => {
   const { state, observation } = tick;
   const { report } = hostOf(state, restart.instanceId) ?? {};
   const isCurrent = report !== undefined && report.askedAtMs >= restart.phaseSinceMs;

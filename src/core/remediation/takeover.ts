@@ -1,5 +1,5 @@
 /** Whoever suspends a duty takes it over: without its health checks, Auto Scaling never notices that EC2 has ended an instance. */
-import type { MaintenanceActions, Tick } from '../model/actions.ts';
+import type { MaintenanceActions, PlanContext } from '../model/actions.ts';
 import { targetOf } from '../model/observed/identity.ts';
 import { isUnnoticed } from '../model/observed/lifecycle.ts';
 import type { State } from '../model/state.ts';
@@ -7,7 +7,7 @@ import { HEALTH_CHECK_PROCESSES } from './reversible/protection.ts';
 import { suspensionsOf } from './reversible/suspension-records.ts';
 
 export const planTakeover = (
-  { holds, observation: { inventory } }: Tick,
+  { holds, observation: { inventory } }: PlanContext,
   state: State,
 ): MaintenanceActions => {
   const isSuspended = suspensionsOf(state).some(

@@ -14,15 +14,15 @@ import {
   actionPlan,
   idlePlan,
   type Member,
-  type Planned,
-  type Tick,
+  type PlanAndState,
+  type PlanContext,
 } from '../model/actions.ts';
 import { isSame, targetOf } from '../model/observed/identity.ts';
 import { activeGroupState, type State } from '../model/state.ts';
 import { type GroupState, hasRecentFailures } from '../model/stored/group.ts';
 import type { WitnessedKill } from '../model/stored/restart.ts';
 import type { Policy } from '../policy.ts';
-import { refusalsOf } from '../safety/permit.ts';
+import { blocksFor } from '../safety/permit.ts';
 import { withKill } from '../safety/rate-limit.ts';
 import { areOthersHealthy } from './early-drain.ts';
 import { beginEvictionAfterKill } from './eviction.ts';
@@ -57,7 +57,7 @@ export const withWitnessedTolerance = (policy: Policy, state: State): Policy => 
 const EXPIRY_MS = 3_000;
 
 /** @returns `null` if there is nothing to send or to follow up */
-export const planWitnessedKill = (tick: Tick): Planned | null => {
+export const planWitnessedKill = (tick: PlanContext): PlanAndState | null => {
   const { policy, state, nodes } = tick;
   if (state.witnessedKill !== undefined) return follow(tick, state.witnessedKill);
   const { witnessedToleranceMs } = policy;
@@ -78,7 +78,7 @@ export const planWitnessedKill = (tick: Tick): Planned | null => {
 };
 
 /** Each silence gets one such command, in its first round. */
-const isDue = (tick: Tick, node: Member): boolean => {
+const isDue = (tick: PlanContext, node: Member): boolean => {
   const { state, observation } = tick;
   const { instanceId, suspicion, facts } = node;
   const { streaks = {} } = activeGroupState(state).nodes[instanceId] ?? {};
@@ -90,7 +90,7 @@ const isDue = (tick: Tick, node: Member): boolean => {
     (state.retirement ?? state.failover ?? state.handover ?? null) === null &&
     areBackupsInSync(activeGroupState(state)) &&
     areOthersHealthy(tick, node) &&
-    refusalsOf(tick, { kind: 'kill', purpose: 'eviction', instanceId }).length === 0
+    blocksFor(tick, { kind: 'kill', purpose: 'eviction', instanceId }).length === 0
   );
 };
 
@@ -98,7 +98,7 @@ const isDue = (tick: Tick, node: Member): boolean => {
 const REPORT_MS = 30_000;
 
 /** The host's answer turns the record into an eviction whose kill is done, or ends it. */
-const follow = (tick: Tick, known: WitnessedKill): Planned | null => {
+const follow = (tick: PlanContext, known: WitnessedKill): PlanAndState | null => {
   const { policy, nodes, observation } = tick;
   const { nowMs } = observation;
   const { witnessedKill: _, ...state } = tick.state;

@@ -6,14 +6,14 @@
  * Each action has a record of its own, so one that waits delays no other.
  */
 import {
-  type Act,
+  type Action,
   blockedBy,
   blocksOf,
-  type Outcome,
+  type PlanOutcome,
   type Plan,
-  type Planned,
+  type PlanAndState,
   type SafetyBlock,
-  type Tick,
+  type PlanContext,
   withBlocks,
 } from '../model/actions.ts';
 import type { InstanceId } from '../model/observed/identity.ts';
@@ -41,9 +41,9 @@ const DETAIL_MAX = 160;
 
 const FINAL_CHECK = 'final check';
 
-type Action = Pick<Attempt, 'kind' | 'subject' | 'variant' | 'instanceId'>;
+type AttemptedAction = Pick<Attempt, 'kind' | 'subject' | 'variant' | 'instanceId'>;
 
-const actionOf = (act: Act): Action => {
+const actionOf = (act: Action): AttemptedAction => {
   const { kind } = act;
   const variant = variantOf(act);
   if ('target' in act) return { ...onInstance(kind, act.target.instanceId), variant };
@@ -51,7 +51,7 @@ const actionOf = (act: Act): Action => {
   return { kind, subject: `the ${act.side} group`, variant, instanceId: null };
 };
 
-const onInstance = (kind: string, instanceId: InstanceId): Action => ({
+const onInstance = (kind: string, instanceId: InstanceId): AttemptedAction => ({
   kind,
   subject: instanceId,
   variant: '',
@@ -59,7 +59,7 @@ const onInstance = (kind: string, instanceId: InstanceId): Action => ({
 });
 
 /** What makes an action a new one. A fence has nothing of the sort, because each attempt to fence a ghost has a new number. */
-const variantOf = (act: Act): string => {
+const variantOf = (act: Action): string => {
   if (act.kind === 'kill') return `${act.fence} ${act.startedBeforeMs}`;
   if (act.kind === 'lift') return `${act.fence} ${act.hosts.join(' ')}`;
   if ('desired' in act) return `${act.desired}`;
@@ -67,7 +67,7 @@ const variantOf = (act: Act): string => {
 };
 
 /** The final check comes before the first action of its plan, and is about that action's target. */
-const finalCheckOf = (plan: Extract<Plan, { kind: 'act' }>): Action | null => {
+const finalCheckOf = (plan: Extract<Plan, { kind: 'act' }>): AttemptedAction | null => {
   const [first] = plan.acts;
   return plan.lastLook && first !== undefined && 'target' in first
     ? onInstance(FINAL_CHECK, first.target.instanceId)
@@ -75,8 +75,8 @@ const finalCheckOf = (plan: Extract<Plan, { kind: 'act' }>): Action | null => {
 };
 
 const isOf =
-  (action: Action) =>
-  ({ kind, subject, variant }: Action): boolean =>
+  (action: AttemptedAction) =>
+  ({ kind, subject, variant }: AttemptedAction): boolean =>
     kind === action.kind && subject === action.subject && variant === action.variant;
 
 const dueAtMs = ({ count, triedAtMs, refusal }: Attempt): number => {
@@ -110,11 +110,11 @@ export const withoutOldAttempts = (state: State, nowMs: number): State =>
       );
 
 /** Removes the actions that are not due yet, and notes that they are still wanted. A final check that waits removes all of them. */
-export const withBackOff = ({ observation: { nowMs } }: Tick, planned: Planned): Planned => {
+export const withBackOff = ({ observation: { nowMs } }: PlanContext, planned: PlanAndState): PlanAndState => {
   const { plan, state } = planned;
   const { attempts } = state;
   if (plan.kind !== 'act' || attempts === undefined) return planned;
-  const isWaiting = (action: Action): boolean =>
+  const isWaiting = (action: AttemptedAction): boolean =>
     attempts.some((each) => isOf(action)(each) && nowMs < dueAtMs(each));
   const check = finalCheckOf(plan);
   const acts =
@@ -163,14 +163,14 @@ const OPPOSITES: readonly (readonly string[])[] = [
   ['enterStandby', 'exitStandby'],
 ];
 
-const undoes = (action: Action, { kind, subject }: Action): boolean =>
+const undoes = (action: AttemptedAction, { kind, subject }: AttemptedAction): boolean =>
   subject === action.subject &&
   kind !== action.kind &&
   OPPOSITES.some((pair) => pair.includes(kind) && pair.includes(action.kind));
 
-type Tried = Action & Pick<Attempt, 'refusal'>;
+type Tried = AttemptedAction & Pick<Attempt, 'refusal'>;
 
-const triedIn = (plan: Extract<Plan, { kind: 'act' }>, outcome: Outcome): readonly Tried[] => {
+const triedIn = (plan: Extract<Plan, { kind: 'act' }>, outcome: PlanOutcome): readonly Tried[] => {
   if (outcome.kind === 'stoodDown') return [];
   if (outcome.kind === 'prevented') {
     if (outcome.rail === 'lease') return [];
@@ -190,7 +190,7 @@ const triedIn = (plan: Extract<Plan, { kind: 'act' }>, outcome: Outcome): readon
 export const withAttempts = (
   state: State,
   plan: Extract<Plan, { kind: 'act' }>,
-  outcome: Outcome,
+  outcome: PlanOutcome,
   nowMs: number,
 ): State => {
   const { attempts = [] } = state;

@@ -1,12 +1,12 @@
 /** I2, certainty: Quorate takes no action on what it cannot see or judge. */
 
 import { blocksUnclearGroup } from '../group-by-tag.ts';
-import { blockedBy, type SafetyBlock, type Situation } from '../model/actions.ts';
+import { blockedBy, type SafetyBlock, type Assessment } from '../model/actions.ts';
 import type { ClusterDiagnosis } from '../model/diagnosis.ts';
 import { seconds } from '../seconds.ts';
 import type { MemberFacts } from './facts/facts.ts';
 
-export const blocksBlindAction = (situation: Situation): readonly SafetyBlock[] => {
+export const blocksBlindAction = (situation: Assessment): readonly SafetyBlock[] => {
   const { policy, observation, cluster } = situation;
   const { inventory, nowMs } = observation;
   const lateMs = latenessOf(situation);
@@ -21,7 +21,7 @@ export const blocksBlindAction = (situation: Situation): readonly SafetyBlock[] 
 };
 
 /** A tick that began late, or that took too long to observe, would decide on stale facts. */
-const latenessOf = ({ policy, observation }: Situation): number => {
+const latenessOf = ({ policy, observation }: Assessment): number => {
   const { dueAtMs, startedAtMs, nowMs } = observation;
   return Math.max(
     startedAtMs - dueAtMs,
@@ -34,7 +34,7 @@ const OBSERVATION_DEADLINES_MAX = 3;
 
 /** Without a healthy majority, Quorate cannot tell which member is the unhealthy one. */
 export const blocksUnjudgedCluster = (
-  { facts: { cluster } }: Situation,
+  { facts: { cluster } }: Assessment,
   { instanceId, holdsUpSplit, droppedBy, isOneOfTwo, isFailedLaunch }: MemberFacts,
 ): readonly SafetyBlock[] => {
   if (!UNJUDGED.includes(cluster.condition) || holdsUpSplit || droppedBy.length > 0) return [];

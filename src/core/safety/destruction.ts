@@ -1,5 +1,5 @@
 /** Says which actions destroy something, and which stored operation each one belongs to. permit.ts has their rules. */
-import type { Act, Situation } from '../model/actions.ts';
+import type { Action, Assessment } from '../model/actions.ts';
 import { instanceIn, inventoryOf } from '../model/observation.ts';
 import { type GroupColor, type InstanceId, isSame } from '../model/observed/identity.ts';
 import { isUnnoticed } from '../model/observed/lifecycle.ts';
@@ -44,9 +44,9 @@ export type Destruction = MemberDestruction | GroupDestruction;
  * @returns `null` if the action destroys nothing
  */
 export const destructionOf = (
-  situation: Situation,
+  situation: Assessment,
   planned: State,
-  act: Act,
+  act: Action,
 ): Destruction | null => {
   const { state } = situation;
   switch (act.kind) {

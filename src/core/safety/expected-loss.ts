@@ -1,9 +1,9 @@
 /** What an eviction would lose, for the operator who is about to override the gate. */
-import type { Situation } from '../model/actions.ts';
+import type { Assessment } from '../model/actions.ts';
 import type { InstanceId } from '../model/observed/identity.ts';
 import { lastCopyRisk } from './last-copy.ts';
 
-export const evictionLoss = (situation: Situation, instanceId: InstanceId): string => {
+export const evictionLoss = (situation: Assessment, instanceId: InstanceId): string => {
   const member = situation.facts.members.get(instanceId);
   if (member === undefined) return 'unknown: the member was not evaluated';
   if (!member.isResponsive && !member.isListed && situation.facts.cluster.majority.length > 0)

@@ -9,7 +9,7 @@
  * So a wrong diagnosis costs at most one responsive member, and no data that has a synchronous backup. An operator's command overrides
  * the gate. permit.ts says which actions must pass it.
  */
-import { blockedUnlessEvicted, type SafetyBlock, type Situation } from '../model/actions.ts';
+import { blockedUnlessEvicted, type SafetyBlock, type Assessment } from '../model/actions.ts';
 import type { InstanceId } from '../model/observed/identity.ts';
 import { evictionsOf, type State } from '../model/state.ts';
 import type { MemberFacts } from './facts/facts.ts';
@@ -19,7 +19,7 @@ import { blocksDuringRestart } from './restart-grace.ts';
 
 /** Whether the gate protects the member now. Actions that destroy nothing, such as a suspension, follow this too. */
 export const blocksDestruction = (
-  situation: Situation,
+  situation: Assessment,
   instanceId: InstanceId,
 ): readonly SafetyBlock[] => {
   const member = situation.facts.members.get(instanceId);
@@ -28,7 +28,7 @@ export const blocksDestruction = (
     : blocksByGate(situation, member);
 };
 
-export const blocksByGate = (situation: Situation, member: MemberFacts): readonly SafetyBlock[] => {
+export const blocksByGate = (situation: Assessment, member: MemberFacts): readonly SafetyBlock[] => {
   const { instanceId } = member;
   if (!member.isResponsive) return blocksDuringRestart(situation, member);
   const futile = failedRemedy(situation, member);

@@ -1,10 +1,10 @@
 /** I3 for a `Ghost`, a terminated member that is still listed: only a fence removes it. */
-import { blockedBy, type SafetyBlock, type Situation } from '../model/actions.ts';
+import { blockedBy, type SafetyBlock, type Assessment } from '../model/actions.ts';
 import { peersOf, refusalForFence } from '../remediation/fence.ts';
 import type { MemberFacts } from './facts/facts.ts';
 
 export const blocksUnfenceableGhost = (
-  situation: Situation,
+  situation: Assessment,
   member: MemberFacts,
 ): readonly SafetyBlock[] => {
   if (member.condition !== 'Ghost') return [];

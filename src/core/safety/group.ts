@@ -1,5 +1,5 @@
 /** The rules for terminating the instances of a whole group. They read AWS's present state, because a stored role may be outdated. */
-import { blockedBy, type SafetyBlock, type Situation } from '../model/actions.ts';
+import { blockedBy, type SafetyBlock, type Assessment } from '../model/actions.ts';
 import { inventoryOf } from '../model/observation.ts';
 import { isSame } from '../model/observed/identity.ts';
 import { isInForeignStandby } from '../model/observed/inventory.ts';
@@ -10,7 +10,7 @@ import { harmProblems, untagged } from './ownership.ts';
 
 /** I2, I5, I11: the group can be read and is the fleet's, and no operator keeps an instance that would go. */
 export const blocksForeignOrKept = (
-  situation: Situation,
+  situation: Assessment,
   destruction: GroupDestruction,
 ): readonly SafetyBlock[] => {
   const { side } = destruction;
@@ -25,7 +25,7 @@ export const blocksForeignOrKept = (
 
 /** I10: the load balancer shows that the traffic goes to the other group, and that group is the active one. */
 export const blocksGroupWithTraffic = (
-  situation: Situation,
+  situation: Assessment,
   destruction: GroupDestruction,
 ): readonly SafetyBlock[] => {
   const { state, observation } = situation;

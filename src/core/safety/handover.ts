@@ -2,13 +2,13 @@
  * The rules for stopping a member that AWS is about to take away. Such members count as gone already, so neither quorum (I3) nor the
  * rate limit (I9) is asked. The last-copy rule (I13) still is.
  */
-import { blockedBy, type SafetyBlock, type Situation } from '../model/actions.ts';
+import { blockedBy, type SafetyBlock, type Assessment } from '../model/actions.ts';
 import { departureOf } from '../model/observed/lifecycle.ts';
 import { unfinishedRestarts } from '../model/restarts.ts';
 import type { MemberFacts } from './facts/facts.ts';
 
 export const blocksHandover = (
-  { state, facts, observation: { inventory, nowMs } }: Situation,
+  { state, facts, observation: { inventory, nowMs } }: Assessment,
   { instanceId }: MemberFacts,
 ): readonly SafetyBlock[] => {
   const announced = inventory.ok

@@ -3,7 +3,7 @@
  * destroyed only if backups were in sync before its fault, and every other member of that time is still there and
  * healthy. No deadline overrides this.
  */
-import type { Situation } from '../model/actions.ts';
+import type { Assessment } from '../model/actions.ts';
 import { type InstanceId, isSame } from '../model/observed/identity.ts';
 import type { BackupCover, MemberFacts } from './facts/facts.ts';
 
@@ -15,13 +15,13 @@ const WITHOUT_BACKUP: Readonly<Record<Exclude<BackupCover, 'synced'>, string | n
 };
 
 /** Why the member may hold the only copy of some data; `null`: it does not. */
-export const lastCopyRisk = (situation: Situation, member: MemberFacts): string | null =>
+export const lastCopyRisk = (situation: Assessment, member: MemberFacts): string | null =>
   member.backups === 'synced'
     ? (otherLoss(situation, member) ?? unstablePeer(situation, member))
     : WITHOUT_BACKUP[member.backups];
 
 /** A member that fails only some probes looks healthy in some ticks, but the backups on it cannot be relied on. */
-const unstablePeer = ({ facts }: Situation, { instanceId }: MemberFacts): string | null => {
+const unstablePeer = ({ facts }: Assessment, { instanceId }: MemberFacts): string | null => {
   const peer = facts.cluster.majority.find(
     (id) => id !== instanceId && facts.members.get(id)?.isUnstable === true,
   );
@@ -33,7 +33,7 @@ const unstablePeer = ({ facts }: Situation, { instanceId }: MemberFacts): string
  * @param responding members that count although they are not healthy
  */
 export const otherLoss = (
-  { facts, state }: Situation,
+  { facts, state }: Assessment,
   { instanceId }: MemberFacts,
   responding: readonly InstanceId[] = [],
 ): string | null => {

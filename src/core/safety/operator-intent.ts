@@ -5,12 +5,12 @@
 
 import { operatorClusterState } from '../diagnosis/cluster.ts';
 import { ONE_MEMBER_PER_INSTANCE } from '../diagnosis/neighbour.ts';
-import { blockedBy, type SafetyBlock, type Situation } from '../model/actions.ts';
+import { blockedBy, type SafetyBlock, type Assessment } from '../model/actions.ts';
 import { instanceIn, type Observation } from '../model/observation.ts';
 import type { InstanceId } from '../model/observed/identity.ts';
 import { activeGroupState, type State } from '../model/state.ts';
 
-export const blocksPausedFleet = ({ policy, observation }: Situation): readonly SafetyBlock[] => {
+export const blocksPausedFleet = ({ policy, observation }: Assessment): readonly SafetyBlock[] => {
   const { pause, rounds } = observation;
   const chosen = operatorClusterState(rounds);
   return [
@@ -30,7 +30,7 @@ export const isPaused = ({ pause, nowMs }: Observation): boolean =>
 
 /** While others change the group, a replacement by Quorate would interfere or never start. Kills continue. */
 export const blocksReplacement = (
-  { observation: { inventory } }: Situation,
+  { observation: { inventory } }: Assessment,
   instanceId: InstanceId,
 ): readonly SafetyBlock[] =>
   inventory.ok

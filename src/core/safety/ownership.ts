@@ -2,7 +2,7 @@
  * I11 and I12, ownership: Quorate acts only on instances that AWS reports as the fleet's, under an address that is
  * their own.
  */
-import { blockedBy, type SafetyBlock, type Situation } from '../model/actions.ts';
+import { blockedBy, type SafetyBlock, type Assessment } from '../model/actions.ts';
 import type { InstanceId } from '../model/observed/identity.ts';
 import { type Inventory, isReused } from '../model/observed/inventory.ts';
 import { isLeaving, standingOf } from '../model/observed/lifecycle.ts';
@@ -10,7 +10,7 @@ import { activeGroupState } from '../model/state.ts';
 import { blocksKept } from './operator-intent.ts';
 
 export const blocksForeignTarget = (
-  { state, observation }: Situation,
+  { state, observation }: Assessment,
   instanceId: InstanceId,
 ): readonly SafetyBlock[] => {
   const { inventory } = observation;

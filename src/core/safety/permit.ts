@@ -4,13 +4,13 @@
  * "why did it not act?" gets a complete answer. The rules read the facts of this tick (facts/facts.ts); docs/safety.md describes them.
  */
 import {
-  type Act,
+  type Action,
   blockedBy,
   blocksOf,
-  type Planned,
+  type PlanAndState,
   type SafetyBlock,
-  type Situation,
-  type Tick,
+  type Assessment,
+  type PlanContext,
 } from '../model/actions.ts';
 import { type InstanceId, isSame } from '../model/observed/identity.ts';
 import { blocksUnjudgedCluster } from './certainty.ts';
@@ -36,8 +36,8 @@ import { blocksAnyAction } from './rules.ts';
 import { blocksSilentLastCopy, blocksUntilRechecked } from './silent-member.ts';
 import { blocksDroppedMember, mayStallSurvivors } from './stale-member.ts';
 
-type Rule = (situation: Situation, member: MemberFacts, removal: Removal) => readonly SafetyBlock[];
-type GroupRule = (situation: Situation, destruction: GroupDestruction) => readonly SafetyBlock[];
+type Rule = (situation: Assessment, member: MemberFacts, removal: Removal) => readonly SafetyBlock[];
+type GroupRule = (situation: Assessment, destruction: GroupDestruction) => readonly SafetyBlock[];
 
 const unlessCommanded =
   (rule: Rule): Rule =>
@@ -135,7 +135,7 @@ const GROUP_RULES: Readonly<Record<GroupDestruction['kind'], readonly GroupRule[
 };
 
 const blocksByRules = (
-  situation: Situation,
+  situation: Assessment,
   rules: readonly Rule[],
   instanceId: InstanceId,
   removal: Removal,
@@ -152,8 +152,8 @@ const blocksByRules = (
 };
 
 /** Why the action may not run now; empty: it is permitted. */
-export const refusalsOf = (
-  situation: Situation,
+export const blocksFor = (
+  situation: Assessment,
   destruction: Destruction,
 ): readonly SafetyBlock[] => {
   if ('side' in destruction) {
@@ -170,14 +170,14 @@ export const refusalsOf = (
 
 /** Why a removal may not begin, whatever its first destructive action will need. */
 export const blocksRemoval = (
-  situation: Situation,
+  situation: Assessment,
   instanceId: InstanceId,
   removal: Removal = {},
 ): readonly SafetyBlock[] => blocksByRules(situation, REMOVAL, instanceId, removal);
 
 /** Why an eviction under way must stand still, whether or not its next step destroys anything. */
 export const blocksEvictionUnderWay = (
-  situation: Situation,
+  situation: Assessment,
   instanceId: InstanceId,
 ): readonly SafetyBlock[] => blocksByRules(situation, UNDER_WAY, instanceId, {});
 
@@ -185,14 +185,14 @@ export const blocksEvictionUnderWay = (
  * A refused action on a member drops the whole plan with its state changes, which record that action. A refused action on a group is
  * only left out: the other actions of a failover, such as resuming Auto Scaling, must still run.
  */
-export const withPermit = (tick: Tick, planned: Planned): Planned => {
+export const withPermit = (tick: PlanContext, planned: PlanAndState): PlanAndState => {
   const { plan, state } = planned;
   if (plan.kind !== 'act') return planned;
   const asked = plan.acts.flatMap((act) => {
     const destruction = destructionOf(tick, state, act);
     return destruction === null
       ? []
-      : [{ act, destruction, blocks: refusalsOf(tick, destruction) }];
+      : [{ act, destruction, blocks: blocksFor(tick, destruction) }];
   });
   const onMembers = asked.filter(({ destruction }) => !('side' in destruction));
   const blocks = distinct([
@@ -217,9 +217,9 @@ export const withPermit = (tick: Tick, planned: Planned): Planned => {
 };
 
 const blocksSeveralResponsive = (
-  { facts }: Tick,
-  { state }: Planned,
-  acts: readonly Act[],
+  { facts }: PlanContext,
+  { state }: PlanAndState,
+  acts: readonly Action[],
 ): readonly SafetyBlock[] => {
   const responsive = acts
     .flatMap((act) => ('target' in act ? [act.target.instanceId] : []))

@@ -7,7 +7,7 @@
  * cluster, and partitions merge by themselves. That also covers a cluster that splits before it was stable, when only
  * one partition has member slots (`seats`).
  */
-import { blockedBy, type SafetyBlock, type Situation } from '../model/actions.ts';
+import { blockedBy, type SafetyBlock, type Assessment } from '../model/actions.ts';
 import { MIN_MEMBERS_FOR_QUORUM, quorumOf } from '../model/diagnosis.ts';
 import type { MemberFacts } from './facts/facts.ts';
 import { blocksOneOfTwo } from './two-members.ts';
@@ -24,7 +24,7 @@ export interface Removal {
 }
 
 export const blocksQuorumLoss = (
-  { facts, observation }: Situation,
+  { facts, observation }: Assessment,
   member: MemberFacts,
   { isOrdered = false, hasSpare = false }: Removal = {},
 ): readonly SafetyBlock[] => {

@@ -14,7 +14,7 @@ import {
   blockedBy,
   blockedUnlessEvicted,
   type SafetyBlock,
-  type Situation,
+  type Assessment,
   withOverride,
 } from '../model/actions.ts';
 import { activeGroupState, type State } from '../model/state.ts';
@@ -26,7 +26,7 @@ import { hasJoined } from './facts/membership.ts';
 import type { Removal } from './quorum.ts';
 
 export const blocksOverRateLimit = (
-  situation: Situation,
+  situation: Assessment,
   member: MemberFacts,
   { isOrdered = false }: Removal,
 ): readonly SafetyBlock[] => {
@@ -91,7 +91,7 @@ const LAUNCH_DELAY_MS = 60_000;
 const LAUNCH_DELAY_MAX_MS = 1_800_000;
 
 const blocksFailedLaunch = (
-  { state, observation: { nowMs } }: Situation,
+  { state, observation: { nowMs } }: Assessment,
   member: MemberFacts,
 ): readonly SafetyBlock[] => {
   const { instanceId } = member;

@@ -3,7 +3,7 @@
  * and another one will not either. Hazelcast retries a call that never returns on the partition's next owner, for
  * example.
  */
-import type { Diagnosed, Situation } from '../model/actions.ts';
+import type { Diagnosed, Assessment } from '../model/actions.ts';
 import { type Diagnosis, isEvictable } from '../model/diagnosis.ts';
 import { isSame } from '../model/observed/identity.ts';
 import { evictionsOf, type State } from '../model/state.ts';
@@ -25,7 +25,7 @@ export const symptomOf = ({
 
 /** Why killing this member would not help; `null`: there is no evidence of that. */
 export const failedRemedy = (
-  { state }: Situation,
+  { state }: Assessment,
   node: Diagnosis | MemberFacts,
 ): string | null => {
   const remedy = remediesOf(state).find(({ symptom }) => symptom === symptomOf(node));

@@ -3,13 +3,13 @@
  * mitigation` the wait has a deadline, and is skipped for a member that cannot hand its data over. For responsive
  * members last-copy.ts applies as well, and has no deadline.
  */
-import { blockedBy, type SafetyBlock, type Situation } from '../model/actions.ts';
+import { blockedBy, type SafetyBlock, type Assessment } from '../model/actions.ts';
 import type { Diagnosis } from '../model/diagnosis.ts';
 import { activeGroupState } from '../model/state.ts';
 import type { MemberFacts } from './facts/facts.ts';
 
 export const blocksDuringReplication = (
-  { policy, state, observation }: Situation,
+  { policy, state, observation }: Assessment,
   { instanceId, condition, suspicion, isCutOff }: MemberFacts,
 ): readonly SafetyBlock[] => {
   // Planners also set this record, when they add or remove a member themselves.

@@ -3,7 +3,7 @@
  * costs the cluster nothing meanwhile. Its instance is terminated only on a current report from its host, or after its
  * startup grace.
  */
-import { blockedUnlessEvicted, type SafetyBlock, type Situation } from '../model/actions.ts';
+import { blockedUnlessEvicted, type SafetyBlock, type Assessment } from '../model/actions.ts';
 import { isSame } from '../model/observed/identity.ts';
 import { evictionsOf, hostOf } from '../model/state.ts';
 import { evictionStepOf } from '../model/stored/eviction.ts';
@@ -11,7 +11,7 @@ import type { MemberFacts } from './facts/facts.ts';
 import { blocksReplacement } from './operator-intent.ts';
 
 export const blocksDuringRestart = (
-  situation: Situation,
+  situation: Assessment,
   member: MemberFacts,
 ): readonly SafetyBlock[] => {
   const { instanceId, absence, graceEndMs } = member;
@@ -29,7 +29,7 @@ const STOPPED = 'its service was stopped on its host: start it, or replace the i
  * not refuse in time.
  */
 const isRemovedByQuorate = (
-  { state, observation: { nowMs, commands } }: Situation,
+  { state, observation: { nowMs, commands } }: Assessment,
   node: MemberFacts,
 ): boolean => {
   const { changedAtMs = 0 } = hostOf(state, node.instanceId)?.outage ?? {};
@@ -46,7 +46,7 @@ const isRemovedByQuorate = (
 
 /** Killing a member whose process is gone helps only if another instance can replace it. */
 export const blocksUselessKill = (
-  situation: Situation,
+  situation: Assessment,
   { instanceId }: MemberFacts,
 ): readonly SafetyBlock[] =>
   situation.state.aside.some(isSame({ instanceId })) &&

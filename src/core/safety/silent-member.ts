@@ -3,14 +3,14 @@ import {
   blockedBy,
   blockedUnlessEvicted,
   type SafetyBlock,
-  type Situation,
+  type Assessment,
 } from '../model/actions.ts';
 import type { InstanceId } from '../model/observed/identity.ts';
 import { evictionsOf, type State } from '../model/state.ts';
 import type { MemberFacts } from './facts/facts.ts';
 import { lastCopyRisk, otherLoss } from './last-copy.ts';
 
-const needsRecheck = (situation: Situation, member: MemberFacts): boolean =>
+const needsRecheck = (situation: Assessment, member: MemberFacts): boolean =>
   member.isSilent && lastCopyRisk(situation, member) !== null;
 
 /**
@@ -18,7 +18,7 @@ const needsRecheck = (situation: Situation, member: MemberFacts): boolean =>
  * for a whole heartbeat timeout, and may split during a further wait (docs/adr/0019). Recordings of earlier versions have no rechecks.
  */
 export const blocksUntilRechecked = (
-  situation: Situation,
+  situation: Assessment,
   member: MemberFacts,
 ): readonly SafetyBlock[] => {
   const { instanceId, wasRechecked, droppedBy, backups } = member;
@@ -30,7 +30,7 @@ export const blocksUntilRechecked = (
 };
 
 /** Records the members that the loop asks again: also those of a group that a failover has left, until its fate is decided. */
-export const withRechecksDue = (situation: Situation, planned: State): State => {
+export const withRechecksDue = (situation: Assessment, planned: State): State => {
   const { rechecksDue: _, ...state } = planned;
   const { failover, sides } = state;
   const isKilled = (instanceId: InstanceId): boolean =>
@@ -49,7 +49,7 @@ export const withRechecksDue = (situation: Situation, planned: State): State => 
 
 /** I13 with `prefer: data`: members that fail together may only be cut off, so none of them is evicted while the cluster lists it. */
 export const blocksSilentLastCopy = (
-  situation: Situation,
+  situation: Assessment,
   member: MemberFacts,
 ): readonly SafetyBlock[] => {
   const { policy, facts } = situation;

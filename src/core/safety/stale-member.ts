@@ -3,12 +3,12 @@
  * stale data: users are logged out, and logged-out sessions come back. So it is killed without the startup grace,
  * unless there is doubt. In doubt it is deregistered, and evicted after the grace.
  */
-import { blockedUnlessEvicted, type SafetyBlock, type Situation } from '../model/actions.ts';
+import { blockedUnlessEvicted, type SafetyBlock, type Assessment } from '../model/actions.ts';
 import type { MemberFacts } from './facts/facts.ts';
 import { otherLoss } from './last-copy.ts';
 
 export const blocksDroppedMember = (
-  situation: Situation,
+  situation: Assessment,
   member: MemberFacts,
 ): readonly SafetyBlock[] => {
   const { instanceId, hangsOutsideCluster, graceEndMs } = member;
@@ -19,7 +19,7 @@ export const blocksDroppedMember = (
   return [blockedUnlessEvicted('I13', reason, instanceId, graceEndMs)];
 };
 
-const reasonToWait = (situation: Situation, member: MemberFacts): string | null => {
+const reasonToWait = (situation: Assessment, member: MemberFacts): string | null => {
   const { instanceId, droppedBy, isOneOfTwo, isStopping } = member;
   const { canServe, synced, covered, expected, majority } = situation.facts.cluster;
   if (isStopping) return 'its service is stopping';
@@ -41,7 +41,7 @@ const reasonToWait = (situation: Situation, member: MemberFacts): string | null 
  * probes, its sessions count for more than the dropped member's stale copy. A host that has restarted meanwhile refuses the kill.
  */
 export const mayStallSurvivors = (
-  { policy, facts }: Situation,
+  { policy, facts }: Assessment,
   { runsOutsideCluster, isStopping }: MemberFacts,
 ): boolean =>
   runsOutsideCluster &&

@@ -2,7 +2,7 @@
 
 import { RULES, type Rule, withRemedy } from './findings.ts';
 import type { Names, Told } from './part.ts';
-import type { Chain } from './recovery-settings.ts';
+import type { RecoverySettings } from './recovery-settings.ts';
 import { lossesOf } from './sessions.ts';
 import { FAULTS, type Fault, type WorstCase, withoutQuorate, worstCase } from './worst-cases.ts';
 
@@ -66,14 +66,14 @@ export const judge = ({ chain, told, names }: Subject): Judgement => {
 };
 
 interface Subject {
-  readonly chain: Chain;
+  readonly chain: RecoverySettings;
   readonly told: Told;
   readonly names: Names;
 }
 
 interface Context extends Subject {
   /** With everything put right. */
-  readonly best: Chain;
+  readonly best: RecoverySettings;
 }
 
 const findingOf = (rule: Rule, { chain, best, told, names }: Context): readonly Finding[] => {
@@ -116,7 +116,7 @@ const isOver = (seconds: number | null, leastS: number): boolean =>
   seconds === null || seconds >= leastS;
 
 /** What the one chain costs more than the better one. */
-const costsOf = (chain: Chain, better: Chain): readonly Cost[] => {
+const costsOf = (chain: RecoverySettings, better: RecoverySettings): readonly Cost[] => {
   const waits = FAULT_NAMES.flatMap((fault): readonly Cost[] => {
     const [now, then] = [worstCase(chain, fault), worstCase(better, fault)];
     return [

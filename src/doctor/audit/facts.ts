@@ -2,7 +2,7 @@
 import type { AwsClients } from '../../aws/sdk/clients.ts';
 import type { Fleet } from '../../config/fleet.ts';
 import type { StateStore } from '../../controller/ports.ts';
-import type { Reading } from '../../core/model/observed/fallible.ts';
+import type { Fallible } from '../../core/model/observed/fallible.ts';
 import type { InstanceId } from '../../core/model/observed/identity.ts';
 import type { Check } from './recovery-settings.ts';
 
@@ -19,17 +19,17 @@ export interface Sources {
 export interface Facts {
   readonly fleet: Fleet;
   readonly region: string;
-  readonly group: Reading<GroupFacts>;
+  readonly group: Fallible<GroupFacts>;
   /** Instances without the fleet's tag. */
-  readonly tags: Reading<readonly InstanceId[]>;
-  readonly hooks: Reading<readonly HookFacts[]>;
+  readonly tags: Fallible<readonly InstanceId[]>;
+  readonly hooks: Fallible<readonly HookFacts[]>;
   /** Instances of a warm pool. */
-  readonly pooled: Reading<number>;
-  readonly targetGroups: Reading<readonly TargetGroupFacts[]>;
+  readonly pooled: Fallible<number>;
+  readonly targetGroups: Fallible<readonly TargetGroupFacts[]>;
   /** Instances whose SSM agent answers. */
-  readonly agents: Reading<readonly InstanceId[]>;
-  readonly hosts: Reading<readonly HostFacts[]>;
-  readonly controller: Reading<ControllerFacts>;
+  readonly agents: Fallible<readonly InstanceId[]>;
+  readonly hosts: Fallible<readonly HostFacts[]>;
+  readonly controller: Fallible<ControllerFacts>;
 }
 
 export interface GroupFacts {

@@ -6,26 +6,26 @@
 import { DEFAULT_POLICY, PROFILES } from '../../core/policy.ts';
 import { shellWord } from '../../text/shell-word.ts';
 import type { Names } from './part.ts';
-import type { Chain, Check } from './recovery-settings.ts';
+import type { RecoverySettings, Check } from './recovery-settings.ts';
 
 export interface Rule {
   /** Its row in docs/audit.md. */
   readonly name: string;
   /** Whose value was read and is told. */
-  readonly of: keyof Chain;
+  readonly of: keyof RecoverySettings;
   /** What is right here; the same as it is where nothing is wrong. Without it: that it holds. */
-  readonly right?: (chain: Chain) => Partial<Chain>;
+  readonly right?: (chain: RecoverySettings) => Partial<RecoverySettings>;
   /** The cost of a setting that the worst cases do not model. */
   readonly effect?: { readonly effect: string; readonly when: string };
-  readonly remedy: string | ((right: Chain, names: Names) => string);
+  readonly remedy: string | ((right: RecoverySettings, names: Names) => string);
   /** Of the JVM. */
   readonly flags?: (names: Names) => readonly string[];
   /** Of the AWS CLI, ready to run. */
-  readonly commands?: (right: Chain, names: Names) => readonly string[];
+  readonly commands?: (right: RecoverySettings, names: Names) => readonly string[];
   readonly source: string;
 }
 
-export const withRemedy = ({ of, right }: Rule, chain: Chain): Chain => ({
+export const withRemedy = ({ of, right }: Rule, chain: RecoverySettings): RecoverySettings => ({
   ...chain,
   ...(right === undefined ? { [of]: true } : right(chain)),
 });

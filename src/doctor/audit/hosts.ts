@@ -4,7 +4,7 @@ import { AnswerUnusable } from '../../aws/inventory/group.ts';
 import { createOutputReader } from '../../aws/recording/command-output.ts';
 import { slicesOf } from '../../aws/sdk/call.ts';
 import { memberParameters } from '../../aws/ssm/member-parameters.ts';
-import { orderByHand, outputOf } from '../../aws/ssm/run-document.ts';
+import { runDocument, outputOf } from '../../aws/ssm/run-document.ts';
 import type { Fleet } from '../../config/fleet.ts';
 import type { InstanceId } from '../../core/model/observed/identity.ts';
 import type { HostFacts } from './facts.ts';
@@ -27,7 +27,7 @@ export const readHosts = async (
   if (ids.length === 0) throw new AnswerUnusable('no host has an SSM agent that answers');
   const told = slicesOf(ids, HOSTS_AT_ONCE).map(
     async (hosts) =>
-      await orderByHand(client, {
+      await runDocument(client, {
         document: `quorate-${stage}-read-member`,
         hosts,
         comment: 'quorate audit',

@@ -1,5 +1,5 @@
 /** What one reading says of the chain. */
-import type { Chain } from './recovery-settings.ts';
+import type { RecoverySettings } from './recovery-settings.ts';
 
 export interface Unread {
   readonly what: string;
@@ -35,10 +35,10 @@ export interface Names {
 }
 
 /** What was read of each setting, in words. What is not here was not read, and is not judged. */
-export type Told = Partial<Readonly<Record<keyof Chain, string>>>;
+export type Told = Partial<Readonly<Record<keyof RecoverySettings, string>>>;
 
 export interface Part {
-  readonly chain: Partial<Chain>;
+  readonly chain: Partial<RecoverySettings>;
   readonly told: Told;
   readonly names?: Partial<Names>;
 }
@@ -46,7 +46,7 @@ export interface Part {
 export const NOTHING: Part = { chain: {}, told: {} };
 
 /** The names of settings that are right or not. */
-type Flag = { [K in keyof Chain]: Chain[K] extends boolean ? K : never }[keyof Chain];
+type Flag = { [K in keyof RecoverySettings]: RecoverySettings[K] extends boolean ? K : never }[keyof RecoverySettings];
 
 /** A setting that is right unless there is something that speaks against it. */
 export const flag = (name: Flag, against: readonly unknown[], words: string): Part =>

@@ -21,7 +21,7 @@ import { call, pagesOf, within } from '../../aws/sdk/call.ts';
 import { byHand } from '../../aws/sdk/failure.ts';
 import type { Fleet } from '../../config/fleet.ts';
 import { QuorateError } from '../../controller/errors.ts';
-import type { Reading } from '../../core/model/observed/fallible.ts';
+import type { Fallible } from '../../core/model/observed/fallible.ts';
 import type { InstanceId } from '../../core/model/observed/identity.ts';
 import { readController } from './controller.ts';
 import type { Facts, GroupFacts, HookFacts, Sources, TargetGroupFacts } from './facts.ts';
@@ -88,7 +88,7 @@ const UNREAD = {
 };
 
 /** A refusal is an answer: it names the right that is missing. */
-const reading = async <T>(answer: Promise<T>): Promise<Reading<T>> => {
+const reading = async <T>(answer: Promise<T>): Promise<Fallible<T>> => {
   try {
     return { ok: true, value: await answer };
   } catch (error) {

@@ -4,7 +4,7 @@
  */
 import { DEFAULT_POLICY, type Policy } from '../../core/policy.ts';
 
-export interface Chain {
+export interface RecoverySettings {
   // The fleet.
   readonly members: number;
   /** The most members that stand in one zone. */
@@ -98,7 +98,7 @@ export interface Check {
 }
 
 /** What is not read costs nothing, so that no finding rests on a guess. The report lists it, and its verdict is then never `fine`. */
-export const WELL_SET: Chain = {
+export const WELL_SET: RecoverySettings = {
   members: 3,
   zoneMembers: 1,
   surplus: 0,

@@ -1,5 +1,5 @@
 /** Which share of the sessions is lost, and when: those whose copies all stood on members that went together. */
-import type { Chain } from './recovery-settings.ts';
+import type { RecoverySettings } from './recovery-settings.ts';
 import { isAtWork } from './worst-cases.ts';
 
 /** Of entries spread evenly over `members`, the share that has all of its copies on `gone` of them. */
@@ -16,7 +16,7 @@ interface Loss {
   readonly share: number;
 }
 
-export const lossesOf = (chain: Chain): readonly Loss[] => {
+export const lossesOf = (chain: RecoverySettings): readonly Loss[] => {
   const { members, backups, zoneMembers, surplus, pooled } = chain;
   const lost = (gone: number, all = members): number =>
     lostShare(all, backups + 1, Math.min(gone, all));

@@ -1,5 +1,5 @@
 /** From what was read to the settings that count, each as the worst host or target group has it, with words for what was read. */
-import type { Reading } from '../../core/model/observed/fallible.ts';
+import type { Fallible } from '../../core/model/observed/fallible.ts';
 import { seconds } from '../../core/seconds.ts';
 import type { ControllerFacts, Facts, GroupFacts, HookFacts, TargetGroupFacts } from './facts.ts';
 import { hostSettings, unreadHosts } from './host-settings.ts';
@@ -13,10 +13,10 @@ import {
   together,
   type Unread,
 } from './part.ts';
-import { type Chain, WELL_SET } from './recovery-settings.ts';
+import { type RecoverySettings, WELL_SET } from './recovery-settings.ts';
 
 export interface Settings {
-  readonly chain: Chain;
+  readonly chain: RecoverySettings;
   readonly told: Told;
   readonly names: Names;
   readonly unread: readonly Unread[];
@@ -27,7 +27,7 @@ export const settingsOf = (facts: Facts): Settings => {
   const ids = group.ok ? group.value.instances.map(({ instanceId }) => instanceId) : [];
   const parts: Part[] = [fleetSettings(facts)];
   const unread: Unread[] = [];
-  const take = <T>(what: string, reading: Reading<T>, read: (value: T) => Part): void => {
+  const take = <T>(what: string, reading: Fallible<T>, read: (value: T) => Part): void => {
     if (reading.ok) parts.push(read(reading.value));
     // What is found through the group is not listed again when the group itself is unread.
     else if (group.ok || reading === controller) unread.push({ what, why: reading.error });

@@ -3,7 +3,7 @@
  * whole. It begins at the unlucky moment, when a look has just ended. Every way out is a list of stretches that follow each other, and the
  * quickest way counts. `test/audit/worst-cases.test.ts` holds the sums to what the lab measured, within a fifth.
  */
-import type { Chain, Check } from './recovery-settings.ts';
+import type { RecoverySettings, Check } from './recovery-settings.ts';
 
 export const FAULTS = {
   hangs: 'a member hangs',
@@ -62,7 +62,7 @@ const stretch = (what: string, s: number): Stretch => ({ what, s });
 // ------------------------------------------------------------------------------------------------ Quorate's way
 
 /** Until a member is past its tolerance. */
-const judged = ({ policy, hasAgents, showsProcess }: Chain, fault: Fault): Way => {
+const judged = ({ policy, hasAgents, showsProcess }: RecoverySettings, fault: Fault): Way => {
   const look = stretch("Quorate's next look", policy.tickEveryMs / 1000);
   const unanswered = stretch('a probe without an answer', policy.probeDeadlineMs / 1000);
   const fails = stretch('the tolerance of wrong answers', policy.faultToleranceMs / 1000);
@@ -74,7 +74,7 @@ const judged = ({ policy, hasAgents, showsProcess }: Chain, fault: Fault): Way =
 };
 
 /** The same, and the last look; peers or the load balancer must agree about a host that does not answer. */
-const decided = (chain: Chain, fault: Fault): Way => {
+const decided = (chain: RecoverySettings, fault: Fault): Way => {
   const own = judged(chain, fault);
   const told = [
     stretch("the load balancer's check", slowest(chain.check)),
@@ -85,7 +85,7 @@ const decided = (chain: Chain, fault: Fault): Way => {
   return [...way, stretch('the last look', chain.policy.lastLookDeadlineMs / 1000)];
 };
 
-export const isAtWork = (chain: Chain): boolean =>
+export const isAtWork = (chain: RecoverySettings): boolean =>
   chain.isDeployed &&
   chain.acts &&
   chain.isTagged &&
@@ -93,7 +93,7 @@ export const isAtWork = (chain: Chain): boolean =>
   chain.isReadable &&
   chain.members > 1;
 
-const byQuorate = (chain: Chain, fault: Fault): Way | null => {
+const byQuorate = (chain: RecoverySettings, fault: Fault): Way | null => {
   if (!isAtWork(chain) || (fault === 'stuck' && !chain.namesStuck)) return null;
   if (fault === 'dies' || fault === 'restarts') return judged(chain, fault);
   const order = [
@@ -110,12 +110,12 @@ const byQuorate = (chain: Chain, fault: Fault): Way | null => {
 // --------------------------------------------------------------------------------------------- the ways without it
 
 /** A member that hangs is thrown out by the others in the end. One that only fails goes on sending heart-beats. */
-const byHazelcast = ({ heartbeatS }: Chain): Way => [
+const byHazelcast = ({ heartbeatS }: RecoverySettings): Way => [
   stretch("Hazelcast's heart-beat time-out", heartbeatS),
   stretch('its next comparison', BEAT_S),
 ];
 
-const byAutoScaling = (chain: Chain): Way | null => {
+const byAutoScaling = (chain: RecoverySettings): Way | null => {
   const { check, deregistrationS, hookS, stopS, members, bootS } = chain;
   if (!chain.believesBalancer || !chain.replaces) return null;
   const noticed = slowest(check);
@@ -132,17 +132,17 @@ const byAutoScaling = (chain: Chain): Way | null => {
 };
 
 /** Auto Scaling replaces a member whose process is only starting again, unless Quorate holds its checks still. */
-const isRestartCutShort = (chain: Chain): boolean => {
+const isRestartCutShort = (chain: RecoverySettings): boolean => {
   const { believesBalancer, replaces, bootS, check } = chain;
   if (!believesBalancer || !replaces || bootS === null) return false;
   return bootS > check.intervalS * check.failures && !isAtWork(chain);
 };
 
 /** Users of the member itself are led to others. */
-const byBalancer = ({ check, healthyLeast, members }: Chain): Way | null =>
+const byBalancer = ({ check, healthyLeast, members }: RecoverySettings): Way | null =>
   healthyLeast > members - 1 ? null : [stretch("the load balancer's check", slowest(check))];
 
-const wayOut = (chain: Chain, fault: Fault): Way | null => {
+const wayOut = (chain: RecoverySettings, fault: Fault): Way | null => {
   switch (fault) {
     case 'dies':
     case 'restarts':
@@ -160,7 +160,7 @@ const wayOut = (chain: Chain, fault: Fault): Way | null => {
 };
 
 /** Without a limit the host runs out of memory, and answers nothing. With one the JVM ends, or goes on failing for ever. */
-const outOfMetaspace = (chain: Chain): Way | null => {
+const outOfMetaspace = (chain: RecoverySettings): Way | null => {
   if (!chain.limitsMetaspace) return wayOut(chain, 'vanishes');
   const endures = shortest([byQuorate(chain, 'metaspace'), byAutoScaling(chain)]);
   if (!chain.endsOutOfMemory) return endures;
@@ -169,7 +169,7 @@ const outOfMetaspace = (chain: Chain): Way | null => {
   return chain.heapDumpS > 0 ? shortest([dumped, endures, byHazelcast(chain)]) : ends;
 };
 
-export const worstCase = (chain: Chain, fault: Fault): WorstCase => {
+export const worstCase = (chain: RecoverySettings, fault: Fault): WorstCase => {
   const way = wayOut(chain, fault);
   if (way === null) return { noticedS: null, relievedS: null, wholeS: null, weakest: null };
   const relievedS = lengthOf(way);
@@ -183,7 +183,7 @@ export const worstCase = (chain: Chain, fault: Fault): WorstCase => {
   };
 };
 
-const wholeAfter = (chain: Chain, fault: Fault, relievedS: number): number | null => {
+const wholeAfter = (chain: RecoverySettings, fault: Fault, relievedS: number): number | null => {
   const { believesBalancer, bootS, graceS, replaces, check, deregistrationS, hookS } = chain;
   const startedS = (bootS ?? 0) + check.intervalS * check.successes;
   const isBack = fault === 'restarts' && !isRestartCutShort(chain);
@@ -196,4 +196,4 @@ const wholeAfter = (chain: Chain, fault: Fault, relievedS: number): number | nul
 };
 
 /** Quorate is paused, in shadow mode, or broken itself. */
-export const withoutQuorate = (chain: Chain): Chain => ({ ...chain, isWatching: false });
+export const withoutQuorate = (chain: RecoverySettings): RecoverySettings => ({ ...chain, isWatching: false });

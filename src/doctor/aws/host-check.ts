@@ -3,7 +3,7 @@
 import { slicesOf } from '../../aws/sdk/call.ts';
 import type { FleetParts } from '../../aws/sdk/clients.ts';
 import { memberParameters } from '../../aws/ssm/member-parameters.ts';
-import { orderByHand, outputOf } from '../../aws/ssm/run-document.ts';
+import { runDocument, outputOf } from '../../aws/ssm/run-document.ts';
 import type { Clock } from '../../controller/ports.ts';
 import type { InstanceId } from '../../core/model/observed/identity.ts';
 
@@ -39,7 +39,7 @@ export const checkHosts = async (
   if (signal.aborted) return [];
   const replies = slicesOf(ids, hostsPerCommand(ids.length)).map(async (hosts) => {
     const sentAtMs = clock.nowMs();
-    const invocations = await orderByHand(clients.retried.ssm, {
+    const invocations = await runDocument(clients.retried.ssm, {
       document: `${settings.documents}-check-host`,
       hosts,
       comment: `quorate ${fleet.name} doctor`,

@@ -12,7 +12,7 @@ import { instancesById } from '../../aws/inventory/instances.ts';
 import { call, readingOf } from '../../aws/sdk/call.ts';
 import type { FleetParts } from '../../aws/sdk/clients.ts';
 import { balancerOf } from '../../config/balancer-arn.ts';
-import type { Target } from '../../core/model/observed/identity.ts';
+import type { InstanceRef } from '../../core/model/observed/identity.ts';
 import { readProberPlaces } from './subnets.ts';
 
 type Allows = (
@@ -42,7 +42,7 @@ export interface Network {
 /** Never rejects. `null`: it cannot be read. */
 export const readNetwork = async (
   parts: FleetParts,
-  members: readonly Target[],
+  members: readonly InstanceRef[],
   signal: AbortSignal,
 ): Promise<Network | null> => {
   const network = await readingOf(readAll(parts, members, signal));
@@ -51,7 +51,7 @@ export const readNetwork = async (
 
 const readAll = async (
   parts: FleetParts,
-  members: readonly Target[],
+  members: readonly InstanceRef[],
   abortSignal: AbortSignal,
 ): Promise<Network> => {
   const { ec2 } = parts.clients.retried;

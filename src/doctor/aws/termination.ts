@@ -6,12 +6,12 @@ import {
 } from '@aws-sdk/client-ec2';
 import { done, meant, mutate, type Result } from '../../aws/sdk/action-result.ts';
 import { call, slicesOf } from '../../aws/sdk/call.ts';
-import type { InstanceId, Target } from '../../core/model/observed/identity.ts';
+import type { InstanceId, InstanceRef } from '../../core/model/observed/identity.ts';
 
 /** EC2 reports that a dry run would succeed with the error `DryRunOperation`. */
 export const terminateDryRun = async (
   client: EC2Client,
-  targets: readonly Target[],
+  targets: readonly InstanceRef[],
   abortSignal: AbortSignal,
 ): Promise<Result> => {
   // One instance is enough: the policy does not tell tagged instances apart.
@@ -30,10 +30,10 @@ const AT_ONCE = 10;
 /** The instances with termination protection. @throws CallFailed */
 export const findProtected = async (
   client: EC2Client,
-  targets: readonly Target[],
+  targets: readonly InstanceRef[],
   abortSignal: AbortSignal,
 ): Promise<readonly InstanceId[]> => {
-  const ifProtected = async ({ instanceId }: Target): Promise<readonly InstanceId[]> => {
+  const ifProtected = async ({ instanceId }: InstanceRef): Promise<readonly InstanceId[]> => {
     const input = { InstanceId: instanceId, Attribute: 'disableApiTermination' } as const;
     const answer = client.send(new DescribeInstanceAttributeCommand(input), { abortSignal });
     const { DisableApiTermination } = await call('ec2:DescribeInstanceAttribute', answer);

@@ -48,7 +48,7 @@ export type Outcome =
   | { readonly outcome: 'lost' };
 
 /** What a member says of itself when it is asked. */
-export type Word =
+export type StateReply =
   | { readonly says: 'state'; readonly clusterState: string }
   /** An answer all the same: it does not tell, has not started yet, or is out of memory. */
   | { readonly says: 'error'; readonly error: string }
@@ -62,13 +62,13 @@ export interface Layout {
   readonly partitionCount: number;
 }
 
-export interface Line {
+export interface MemberConnection {
   /** The member's own name in lists. */
   readonly uuid: string;
   /** Why the connection ended; `null`: it is open. */
   readonly failure: () => Failure | null;
   /** Never rejects. Asks at most once at a time: what is not answered is waited for. */
-  readonly state: () => Promise<Word>;
+  readonly state: () => Promise<StateReply>;
   /** For how long that has not been answered. */
   readonly silentMs: () => number;
   /** The members that it listed last, oldest first. Pushed: it counts beside an answer over the same line. */
@@ -88,9 +88,9 @@ export interface Line {
 }
 
 /** Why there is no line. */
-export type NoLine = Failure | { readonly answer: 'unwelcome'; readonly why: Unwelcome };
+export type ConnectFailure = Failure | { readonly answer: 'unwelcome'; readonly why: Unwelcome };
 
-export const isLine = (opened: Line | NoLine): opened is Line => 'read' in opened;
+export const isLine = (opened: MemberConnection | ConnectFailure): opened is MemberConnection => 'read' in opened;
 
 /** A shorter wait is not silence: connecting may leave little of a round. A healthy member replies within 10 ms (measured). */
 export const PATIENCE_MS = 300;
@@ -100,10 +100,10 @@ const CONNECT_MS = 3_000;
 const PUSHED_MS = 300;
 
 /** Never rejects. Where members speak TLS, a plain connection ends without an answer. */
-export const openLine = async (
+export const openConnection = async (
   settings: ClientSettings,
   endpoint: Endpoint,
-): Promise<Line | NoLine> => {
+): Promise<MemberConnection | ConnectFailure> => {
   const plain = await openOver(settings, endpoint, false);
   if (isLine(plain) || plain.answer !== 'wrong' || plain.cause !== 'closed') return plain;
   const secured = await openOver(settings, endpoint, true);
@@ -114,7 +114,7 @@ const openOver = async (
   { cluster, map }: ClientSettings,
   endpoint: Endpoint,
   isSecure: boolean,
-): Promise<Line | NoLine> => {
+): Promise<MemberConnection | ConnectFailure> => {
   const pushed = createPushed();
   const peer = connectPeer(endpoint, isSecure, pushed.hear);
   const answer = await within(peer.ask(authenticate(cluster)), CONNECT_MS);
@@ -164,9 +164,9 @@ const createPushed = () => {
 
 type Ends = Welcome & Pick<ClientSettings, 'map'> & { readonly address: Address };
 
-const lineOf = (peer: Peer, pushed: Pushed, { uuid, partitions, map, address }: Ends): Line => {
+const lineOf = (peer: Peer, pushed: Pushed, { uuid, partitions, map, address }: Ends): MemberConnection => {
   let isAwakened = false;
-  const state = onceAtATime(async (): Promise<Word> => {
+  const state = onceAtATime(async (): Promise<StateReply> => {
     const answer = await peer.ask(ASK_STATE);
     if (answer === null) return { says: 'lost' };
     const clusterState = stateIn(answer);

@@ -1,7 +1,7 @@
 /** The canary reads of one member that are unanswered or not yet reported, and what they say about the member. */
 import { SLOW_FROM_MS } from '../evaluate/latency.ts';
 import type { Canary } from '../evaluate/responses.ts';
-import { type Line, type Outcome, PATIENCE_MS } from './connection.ts';
+import { type MemberConnection, type Outcome, PATIENCE_MS } from './connection.ts';
 
 interface Read {
   readonly partition: number;
@@ -15,7 +15,7 @@ export interface PartitionReads {
   /** An unanswered read stays queued on the member, so a partition that has one is not read again. */
   readonly isWaiting: (partition: number) => boolean;
   /** Resolves with whether the member replied. Never rejects. */
-  readonly send: (line: Line, partition: number) => Promise<boolean>;
+  readonly send: (line: MemberConnection, partition: number) => Promise<boolean>;
   /** Resolves when no read is unanswered. */
   readonly allEnded: () => Promise<unknown>;
   /** Drops unanswered reads of partitions that have moved, because those may be waiting for another member. */

@@ -1,5 +1,5 @@
 /** The lines of one observer: which are kept, which are fresh, and when there is none. */
-import { isLine, type Line, type NoLine } from './connection.ts';
+import { isLine, type MemberConnection, type ConnectFailure } from './connection.ts';
 
 /** Twice the longest pause between two rounds of a fleet; a member hangs up after 300 s. */
 const IDLE_MS = 120_000;
@@ -16,38 +16,38 @@ const UNWELCOME_MS = 30_000;
 export type Place = `${string}:${number}`;
 
 interface Kept {
-  readonly line: Line;
+  readonly line: MemberConnection;
   usedAtMs: number;
 }
 
 interface Pause {
   readonly untilMs: number;
   readonly lengthMs: number;
-  readonly because: NoLine;
+  readonly because: ConnectFailure;
 }
 
-export interface Lines {
+export interface ConnectionPool {
   /** The line that is kept, opened if there is none; or why it could not be had when that was last tried. */
-  readonly kept: (place: Place) => Promise<Line | NoLine>;
+  readonly kept: (place: Place) => Promise<MemberConnection | ConnectFailure>;
   /** A line over a new connection. An earlier fresh one is closed. */
-  readonly fresh: (place: Place) => Promise<Line | NoLine>;
+  readonly fresh: (place: Place) => Promise<MemberConnection | ConnectFailure>;
   /** A fresh line over which the member answered is the better one: it is kept instead. */
-  readonly promote: (place: Place, line: Line) => void;
+  readonly promote: (place: Place, line: MemberConnection) => void;
   readonly close: () => void;
 }
 
 /** @param open never rejects. */
-export const createLines = (
-  open: (place: Place) => Promise<Line | NoLine>,
+export const createPool = (
+  open: (place: Place) => Promise<MemberConnection | ConnectFailure>,
   nowMs: () => number,
-): Lines => {
+): ConnectionPool => {
   // In the order of their last use.
   const kept = new Map<Place, Kept>();
   const fresh = new Map<Place, Kept>();
-  const opening = new Map<string, Promise<Line | NoLine>>();
+  const opening = new Map<string, Promise<MemberConnection | ConnectFailure>>();
   const pauses = new Map<string, Pause>();
 
-  const put = (lines: Map<Place, Kept>, place: Place, line: Line): void => {
+  const put = (lines: Map<Place, Kept>, place: Place, line: MemberConnection): void => {
     const before = lines.get(place)?.line;
     if (before !== undefined && before !== line) before.close();
     lines.delete(place);
@@ -62,7 +62,7 @@ export const createLines = (
       lines.delete(place);
     }
   };
-  const connect = async (kind: string, place: Place): Promise<Line | NoLine> => {
+  const connect = async (kind: string, place: Place): Promise<MemberConnection | ConnectFailure> => {
     const key = `${kind} ${place}`;
     const pause = pauses.get(key);
     if (pause !== undefined && nowMs() < pause.untilMs) return pause.because;
@@ -77,7 +77,7 @@ export const createLines = (
     }
     return line;
   };
-  const once = async (kind: string, place: Place): Promise<Line | NoLine> => {
+  const once = async (kind: string, place: Place): Promise<MemberConnection | ConnectFailure> => {
     const key = `${kind} ${place}`;
     const begun = opening.get(key) ?? connect(kind, place).finally(() => opening.delete(key));
     opening.set(key, begun);

@@ -1,8 +1,8 @@
 /** Puts questions to members, each through a connection to it alone. */
 import type { Address } from '../../core/model/observed/identity.ts';
 import type { CanaryAbsence } from '../evaluate/responses.ts';
-import { type ClientSettings, isLine, type Outcome, openLine } from './connection.ts';
-import { createLines, type Lines } from './pool.ts';
+import { type ClientSettings, isLine, type Outcome, openConnection } from './connection.ts';
+import { createPool, type ConnectionPool } from './pool.ts';
 
 /** A peer check: one read of a key that another member owns. */
 export interface ClientQuestion {
@@ -27,16 +27,16 @@ export interface Asker {
   readonly ask: (question: ClientQuestion) => Promise<Asking>;
 }
 
-export const openLines = (settings: ClientSettings): Lines =>
-  createLines(
+export const openLines = (settings: ClientSettings): ConnectionPool =>
+  createPool(
     async (place) => {
       const [address = '', port] = place.split(':');
-      return await openLine(settings, { address, port: Number(port) });
+      return await openConnection(settings, { address, port: Number(port) });
     },
     () => performance.now(),
   );
 
-export const createAsker = (lines: Lines): Asker => ({
+export const createAsker = (lines: ConnectionPool): Asker => ({
   ask: async ({ address, port, owner, partition: wanted, turn }) => {
     const line = await lines.kept(`${address}:${port}`);
     if (!isLine(line)) return { absent: 'notConnected' };

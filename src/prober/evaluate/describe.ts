@@ -1,9 +1,9 @@
 /** What a node was asked and what came back, in words: for people. */
-import type { Finding, Memory, Pool, Probe } from '../../core/model/observed/probes.ts';
-import type { Canary, ClientSight, Sight } from './responses.ts';
+import type { ProbeResult, Memory, Pool, Probe } from '../../core/model/observed/probes.ts';
+import type { Canary, ClientSight, ProbeResponses } from './responses.ts';
 
 /** One clause for each thing that was asked, in the order of asking. */
-export const toldBy = (sight: Sight): Finding['told'] => {
+export const toldBy = (sight: ProbeResponses): ProbeResult['told'] => {
   const { tcp, port, health, view, client, canary, application, memory, safe } = sight;
   const said = [
     {

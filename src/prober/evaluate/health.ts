@@ -14,12 +14,12 @@ import { REPLY_MAX_MS } from '../../core/diagnosis/round.ts';
 import {
   type Answered,
   type Failure,
-  type Judgement,
+  type ProbeVerdict,
   type Probe,
   SILENT,
 } from '../../core/model/observed/probes.ts';
 import { evidenceIn, isUnreadable, namesOf, viewOf } from './probe-kinds.ts';
-import type { Canary, MemberHealth, Sight, View } from './responses.ts';
+import type { Canary, MemberHealth, ProbeResponses, View } from './responses.ts';
 
 /** Node states in which a member does its work; `PASSIVE` is a person's choice for the whole cluster. */
 const WORKING_STATES: readonly string[] = ['ACTIVE', 'PASSIVE'];
@@ -30,11 +30,11 @@ const WORKING_STATES: readonly string[] = ['ACTIVE', 'PASSIVE'];
  * @param version selects the advice for an unreadable member
  */
 export const judge = (
-  sight: Sight,
+  sight: ProbeResponses,
   answered: Answered,
   hasWorked: boolean,
   version: MemberVersion = '5.x',
-): Judgement => {
+): ProbeVerdict => {
   const { tcp, canary, shut } = sight;
   if (shut?.by === 'peers' || (shut?.by === 'application' && !hasWorked)) {
     return unread(sight, wrongWords(sight.health) ?? SILENT, shutRemedy(shut));
@@ -53,7 +53,7 @@ export const judge = (
 };
 
 /** That it cannot be read is our trouble. Its application may fail by its own doing. */
-const unread = ({ application }: Sight, cause: string, remedy: string): Judgement => {
+const unread = ({ application }: ProbeResponses, cause: string, remedy: string): ProbeVerdict => {
   if (application.answer === 'ok') return { says: 'unreadable', cause, remedy };
   const evidence = application.answer === 'silent' ? 'silence' : 'fault';
   const more = `${cause}, and its application fails`;
@@ -120,12 +120,12 @@ const wrongWords = (probe: Probe<unknown>): string | null =>
   probe.answer === 'wrong' ? WRONG_WORDS[probe.cause] : null;
 
 /** How a person makes a member readable that never answered. It follows on the cause. */
-const remedyOf = ({ client }: Sight, switchOn: string): string =>
+const remedyOf = ({ client }: ProbeResponses, switchOn: string): string =>
   client === undefined
     ? ` and never answered before; is HEALTH_CHECK on? If not, ${switchOn}`
     : `, and ${client.health.answer === 'wrong' ? client.health.detail : 'answers no client'}; or ${switchOn}`;
 
-const shutRemedy = ({ port, by }: NonNullable<Sight['shut']>): string =>
+const shutRemedy = ({ port, by }: NonNullable<ProbeResponses['shut']>): string =>
   by === 'peers'
     ? `, and its peers list it on port ${port}: let the probers in on port ${port}`
     : `, and never answered there: let the probers in on port ${port}, or set member.port in the fleets file to its port`;
@@ -142,7 +142,7 @@ const SWITCH_ON = {
 export type MemberVersion = keyof typeof SWITCH_ON;
 
 /** Why the list of a member cannot be read; `null`: it can, or there was no answer at all. */
-export const noListWords = (sight: Sight): string | null => {
+export const noListWords = (sight: ProbeResponses): string | null => {
   const view = viewOf(sight);
   return isUnreadable(view)
     ? `it ${wrongWords(view)}; is CLUSTER_READ on? It may hold 1,000 members at most`

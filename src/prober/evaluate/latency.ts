@@ -1,5 +1,5 @@
 /** How long a member's canary replies took. A late reply is never a failure by itself: the core decides what lasting latency means. */
-import type { Failure, Finding } from '../../core/model/observed/probes.ts';
+import type { Failure, ProbeResult } from '../../core/model/observed/probes.ts';
 import type { Canary } from './responses.ts';
 
 /** Healthy members reply within 10 ms (measured); full collections and migrations take up to 100 ms. */
@@ -8,7 +8,7 @@ export const SLOW_FROM_MS = 200;
 const UNUSABLE_ABOVE_MS = 2_000;
 
 /** Returns `undefined` when no reply arrived in this round. */
-export const latencyOf = (canary: Canary): Finding['latency'] => {
+export const latencyOf = (canary: Canary): ProbeResult['latency'] => {
   if (canary.answer === 'ok') {
     return { fastestMs: canary.fastestMs ?? canary.tookMs, slowestMs: canary.tookMs };
   }
@@ -18,7 +18,7 @@ export const latencyOf = (canary: Canary): Finding['latency'] => {
 };
 
 /** In the final check before a kill, a reply that is this late does not count as a recovery. */
-export const latencyFailure = (latency: Finding['latency']): Failure | null =>
+export const latencyFailure = (latency: ProbeResult['latency']): Failure | null =>
   latency !== undefined && latency.fastestMs > UNUSABLE_ABOVE_MS
     ? {
         says: 'fails',

@@ -3,18 +3,18 @@
  * first. Each way speaks against a process only after that process has answered it well.
  */
 import type { Answered, Probe, ViewMember } from '../../core/model/observed/probes.ts';
-import type { MemberHealth, Names, Sight, View } from './responses.ts';
+import type { MemberHealth, Names, ProbeResponses, View } from './responses.ts';
 
-export const healthOf = ({ health, client }: Sight): Probe<MemberHealth> =>
+export const healthOf = ({ health, client }: ProbeResponses): Probe<MemberHealth> =>
   readable(health, client?.health);
 
-export const viewOf = ({ view, client }: Sight): Probe<View> => readable(view, client?.view);
+export const viewOf = ({ view, client }: ProbeResponses): Probe<View> => readable(view, client?.view);
 
-export const namesOf = (sight: Sight): Names | undefined =>
+export const namesOf = (sight: ProbeResponses): Names | undefined =>
   sight.names ?? (isUnreadable(sight.view) ? sight.client?.names : undefined);
 
 /** Where members go by names, the list is a good answer, whatever addresses it has. */
-export const withNamedView = (sight: Sight): Sight => {
+export const withNamedView = (sight: ProbeResponses): ProbeResponses => {
   const names = namesOf(sight);
   if (names === undefined) return sight;
   const view: Probe<View> = {
@@ -52,7 +52,7 @@ export const isUnreadable = (probe: Probe<unknown>): boolean =>
 
 /** What speaks for or against a process; `null`: what came back cannot be read, and says nothing of it. */
 export const evidenceIn = (
-  { health, view, client }: Sight,
+  { health, view, client }: ProbeResponses,
   answered: Answered,
 ): { readonly health: Probe<MemberHealth> | null; readonly view: Probe<View> | null } => {
   const isHeard = answered.client === true && client?.isUnwelcome !== true;

@@ -148,7 +148,7 @@ export const Memory = v.object({
 });
 
 /** What one observer saw of one node in one round. */
-export const Sight = v.object({
+export const ProbeResponses = v.object({
   tcp: probeOf(v.null()),
   ...Told,
   /** Only where `health` or `view` cannot be read: what a client was told instead (probe-kinds.ts). */
@@ -175,15 +175,15 @@ export const Sight = v.object({
    */
   safe: v.nullable(probeOf(v.boolean())),
 });
-export type Sight = DataOf<typeof Sight>;
+export type ProbeResponses = DataOf<typeof ProbeResponses>;
 
-export type Sights = Readonly<Record<InstanceId, Sight>>;
+export type ResponsesByMember = Readonly<Record<InstanceId, ProbeResponses>>;
 
 /** The round of an observer that does not judge: an older prober, or a program of others. */
-export interface SightedRound {
+export interface RawRound {
   readonly observer: string;
   readonly sighted: boolean;
-  readonly sights: Sights;
+  readonly sights: ResponsesByMember;
   readonly crossings: readonly PeerCheck[];
   readonly unserved?: UnservedData;
   readonly missed?: string;

@@ -3,8 +3,8 @@
 import type { InstanceId } from '../../core/model/observed/identity.ts';
 import type {
   Answered,
-  Finding,
-  Judgement,
+  ProbeResult,
+  ProbeVerdict,
   MemberProbeHistory,
   Round,
 } from '../../core/model/observed/probes.ts';
@@ -12,16 +12,16 @@ import { toldBy } from './describe.ts';
 import { judge, type MemberVersion, noListWords } from './health.ts';
 import { latencyFailure, latencyOf } from './latency.ts';
 import { HOST_NAMES, healthOf, namesOf, needsLogin, viewOf, withNamedView } from './probe-kinds.ts';
-import type { Names, Sight, SightedRound, Sights } from './responses.ts';
+import type { Names, ProbeResponses, RawRound, ResponsesByMember } from './responses.ts';
 
 type KnownNodes = Readonly<Record<InstanceId, MemberProbeHistory>>;
 
 /** @param known what is remembered of the nodes; nothing of those that are new, or in a look without a memory */
 export const findingsOf = (
-  sights: Sights,
+  sights: ResponsesByMember,
   known: KnownNodes,
   version?: MemberVersion,
-): Readonly<Record<InstanceId, Finding>> =>
+): Readonly<Record<InstanceId, ProbeResult>> =>
   Object.fromEntries(
     Object.entries(sights).map(([id, sight]) => [
       id,
@@ -30,7 +30,7 @@ export const findingsOf = (
   );
 
 /** A round as the core takes it, judged by its prober or by the controller. */
-export const judgedRound = (round: Round | SightedRound, known: KnownNodes): Round => {
+export const judgedRound = (round: Round | RawRound, known: KnownNodes): Round => {
   if (!('sights' in round)) return round;
   const { sights, ...rest } = round;
   return { ...rest, findings: findingsOf(sights, known) };
@@ -40,11 +40,11 @@ const NOTHING: Answered = { health: false, view: false };
 
 /** @param given as it came, for people */
 const findingOf = (
-  given: Sight,
-  sight: Sight,
+  given: ProbeResponses,
+  sight: ProbeResponses,
   known: MemberProbeHistory | undefined,
   version: MemberVersion | undefined,
-): Finding => {
+): ProbeResult => {
   const { canary, application, memory, safe, client } = sight;
   const answered = known?.answered ?? NOTHING;
   // An older controller does not tell whether a node that it knows has worked.
@@ -89,7 +89,7 @@ const findingOf = (
 };
 
 /** Of a member that lets us in on nothing its peers tell it. */
-const selfIn = ({ shut }: Sight, names: Names | undefined): Pick<Finding, 'self' | 'listedAs'> => {
+const selfIn = ({ shut }: ProbeResponses, names: Names | undefined): Pick<ProbeResult, 'self' | 'listedAs'> => {
   const self = names?.self ?? shut?.uuid ?? '';
   return {
     ...(self !== '' && { self }),
@@ -102,26 +102,26 @@ const NAMELESS =
 
 /** Where to ask its process from now on. Told only where that is or was another port than the usual one, which is 0 here. */
 const portAnswered = (
-  { port = 0, health, client }: Sight,
+  { port = 0, health, client }: ProbeResponses,
   { port: before = 0 }: Answered,
 ): Pick<Answered, 'port'> => {
   const isAnswered = health.answer === 'ok' || client?.health.answer === 'ok';
   return isAnswered && (port !== 0 || before !== 0) ? { port } : {};
 };
 
-const isSame = (one: Judgement, other: Judgement): boolean =>
+const isSame = (one: ProbeVerdict, other: ProbeVerdict): boolean =>
   one.says === other.says && causeOf(one) === causeOf(other);
 
-const causeOf = (judgement: Judgement): string | null =>
+const causeOf = (judgement: ProbeVerdict): string | null =>
   'cause' in judgement ? judgement.cause : null;
 
-const copiesOf = (safe: NonNullable<Sight['safe']>): NonNullable<Finding['copies']> =>
+const copiesOf = (safe: NonNullable<ProbeResponses['safe']>): NonNullable<ProbeResult['copies']> =>
   safe.answer === 'ok'
     ? { areMade: safe.value, ageMs: safe.tookMs }
     : { areMade: false, ageMs: safe.tookMs, isUntold: true };
 
 /** A missing connection says nothing where the member does not answer either. */
-const workIn = (sight: Sight): 'done' | 'barred' | null => {
+const workIn = (sight: ProbeResponses): 'done' | 'barred' | null => {
   const { canary } = sight;
   if (canary.answer === 'ok') return 'done';
   const isBarred = canary.answer === 'none' && canary.why === 'notConnected';
@@ -139,7 +139,7 @@ const chosenIn = (clusterState: string): string | null =>
   CHOSEN.includes(clusterState) ? clusterState : null;
 
 /** It answers a client's question for the cluster state with an error (client-probe.ts). */
-const hidesState = (sight: Sight): boolean => {
+const hidesState = (sight: ProbeResponses): boolean => {
   const health = healthOf(sight);
   return health.answer === 'ok' && health.value.clusterState === 'UNKNOWN';
 };
@@ -150,7 +150,7 @@ const HIDDEN =
 const BEHIND_LOGIN =
   'but application.path asks for a login, so failing requests go unseen: name a path that needs none';
 
-const remarkOn = (sight: Sight, { says }: Judgement): string | null => {
+const remarkOn = (sight: ProbeResponses, { says }: ProbeVerdict): string | null => {
   if (says !== 'works') return null;
   if (hidesState(sight)) return HIDDEN;
   if (needsLogin(sight.application)) return BEHIND_LOGIN;

@@ -3,7 +3,7 @@
  * map's configuration and initializes its MapStore, unless a request has done so before (measured on 4.2, 5.0 and 5.7).
  */
 import type { Endpoint } from '../attempt.ts';
-import { type ClientSettings, isLine, type Layout, openLine } from '../client/connection.ts';
+import { type ClientSettings, isLine, type Layout, openConnection } from '../client/connection.ts';
 import { within } from '../within.ts';
 
 /** Each listing opens a connection, which the member logs. */
@@ -23,7 +23,7 @@ export const createExistingMaps = (
 
   // A list that is too long ends its connection, which therefore must not be the one by which the member is judged.
   const list = async (member: Endpoint, found: Set<string>): Promise<void> => {
-    const line = await openLine(settings, member);
+    const line = await openConnection(settings, member);
     if (!isLine(line)) return;
     const maps = await within(line.maps(), DEADLINE_MS);
     line.close();

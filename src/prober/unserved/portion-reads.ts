@@ -1,5 +1,5 @@
 /** The reads of one portion of the data, and whether they show it as unserved. */
-import type { Line } from '../client/connection.ts';
+import type { MemberConnection } from '../client/connection.ts';
 import type { Service } from '../client/messages.ts';
 import type { Portion } from './portions.ts';
 
@@ -13,7 +13,7 @@ export interface PortionReads {
   /** A read is unanswered or has failed, and none was served since. */
   readonly isSuspect: () => boolean;
   /** Reads the next partitions in turn. Resolves when those reads have ended, and never rejects. */
-  readonly send: (line: Line, portion: Portion) => Promise<unknown>;
+  readonly send: (line: MemberConnection, portion: Portion) => Promise<unknown>;
   /** Once true, this stays true until a read is served, so that the result is steady from round to round. */
   readonly isUnserved: () => boolean;
 }
@@ -27,7 +27,7 @@ const READS: Readonly<Record<Portion['cause'], number>> = {
 
 export const createPortionReads = (cause: Portion['cause'], nowMs: () => number): PortionReads => {
   const isOfMap = cause === 'refused';
-  let current: Line | null = null;
+  let current: MemberConnection | null = null;
   // An unanswered read stays queued on the member, so its partition is not read again.
   let waiting = new Set<number>();
   let silentSinceMs: number | null = null;
@@ -45,7 +45,7 @@ export const createPortionReads = (cause: Portion['cause'], nowMs: () => number)
       isConfirmed = false;
     }
   };
-  const read = async (line: Line, map: string, partition: number): Promise<void> => {
+  const read = async (line: MemberConnection, map: string, partition: number): Promise<void> => {
     const sentAtMs = nowMs();
     // A timeout says nothing about the map: it indicates a fault of the partition's owner.
     if (!isOfMap) silentSinceMs ??= sentAtMs;

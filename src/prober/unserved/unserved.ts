@@ -3,13 +3,13 @@
  * and the session maps, with the canary's read, through one healthy member. It never connects to a member outside the group (I12).
  */
 import type { Fleet } from '../../config/fleet.ts';
-import type { LookRequest } from '../../controller/ports.ts';
+import type { ProbeRequest } from '../../controller/ports.ts';
 import type { UnservedData } from '../../core/model/observed/probes.ts';
 import type { Endpoint } from '../attempt.ts';
 import { type ClientSettings, isLine } from '../client/connection.ts';
-import type { Lines } from '../client/pool.ts';
+import type { ConnectionPool } from '../client/pool.ts';
 import { healthOf, namesOf } from '../evaluate/probe-kinds.ts';
-import type { Sight, Sights } from '../evaluate/responses.ts';
+import type { ProbeResponses, ResponsesByMember } from '../evaluate/responses.ts';
 import { within } from '../within.ts';
 import { createExistingMaps } from './existing-maps.ts';
 import { createPortionReads, type PortionReads } from './portion-reads.ts';
@@ -22,8 +22,8 @@ import {
 } from './portions.ts';
 
 /** The group's members, and what they answered in this round. */
-export interface ProbedGroup extends Pick<LookRequest, 'nodes' | 'known'> {
-  readonly sights: Sights;
+export interface ProbedGroup extends Pick<ProbeRequest, 'nodes' | 'known'> {
+  readonly sights: ResponsesByMember;
 }
 
 /** Never rejects. `undefined`: the data is served, or no member can be asked. */
@@ -35,7 +35,7 @@ const SAMPLE = 4;
 const WAIT_MS = 100;
 
 export const createUnserved = (
-  lines: Lines,
+  lines: ConnectionPool,
   settings: ClientSettings,
   { member, sessions }: Pick<Fleet, 'member' | 'sessions'>,
 ): AskUnserved => {
@@ -86,7 +86,7 @@ const memberToAsk = ({ nodes, sights }: ProbedGroup, usualPort: number): Endpoin
     .toSorted((a, b) => b.size - a.size)[0];
 
 /** A stalled member would make every owner seem silent. A lite member owns no partition, and forwards reads like any other. */
-const canForwardReads = ({ canary }: Sight): boolean =>
+const canForwardReads = ({ canary }: ProbeResponses): boolean =>
   canary.answer === 'ok' || (canary.answer === 'none' && canary.why === 'noPartition');
 
 /** A silent member that is not listed by its EC2 address is recognised by the host under which it was last listed. */

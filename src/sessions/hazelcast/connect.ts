@@ -1,5 +1,5 @@
 /** Connects a courier to the side that it reads and the one that it writes to. */
-import type { Reading } from '../../core/model/observed/fallible.ts';
+import type { Fallible } from '../../core/model/observed/fallible.ts';
 import type { ReplicationCheck } from '../../core/model/replication-check.ts';
 import type { Change, KeptSource, SchemaText, Source, Target } from '../replication/ports.ts';
 import { readMapSizes } from './map-sizes.ts';
@@ -18,7 +18,7 @@ export interface Endpoints {
 export const connectSides = async (
   { from, to, maps }: Endpoints,
   hear: (change: Change) => void,
-): Promise<Reading<{ readonly source: Source; readonly target: Target }>> => {
+): Promise<Fallible<{ readonly source: Source; readonly target: Target }>> => {
   const [opened, members] = await Promise.all([openSource(from, maps, hear), openTarget(to, maps)]);
   if (!opened.ok || !members.ok) {
     if (opened.ok) opened.value.source.close();
@@ -35,7 +35,7 @@ export const connectSides = async (
 export const connectKept = async (
   side: Side,
   maps: readonly string[],
-): Promise<Reading<KeptSource>> => {
+): Promise<Fallible<KeptSource>> => {
   const opened = await openSource(side, maps, null);
   if (!opened.ok) return opened;
   const { source, members } = opened.value;
@@ -48,7 +48,7 @@ export const connectRestored = async (
   side: Side,
   maps: readonly string[],
   schemas: readonly SchemaText[],
-): Promise<Reading<Target>> => {
+): Promise<Fallible<Target>> => {
   const members = await openTarget(side, maps);
   if (!members.ok) return members;
   const sent = await sendSchemas(members.value, schemas);

@@ -1,12 +1,12 @@
 /** Source and target by the fleets file. The request names nodes and sides, never ports, cluster names or networks (I12). */
 import { type Fleet, fleetOn, noSuchSide } from '../../config/fleet.ts';
-import type { Reading } from '../../core/model/observed/fallible.ts';
+import type { Fallible } from '../../core/model/observed/fallible.ts';
 import { networksOf } from '../../prober/networks.ts';
 import type { CarryRequest, End } from '../replication/event.ts';
 import type { Endpoints } from './connect.ts';
 import type { Side } from './members.ts';
 
-export const endpointsOf = (fleet: Fleet, { from, to }: CarryRequest): Reading<Endpoints> => {
+export const endpointsOf = (fleet: Fleet, { from, to }: CarryRequest): Fallible<Endpoints> => {
   if (fleet.sessions === null) {
     return { ok: false, error: `fleet "${fleet.name}" has no \`sessions\` in the fleets file` };
   }
@@ -21,7 +21,7 @@ export const endpointsOf = (fleet: Fleet, { from, to }: CarryRequest): Reading<E
 export const vaultEndpointOf = (
   fleet: Fleet,
   end: End,
-): Reading<{
+): Fallible<{
   readonly side: Side;
   readonly sessions: NonNullable<Fleet['sessions']>;
   readonly vault: NonNullable<NonNullable<Fleet['sessions']>['vault']>;
@@ -35,7 +35,7 @@ export const vaultEndpointOf = (
   return { ok: true, value: { side: side.value, sessions, vault: sessions.vault } };
 };
 
-export const sideOf = (fleet: Fleet, { side, nodes }: End): Reading<Side> => {
+export const sideOf = (fleet: Fleet, { side, nodes }: End): Fallible<Side> => {
   const there = fleetOn(fleet, side);
   if (there === null) return { ok: false, error: noSuchSide(fleet, side) };
   const addresses = nodes.map(({ address }) => address).filter(networksOf(fleet));

@@ -1,6 +1,6 @@
 /** Lists the maps of a cluster with their sizes. No entry is read. */
 import type { MapSize } from '../../core/model/map-sizes.ts';
-import type { Reading } from '../../core/model/observed/fallible.ts';
+import type { Fallible } from '../../core/model/observed/fallible.ts';
 import { within } from '../../prober/within.ts';
 import type { Member } from './members.ts';
 import { ask, library, type Message } from './wire.ts';
@@ -17,7 +17,7 @@ const SIZED_MAX = 500;
 export const readMapSizes = async (
   member: Member,
   named: readonly string[],
-): Promise<Reading<readonly MapSize[]>> => {
+): Promise<Fallible<readonly MapSize[]>> => {
   const codec = library.ClientGetDistributedObjectsCodec;
   const answer = await answerTo(member, codec.encodeRequest());
   if (answer === null) return { ok: false, error: 'the member did not list its maps' };

@@ -3,7 +3,7 @@
  * or stalls. A connected member itself says which partitions it owns.
  */
 
-import type { Reading } from '../../core/model/observed/fallible.ts';
+import type { Fallible } from '../../core/model/observed/fallible.ts';
 import type { Address } from '../../core/model/observed/identity.ts';
 import { connectAlone } from './connect-alone.ts';
 import { createDeadlines, type Deadlines } from './deadlines.ts';
@@ -135,7 +135,7 @@ export const tryAsk = async (
   member: Member,
   request: Message,
   { partition, deadlineMs }: { readonly partition: number; readonly deadlineMs: number },
-): Promise<Reading<Message>> => {
+): Promise<Fallible<Message>> => {
   try {
     const answer = await member.deadlines.within(ask(member, request, partition), deadlineMs);
     if (answer !== 'late') return { ok: true, value: answer };

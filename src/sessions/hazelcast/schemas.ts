@@ -2,18 +2,18 @@
  * Compact values name their schema by a number, and a cluster without that schema cannot read them. So each schema is sent to the
  * new side before the first value that needs it, with the schemas of nested records, which only the record itself names.
  */
-import type { Reading } from '../../core/model/observed/fallible.ts';
+import type { Fallible } from '../../core/model/observed/fallible.ts';
 import type { Bytes, SchemaText } from '../replication/ports.ts';
 import { type Member, type Members, tryAsk } from './members.ts';
 import { dataOf, insideOf, type Long, library, type Schema } from './wire.ts';
 
 export interface Schemas {
   /** Never rejects. An error: the schema could not be sent, and no value that needs it may be written. */
-  readonly bring: (key: Bytes, value: Bytes) => Promise<Reading<null>>;
+  readonly bring: (key: Bytes, value: Bytes) => Promise<Fallible<null>>;
 }
 
 /** Delivers a schema to the target. Never rejects. */
-type Deliver = (schema: Schema) => Promise<Reading<null>>;
+type Deliver = (schema: Schema) => Promise<Fallible<null>>;
 
 const TYPE_AT = 4;
 const COMPACT = -55;
@@ -49,7 +49,7 @@ export const createSchemaBook = (
 export const sendSchemas = async (
   target: Members,
   schemas: readonly SchemaText[],
-): Promise<Reading<null>> => {
+): Promise<Fallible<null>> => {
   for (const each of schemas) {
     const sent = await sendSchema(target, each);
     if (!sent.ok) return sent;
@@ -60,8 +60,8 @@ export const sendSchemas = async (
 const schemasOf = (source: Members, deliver: Deliver): Schemas => {
   /** Schemas without records inside, by the bytes of their number: seen once is enough. */
   const flat = new Set<string>();
-  const bringing = new Map<string, Promise<Reading<Schema>>>();
-  const bringOne = async (reader: Member, id: Long): Promise<Reading<Schema>> => {
+  const bringing = new Map<string, Promise<Fallible<Schema>>>();
+  const bringOne = async (reader: Member, id: Long): Promise<Fallible<Schema>> => {
     const name = id.toString();
     const begun = bringing.get(name) ?? fetchSchema(reader, id, deliver);
     bringing.set(name, begun);
@@ -69,7 +69,7 @@ const schemasOf = (source: Members, deliver: Deliver): Schemas => {
     if (!brought.ok) bringing.delete(name);
     return brought;
   };
-  const bring = async (bytes: Bytes): Promise<Reading<null>> => {
+  const bring = async (bytes: Bytes): Promise<Fallible<null>> => {
     if (bytes.length < SCHEMA_AT + 8 || bytes.readInt32BE(TYPE_AT) !== COMPACT) return DONE;
     const own = bytes.toString('latin1', SCHEMA_AT, SCHEMA_AT + 8);
     if (flat.has(own)) return DONE;
@@ -116,7 +116,7 @@ const fetchSchema = async (
   reader: Member,
   id: Long,
   deliver: Deliver,
-): Promise<Reading<Schema>> => {
+): Promise<Fallible<Schema>> => {
   const asked = library.ClientFetchSchemaCodec.encodeRequest(id);
   const answer = await tryAsk(reader, asked, { partition: -1, deadlineMs: DEADLINE_MS });
   if (!answer.ok) return answer;
@@ -126,7 +126,7 @@ const fetchSchema = async (
   return delivered.ok ? { ok: true, value: schema } : delivered;
 };
 
-const sendSchema = async (target: Members, schema: SchemaText): Promise<Reading<null>> => {
+const sendSchema = async (target: Members, schema: SchemaText): Promise<Fallible<null>> => {
   for (let tries = 0; tries < SEND.tries; tries += 1) {
     const [writer] = target.all();
     if (writer !== undefined && (await isKnownTo(writer, schema))) return DONE;

@@ -1,5 +1,5 @@
 /** The side that is read. Only connections with a change listener are used, so that no change after a read is missed. */
-import type { Reading } from '../../core/model/observed/fallible.ts';
+import type { Fallible } from '../../core/model/observed/fallible.ts';
 import { within } from '../../prober/within.ts';
 import type { Change, Source } from '../replication/ports.ts';
 import { entryIn } from './entry.ts';
@@ -36,7 +36,7 @@ export const openSource = async (
   side: Side,
   maps: readonly string[],
   hear: ((change: Change) => void) | null,
-): Promise<Reading<OpenSource>> => {
+): Promise<Fallible<OpenSource>> => {
   const members = await openMembers(side, async (member) => {
     if (hear !== null) {
       const listening = listenAll(member, maps, hear);

@@ -1,5 +1,5 @@
 /** The side that is written to. Every write is conditional and atomic. */
-import type { Reading } from '../../core/model/observed/fallible.ts';
+import type { Fallible } from '../../core/model/observed/fallible.ts';
 import type { Attempt, Bytes, Condition, Entry, Stored, Target } from '../replication/ports.ts';
 import { storedIn } from './entry.ts';
 import { storesBytes } from './map-format.ts';
@@ -29,7 +29,7 @@ const VALUE_AT = 13;
 export const openTarget = async (
   side: Side,
   maps: readonly string[],
-): Promise<Reading<Members>> => {
+): Promise<Fallible<Members>> => {
   const members = await openMembers(side, async (member) => {
     await assignPartitions(member, maps[0] ?? '');
     return true;
@@ -87,22 +87,22 @@ export const targetOf = async (
   };
 };
 
-type Send = (request: Message) => Promise<Reading<Message>>;
+type Send = (request: Message) => Promise<Fallible<Message>>;
 
 interface Keyed {
   /** Requests about one key, all over one connection. */
-  readonly at: <T>(key: Bytes, work: (send: Send) => Promise<Reading<T>>) => Promise<Reading<T>>;
+  readonly at: <T>(key: Bytes, work: (send: Send) => Promise<Fallible<T>>) => Promise<Fallible<T>>;
   /** Locks the entry against other writers, reads it, and sends the change if the condition holds. */
   readonly changeIf: (
     map: number,
     key: Bytes,
     condition: Condition,
     change: Message,
-  ) => Promise<Reading<Attempt>>;
+  ) => Promise<Fallible<Attempt>>;
 }
 
 /** Unlike `Map.Get`, this neither loads the entry from a MapStore nor restarts its idle time. */
-const view = async (send: Send, name: string, key: Bytes): Promise<Reading<Stored | null>> => {
+const view = async (send: Send, name: string, key: Bytes): Promise<Fallible<Stored | null>> => {
   const answer = await send(library.MapGetEntryViewCodec.encodeRequest(name, dataOf(key), THREAD));
   return answer.ok ? { ok: true, value: storedIn(answer.value) } : answer;
 };
@@ -163,7 +163,7 @@ const writeOf = (
 
 const boolIn = (answer: Message): boolean => answer.nextFrame().content.readUInt8(VALUE_AT) === 1;
 
-const valueIn = (answer: Reading<Message>): Reading<Bytes | null> => {
+const valueIn = (answer: Fallible<Message>): Fallible<Bytes | null> => {
   if (!answer.ok) return answer;
   answer.value.nextFrame();
   const frame = answer.value.nextFrame();

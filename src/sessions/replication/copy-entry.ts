@@ -12,7 +12,7 @@
  *
  * Each key is worked on by one task at a time: see `key-locks.ts`.
  */
-import type { Reading } from '../../core/model/observed/fallible.ts';
+import type { Fallible } from '../../core/model/observed/fallible.ts';
 import { type Digest, digestOf, isSame } from './digest.ts';
 import { endsThereInMs } from './expiry.ts';
 import { type Fate, isOurWrite, type Ledger, type Written } from './ledger.ts';
@@ -31,7 +31,7 @@ export interface Carrying {
   /** Told of every change of a ledger. */
   readonly note: (map: number, key: Digest, written: Written) => void;
   /** Resolves when everything noted so far is in the journal. */
-  readonly journaled: () => Promise<Reading<unknown>>;
+  readonly journaled: () => Promise<Fallible<unknown>>;
   readonly tally: Tally;
   readonly nowMs: () => number;
   /** An entry that ends sooner is not carried. */
@@ -45,7 +45,7 @@ export interface Carrying {
 }
 
 /** An error: it is not known whether the entry was written. The write may be tried again. */
-type Done = Reading<null>;
+type Done = Fallible<null>;
 
 export interface Carrier {
   /** @param isNew a user put it there just now: it may replace an entry that was removed before. */
@@ -177,7 +177,7 @@ const writeIf = async (
   { map, key }: Locked,
   { entry }: Copy,
   condition: Condition,
-): Promise<Reading<number | null>> => {
+): Promise<Fallible<number | null>> => {
   const expires = Number.isFinite(endsThereInMs(entry));
   const decided: { version: number | null } = { version: null };
   const attempt = await target.putIf(map, key, entry, (found) => {

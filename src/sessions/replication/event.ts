@@ -1,6 +1,6 @@
 /** The courier's request. It is checked here, because other callers could invoke the function too. */
 import * as v from 'valibot';
-import type { Reading } from '../../core/model/observed/fallible.ts';
+import type { Fallible } from '../../core/model/observed/fallible.ts';
 import { GroupColor } from '../../core/model/observed/identity.ts';
 import type { DataOf } from '../../core/model/stored/fields.ts';
 
@@ -54,7 +54,7 @@ export type CheckRequest = DataOf<typeof CheckRequest>;
 
 export type CourierRequest = CarryRequest | RestoreRequest | KeepRequest | CheckRequest;
 
-export const readCourierRequest = (event: unknown): Reading<CourierRequest> => {
+export const readCourierRequest = (event: unknown): Fallible<CourierRequest> => {
   const parsed = v.safeParse(shapeOf(event), event);
   if (parsed.success) return { ok: true, value: parsed.output };
   const [issue] = parsed.issues;

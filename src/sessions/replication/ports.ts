@@ -2,7 +2,7 @@
 import * as v from 'valibot';
 import type { MapSize } from '../../core/model/map-sizes.ts';
 import { ReplicationReport, type SnapshotReport } from '../../core/model/observed/failover.ts';
-import type { Reading } from '../../core/model/observed/fallible.ts';
+import type { Fallible } from '../../core/model/observed/fallible.ts';
 import { Count, type DataOf } from '../../core/model/stored/fields.ts';
 
 export type Bytes = Buffer;
@@ -52,11 +52,11 @@ export interface Source {
     map: number,
     partition: number,
     place: PagePlace | null,
-  ) => Promise<Reading<Page>>;
+  ) => Promise<Fallible<Page>>;
   /** `null`: there is no such entry. Never rejects, has a deadline of its own. */
-  readonly entry: (place: Place) => Promise<Reading<Entry | null>>;
+  readonly entry: (place: Place) => Promise<Fallible<Entry | null>>;
   /** The cluster's maps; absent when the source is a snapshot. Never rejects, has a deadline of its own. */
-  readonly mapSizes?: () => Promise<Reading<readonly MapSize[]>>;
+  readonly mapSizes?: () => Promise<Fallible<readonly MapSize[]>>;
   /** The reader is finished with this partition of this map, completely or not: buffers for it can be freed. */
   readonly leave?: (map: number, partition: number) => void;
   readonly close: () => void;
@@ -90,17 +90,17 @@ export interface Attempt {
  */
 export interface Target {
   /** Takes one request instead of four. @returns the value that was found or loaded, which stays; `null`: ours was put. */
-  readonly putIfAbsent: (map: number, key: Bytes, entry: Entry) => Promise<Reading<Bytes | null>>;
+  readonly putIfAbsent: (map: number, key: Bytes, entry: Entry) => Promise<Fallible<Bytes | null>>;
   readonly putIf: (
     map: number,
     key: Bytes,
     entry: Entry,
     condition: Condition,
-  ) => Promise<Reading<Attempt>>;
-  readonly removeIf: (map: number, key: Bytes, condition: Condition) => Promise<Reading<Attempt>>;
+  ) => Promise<Fallible<Attempt>>;
+  readonly removeIf: (map: number, key: Bytes, condition: Condition) => Promise<Fallible<Attempt>>;
   /** Removes the entry from memory, but not from a MapStore. */
-  readonly evictIf: (map: number, key: Bytes, condition: Condition) => Promise<Reading<Attempt>>;
-  readonly get: (map: number, key: Bytes) => Promise<Reading<Stored | null>>;
+  readonly evictIf: (map: number, key: Bytes, condition: Condition) => Promise<Fallible<Attempt>>;
+  readonly get: (map: number, key: Bytes) => Promise<Fallible<Stored | null>>;
   /** Whether the map is known to return the bytes that were written. With `in-memory-format: OBJECT` it serializes them anew. */
   readonly keepsBytes: (map: number) => boolean;
   readonly partitionCount: () => number;
@@ -158,19 +158,19 @@ export interface Instruction {
 /** Nothing here rejects; every write is conditional on the holder. */
 export interface CourierRow {
   readonly read: () => Promise<
-    Reading<{ readonly standing: Standing | null; readonly instruction: Instruction }>
+    Fallible<{ readonly standing: Standing | null; readonly instruction: Instruction }>
   >;
   /** Takes the row over if it is still as `before`. `false`: another courier was faster, or the holder is alive after all. */
-  readonly claim: (own: Standing, before: Standing | null) => Promise<Reading<boolean>>;
+  readonly claim: (own: Standing, before: Standing | null) => Promise<Fallible<boolean>>;
   /** `lost`: another courier holds the row now. */
-  readonly report: (own: Standing) => Promise<Reading<Instruction | 'lost'>>;
+  readonly report: (own: Standing) => Promise<Fallible<Instruction | 'lost'>>;
 }
 
 /** What was written to the new side, so that a successor knows it. Nothing here rejects. */
 export interface Journal {
-  readonly append: (segment: string, item: number, bytes: Bytes) => Promise<Reading<null>>;
+  readonly append: (segment: string, item: number, bytes: Bytes) => Promise<Fallible<null>>;
   /** `null`: there is no such item. */
-  readonly read: (segment: string, item: number) => Promise<Reading<Bytes | null>>;
+  readonly read: (segment: string, item: number) => Promise<Fallible<Bytes | null>>;
 }
 
 export interface VaultObject {
@@ -187,11 +187,11 @@ export type StoredObject =
 
 /** A store of encrypted objects, for generations of the maps. Nothing here rejects, and everything has a deadline. */
 export interface Vault {
-  readonly list: () => Promise<Reading<readonly VaultObject[]>>;
+  readonly list: () => Promise<Fallible<readonly VaultObject[]>>;
   /** An error, too, when it is not encrypted with our key. */
   readonly get: (name: string) => Promise<StoredObject>;
-  readonly put: (name: string, bytes: Bytes) => Promise<Reading<null>>;
-  readonly remove: (names: readonly string[]) => Promise<Reading<null>>;
+  readonly put: (name: string, bytes: Bytes) => Promise<Fallible<null>>;
+  readonly remove: (names: readonly string[]) => Promise<Fallible<null>>;
 }
 
 /** The row of the function that takes a generation: one at a time. Nothing here rejects. */
@@ -201,9 +201,9 @@ export interface KeeperRow {
     holder: string,
     nowMs: number,
     untilMs: number,
-  ) => Promise<Reading<'taken' | { readonly before: SnapshotReport | null }>>;
+  ) => Promise<Fallible<'taken' | { readonly before: SnapshotReport | null }>>;
   /** Writes the result, and frees the row. */
-  readonly finish: (holder: string, word: SnapshotReport) => Promise<Reading<null>>;
+  readonly finish: (holder: string, word: SnapshotReport) => Promise<Fallible<null>>;
 }
 
 /** A schema of compact values, stored with the entries. */
@@ -216,7 +216,7 @@ export type SchemaText = DataOf<typeof SchemaText>;
 /** The side that a generation is taken from: read once, without listening for changes. */
 export interface KeptSource extends Source {
   /** Fetches the schemas that an entry needs. An error: one of them could not be read. */
-  readonly learn: (key: Bytes, value: Bytes) => Promise<Reading<null>>;
+  readonly learn: (key: Bytes, value: Bytes) => Promise<Fallible<null>>;
   /** All that were found so far. */
   readonly schemas: () => readonly SchemaText[];
 }

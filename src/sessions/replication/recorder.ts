@@ -3,7 +3,7 @@
  * a second. A successor reads the lines back. Changes in the last second before a crash have an outdated line: see
  * `docs/adr/0008`.
  */
-import type { Reading } from '../../core/model/observed/fallible.ts';
+import type { Fallible } from '../../core/model/observed/fallible.ts';
 import type { Digest } from './digest.ts';
 import { type Ledger, LINE_BYTES, replay, type Written, writeLine } from './ledger.ts';
 import type { Journal, Segment } from './ports.ts';
@@ -11,7 +11,7 @@ import type { Journal, Segment } from './ports.ts';
 export interface Recorder {
   readonly note: (map: number, key: Digest, written: Written) => void;
   /** Writes what was noted so far, in one go for all callers. Never rejects; what cannot be written is tried again the next time. */
-  readonly flush: () => Promise<Reading<null>>;
+  readonly flush: () => Promise<Fallible<null>>;
   readonly segments: () => readonly Segment[];
 }
 
@@ -33,7 +33,7 @@ export const createRecorder = (
     lines = Buffer.allocUnsafe(ITEM_BYTES);
     end = 0;
   };
-  const write = async (): Promise<Reading<null>> => {
+  const write = async (): Promise<Fallible<null>> => {
     if (end > 0) turn();
     for (let item = filled[0]; item !== undefined; item = filled[0]) {
       const written = await journal.append(holder, items, item);
@@ -43,8 +43,8 @@ export const createRecorder = (
     }
     return { ok: true, value: null };
   };
-  let running: Promise<Reading<null>> = Promise.resolve({ ok: true, value: null });
-  let next: Promise<Reading<null>> | null = null;
+  let running: Promise<Fallible<null>> = Promise.resolve({ ok: true, value: null });
+  let next: Promise<Fallible<null>> | null = null;
   return {
     note: (map, key, written) => {
       // An entry with a version takes two lines, which must be in the same item.
@@ -73,7 +73,7 @@ export const readJournal = async (
   journal: Journal,
   segments: readonly Segment[],
   ledgers: readonly Ledger[],
-): Promise<Reading<null>> => {
+): Promise<Fallible<null>> => {
   for (const { holder, items } of segments) {
     for (let item = 0; ; item += 1) {
       const lines = await journal.read(holder, item);

@@ -7,7 +7,7 @@
 
 import type { Clock } from '../../controller/ports.ts';
 import type { ReplicationReport } from '../../core/model/observed/failover.ts';
-import type { Reading } from '../../core/model/observed/fallible.ts';
+import type { Fallible } from '../../core/model/observed/fallible.ts';
 import { type Changes, createChanges } from './changes.ts';
 import { claim, HELD_MS } from './claim.ts';
 import { type Carrier, createCarrier, type Tally } from './copy-entry.ts';
@@ -32,7 +32,7 @@ export interface CourierParts {
   /** Each job has its own. */
   readonly journalOf: (job: number) => Journal;
   /** Resolves when every member that answers is connected and reports its changes. Never rejects. */
-  readonly connect: (hear: (change: Change) => void) => Promise<Reading<Ends> | Nothing>;
+  readonly connect: (hear: (change: Change) => void) => Promise<Fallible<Ends> | Nothing>;
   readonly random: () => number;
 }
 
@@ -191,7 +191,7 @@ const remember = async (
   { journal, journalOf }: Slice,
   { back, cursor }: Standing,
   ledgers: readonly Ledger[],
-): Promise<Reading<null>> => {
+): Promise<Fallible<null>> => {
   const recalled = back === null ? null : await recallLedgers(journalOf(back.job), back, ledgers);
   return recalled?.ok === false ? recalled : await readJournal(journal, cursor.segments, ledgers);
 };

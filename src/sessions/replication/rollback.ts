@@ -4,7 +4,7 @@
  * sessions that users ended are removed. Sessions from the vault were never read on the other side: they are written where they
  * are missing, and replaced or removed only where the other side still has the exact bytes of the generation.
  */
-import type { Reading } from '../../core/model/observed/fallible.ts';
+import type { Fallible } from '../../core/model/observed/fallible.ts';
 import type { CourierJob } from './job.ts';
 import type { Ledger, Written } from './ledger.ts';
 import type { EarlierJob, Journal, Standing } from './ports.ts';
@@ -28,7 +28,7 @@ export const recallLedgers = async (
   journal: Journal,
   { segments, isRestored }: EarlierJob,
   ledgers: readonly Ledger[],
-): Promise<Reading<null>> => {
+): Promise<Fallible<null>> => {
   const mirror = isRestored === true ? ofVault : ofSide;
   const mirrors = ledgers.map((ledger) => mirroredLedger(ledger, mirror));
   return await readJournal(journal, segments, mirrors);

@@ -1,5 +1,5 @@
 /** Finds the newest usable generation: complete, undamaged, ours, and not too old. Each one that is skipped is named. */
-import type { Reading } from '../../core/model/observed/fallible.ts';
+import type { Fallible } from '../../core/model/observed/fallible.ts';
 import { seconds } from '../../core/seconds.ts';
 import { inParallel } from '../replication/parallel.ts';
 import type { StoredObject, Vault } from '../replication/ports.ts';
@@ -29,7 +29,7 @@ export interface Wanted {
  * Never rejects. An error: the vault, or the generation that may be the newest, cannot be read now. An older one would lose more of
  * the users' work, so it is not used instead.
  */
-export const findGeneration = async (vault: Vault, wanted: Wanted): Promise<Reading<Found>> => {
+export const findGeneration = async (vault: Vault, wanted: Wanted): Promise<Fallible<Found>> => {
   const listed = await vault.list();
   if (!listed.ok) return { ok: false, error: `the vault cannot be read: ${listed.error}` };
   const passedOver: string[] = [];

@@ -4,7 +4,7 @@
  */
 import { hash } from 'node:crypto';
 import * as v from 'valibot';
-import type { Reading } from '../../core/model/observed/fallible.ts';
+import type { Fallible } from '../../core/model/observed/fallible.ts';
 import { Count, type DataOf } from '../../core/model/stored/fields.ts';
 import { parseJson } from '../../text/parse-json.ts';
 import { type Bytes, SchemaText } from '../replication/ports.ts';
@@ -28,7 +28,7 @@ const Manifest = v.looseObject({
 });
 export type Manifest = DataOf<typeof Manifest>;
 
-export const readManifest = (bytes: Bytes): Reading<Manifest> => {
+export const readManifest = (bytes: Bytes): Fallible<Manifest> => {
   const parsed = v.safeParse(Manifest, parseJson(bytes.toString()));
   return parsed.success
     ? { ok: true, value: parsed.output }

@@ -7,7 +7,7 @@
 
 import type { Clock } from '../../controller/ports.ts';
 import type { SnapshotReport } from '../../core/model/observed/failover.ts';
-import type { Reading } from '../../core/model/observed/fallible.ts';
+import type { Fallible } from '../../core/model/observed/fallible.ts';
 import { inParallel } from '../replication/parallel.ts';
 import type { Bytes, KeeperRow, KeptSource, PagePlace, Vault } from '../replication/ports.ts';
 import { createRate, type Rate } from '../replication/rate.ts';
@@ -20,7 +20,7 @@ export interface KeepParts {
   readonly row: KeeperRow;
   readonly vault: Vault;
   /** Resolves when every member that answers is connected. Never rejects. */
-  readonly connect: () => Promise<Reading<KeptSource>>;
+  readonly connect: () => Promise<Fallible<KeptSource>>;
 }
 
 export interface KeepJob {
@@ -71,7 +71,7 @@ const take = async (
   job: KeepJob,
   source: KeptSource,
   beganAtMs: number,
-): Promise<Reading<SnapshotReport>> => {
+): Promise<Fallible<SnapshotReport>> => {
   const { clock, vault } = parts;
   const name = generationName(beganAtMs, job.holder);
   const written: Parts = { all: [] };
@@ -106,7 +106,7 @@ const take = async (
 
 const sum = (numbers: readonly number[]): number => numbers.reduce((all, each) => all + each, 0);
 
-const clear = async (vault: Vault, nowMs: number): Promise<Reading<null>> => {
+const clear = async (vault: Vault, nowMs: number): Promise<Fallible<null>> => {
   const listed = await vault.list();
   return listed.ok ? await vault.remove(surplusOf(listed.value, nowMs)) : listed;
 };

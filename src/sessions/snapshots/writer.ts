@@ -1,5 +1,5 @@
 /** Collects entries of one map into parts and stores them. Memory is bounded: one part is filled while one or two are being sent. */
-import type { Reading } from '../../core/model/observed/fallible.ts';
+import type { Fallible } from '../../core/model/observed/fallible.ts';
 import type { Bytes, Entry, Vault } from '../replication/ports.ts';
 import { type Part, partName, sha256Of } from './manifest.ts';
 import { recordBytes, writeRecord } from './record.ts';
@@ -11,16 +11,16 @@ export interface Parts {
 
 export interface Writer {
   /** Resolves when there is room for more. An error: a part could not be stored, which ends the generation. */
-  readonly add: (key: Bytes, entry: Entry, readAtMs: number) => Promise<Reading<null>>;
+  readonly add: (key: Bytes, entry: Entry, readAtMs: number) => Promise<Fallible<null>>;
   /** Stores the last part. Resolves when everything is stored. */
-  readonly end: () => Promise<Reading<null>>;
+  readonly end: () => Promise<Fallible<null>>;
 }
 
 /** 4 MiB, one request each: a million sessions of 400 bytes are about a hundred parts. */
 export const PART_BYTES = 4 * 1024 * 1024;
 const WAITING_MAX = 2;
 
-const DONE: Reading<null> = { ok: true, value: null };
+const DONE: Fallible<null> = { ok: true, value: null };
 
 export const createWriter = (
   vault: Pick<Vault, 'put'>,
@@ -31,7 +31,7 @@ export const createWriter = (
   let end = 0;
   let entries = 0;
   let waiting = 0;
-  let put: Promise<Reading<null>> = Promise.resolve(DONE);
+  let put: Promise<Fallible<null>> = Promise.resolve(DONE);
   const cut = (): void => {
     if (filling === null || entries === 0) return;
     const bytes = filling.subarray(0, end);

@@ -7,9 +7,9 @@ import type { CommandResult, CommandStatus } from '../../../src/core/model/obser
 import type { Instance } from '../../../src/core/model/observed/inventory.ts';
 import type { State } from '../../../src/core/model/state.ts';
 import type { FencedHost } from '../../../src/core/model/stored/eviction.ts';
-import { settle } from '../../../src/core/record-outcome.ts';
+import { recordOutcome } from '../../../src/core/record-outcome.ts';
 import { commandBatchesOf } from '../../../src/core/remediation/fence.ts';
-import type { Sight } from '../../../src/prober/evaluate/responses.ts';
+import type { ProbeResponses } from '../../../src/prober/evaluate/responses.ts';
 import { step } from '../../judged.ts';
 import * as w from '../world.ts';
 
@@ -73,7 +73,7 @@ const play = (
       };
     });
     const outcome = { kind: 'acted', confirmed: plan.lastLook, outcomes } as const;
-    current = settle(POLICY, current, outcome, T0 + s * 1_000);
+    current = recordOutcome(POLICY, current, outcome, T0 + s * 1_000);
   }
   return { told, plans, state: current };
 };
@@ -82,7 +82,7 @@ const wordsOf = ({ told }: Played): readonly string[] => told.map(({ s, what }) 
 
 /** Node `victim` vanished from 1 s on; until `outAtS` the others list it. */
 const vanishing =
-  (victim: number, outAtS: number, sight: Sight = w.vanished) =>
+  (victim: number, outAtS: number, sight: ProbeResponses = w.vanished) =>
   (s: number): w.Scene => {
     const others = [1, 2, 3].filter((n) => n !== victim);
     const lists = s >= outAtS ? others : [1, 2, 3];

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { tellPeople } from '../../../src/core/alerting/notifications.ts';
 import { activeGroupState } from '../../../src/core/model/state.ts';
 import type { Policy } from '../../../src/core/policy.ts';
-import type { Sight } from '../../../src/prober/evaluate/responses.ts';
+import type { ProbeResponses } from '../../../src/prober/evaluate/responses.ts';
 import * as w from '../world.ts';
 
 const { T0, POLICY } = w;
@@ -11,7 +11,7 @@ const MINUTE_MS = 60_000;
 const LIMIT = 256 * 1024 ** 2;
 
 /** A working member of three, whose Metaspace is used to this share. */
-const filled = (share: number, maxBytes: number | null = LIMIT): Sight => {
+const filled = (share: number, maxBytes: number | null = LIMIT): ProbeResponses => {
   const metaspace = { usedBytes: Math.round(share * LIMIT), maxBytes };
   return {
     ...w.works(1, 2, 3),
@@ -20,7 +20,7 @@ const filled = (share: number, maxBytes: number | null = LIMIT): Sight => {
 };
 
 /** From 30 % to the 80 % at which a JVM has no room for another class. */
-const leaking = (ms: number, fullAfterMs: number): Sight => filled(0.3 + (0.5 * ms) / fullAfterMs);
+const leaking = (ms: number, fullAfterMs: number): ProbeResponses => filled(0.3 + (0.5 * ms) / fullAfterMs);
 
 type Sights = (ms: number) => w.Scene['sights'];
 
@@ -102,7 +102,7 @@ describe('a member whose Metaspace fills', () => {
       usedBytes: Math.round((0.3 + (0.6 * ms) / (60 * MINUTE_MS)) * LIMIT),
       maxBytes: LIMIT,
     });
-    const keeping = (ms: number): Sight => ({
+    const keeping = (ms: number): ProbeResponses => ({
       ...w.works(1, 2, 3),
       memory: { answer: 'ok', value: { metaspace: null, heapAfterGc: heapAfterGc(ms) }, tookMs: 2 },
     });
@@ -116,7 +116,7 @@ describe('a member whose Metaspace fills', () => {
   });
 
   it('is left alone when part of that is classes that were dropped', () => {
-    const dropping = (ms: number): Sight => {
+    const dropping = (ms: number): ProbeResponses => {
       const metaspace = {
         usedBytes: (0.3 + (0.5 * ms) / (8 * MINUTE_MS)) * LIMIT,
         maxBytes: LIMIT,
@@ -159,7 +159,7 @@ describe('a member whose Metaspace fills', () => {
 describe('a heap that fills', () => {
   const HOUR_MS = 60 * MINUTE_MS;
   const pool = (share: number) => ({ usedBytes: Math.round(share * LIMIT), maxBytes: LIMIT });
-  const keeping = (heap: number, classes = 0.4): Sight => ({
+  const keeping = (heap: number, classes = 0.4): ProbeResponses => ({
     ...w.works(1, 2, 3),
     memory: {
       answer: 'ok',
@@ -167,7 +167,7 @@ describe('a heap that fills', () => {
       tookMs: 2,
     },
   });
-  const all = (sight: Sight) => ({ 1: sight, 2: sight, 3: sight });
+  const all = (sight: ProbeResponses) => ({ 1: sight, 2: sight, 3: sight });
   const leak = (ms: number): number => 0.3 + (0.6 * ms) / HOUR_MS;
 
   it('while users log in, and levels off, has nobody replaced or told', () => {

@@ -5,8 +5,8 @@ import type { ActionOutcome } from '../../../src/core/model/actions.ts';
 import { finishingOf, inFlightOf } from '../../../src/core/model/evictions.ts';
 import type { CommandResult } from '../../../src/core/model/observed/commands.ts';
 import type { State } from '../../../src/core/model/state.ts';
-import { settle } from '../../../src/core/record-outcome.ts';
-import type { Sight } from '../../../src/prober/evaluate/responses.ts';
+import { recordOutcome } from '../../../src/core/record-outcome.ts';
+import type { ProbeResponses } from '../../../src/prober/evaluate/responses.ts';
 import { step } from '../../judged.ts';
 import { hostsThat } from '../hosts.ts';
 import * as w from '../world.ts';
@@ -21,7 +21,7 @@ interface Story {
   readonly size: number;
   /** By node number: the second in which it falls sick. */
   readonly sickAtS: Readonly<Record<number, number>>;
-  readonly sick?: Sight;
+  readonly sick?: ProbeResponses;
   readonly untilS: number;
   /** Until then AWS has no time for a replacement. */
   readonly busyUntilS?: number;
@@ -59,7 +59,7 @@ const play = ({ size, sickAtS, sick = w.hung, untilS, ...more }: Story): Told =>
   const sceneAt = (s: number): w.Scene => {
     const there = nodesAt(s);
     const lists = there.filter((n) => !isOut(n, s));
-    const sightOf = (n: number): Sight =>
+    const sightOf = (n: number): ProbeResponses =>
       isOut(n, s) ? w.killed : isSick(n, s) ? sick : w.works(...lists);
     const isGone = (n: number): boolean => s >= (leavingSinceS.get(n) ?? Infinity) + DRAIN_S;
     const isMissing = s >= missing[0] && s < missing[1];
@@ -117,7 +117,7 @@ const play = ({ size, sickAtS, sick = w.hung, untilS, ...more }: Story): Told =>
         hosts: [],
       };
     });
-    state = settle(policy, state, { kind: 'acted', confirmed: plan.lastLook, outcomes }, nowMs);
+    state = recordOutcome(policy, state, { kind: 'acted', confirmed: plan.lastLook, outcomes }, nowMs);
   }
   return { state, acts, kills: acts.filter((each) => each.includes('kill')) };
 };

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import type { CommandStatus } from '../../../src/core/model/observed/commands.ts';
 import { activeGroupState } from '../../../src/core/model/state.ts';
 import { withQueryCommandIds } from '../../../src/core/remediation/host-queries.ts';
-import type { Sight } from '../../../src/prober/evaluate/responses.ts';
+import type { ProbeResponses } from '../../../src/prober/evaluate/responses.ts';
 import { step } from '../../judged.ts';
 import * as w from '../world.ts';
 
@@ -33,7 +33,7 @@ const play = (
 };
 
 /** It served at first. */
-const unserved = (s: number): Sight => ({
+const unserved = (s: number): ProbeResponses => ({
   ...w.works(1, 2, 3),
   ...(s > 1 && { application: w.zombie.application }),
 });

@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import type { ActionOutcome, Plan } from '../../../src/core/model/actions.ts';
 import type { State } from '../../../src/core/model/state.ts';
-import { settle } from '../../../src/core/record-outcome.ts';
+import { recordOutcome } from '../../../src/core/record-outcome.ts';
 import { step } from '../../judged.ts';
 import * as w from '../world.ts';
 
@@ -23,7 +23,7 @@ const throttled: ActionOutcome = { ...taken, outcome: 'deferred', commandId: nul
 const deregistered: ActionOutcome = { ...taken, kind: 'deregister', commandId: null };
 
 const confirmed = (): State =>
-  settle(
+  recordOutcome(
     POLICY,
     firstAct(withVictim(w.hung))!.state,
     { kind: 'acted', confirmed: true, outcomes: [deregistered, throttled] },
@@ -43,7 +43,7 @@ const asked = (
     const outcomes = w.actsOf(stepped.plan).includes('kill')
       ? [{ ...answer(s), finishedAtMs: atMs }]
       : [];
-    state = settle(POLICY, stepped.state, { kind: 'acted', confirmed: false, outcomes }, atMs);
+    state = recordOutcome(POLICY, stepped.state, { kind: 'acted', confirmed: false, outcomes }, atMs);
   }
   return plans;
 };
@@ -73,7 +73,7 @@ describe('the fence after a kill that was planned at 11 s', () => {
     const finishedAtMs = T0 + atS * 1_000;
     const outcomes = [deregistered, { ...taken, finishedAtMs }];
     const { state } = firstAct(withVictim(w.hung))!;
-    return settle(POLICY, state, { kind: 'acted', confirmed: true, outcomes }, finishedAtMs);
+    return recordOutcome(POLICY, state, { kind: 'acted', confirmed: true, outcomes }, finishedAtMs);
   };
   /** The first actions, and their second. Each round begins a second before its tick, as with a silent member. */
   const firstActs = (

@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { inFlightOf } from '../../../src/core/model/evictions.ts';
 import type { Impairment } from '../../../src/core/model/observed/inventory.ts';
 import { activeGroupState } from '../../../src/core/model/state.ts';
-import type { Sight } from '../../../src/prober/evaluate/responses.ts';
+import type { ProbeResponses } from '../../../src/prober/evaluate/responses.ts';
 import { step } from '../../judged.ts';
 import { play } from '../orderly.ts';
 import * as w from '../world.ts';
@@ -17,7 +17,7 @@ const RETIREMENT: Impairment = {
   atMs: T0 + 3_600_000,
 };
 
-const SAFE: Sight['safe'] = { answer: 'ok', value: true, tookMs: 5 };
+const SAFE: ProbeResponses['safe'] = { answer: 'ok', value: true, tookMs: 5 };
 const UNSAFE = { answer: 'ok', value: false, tookMs: 5 } as const;
 
 interface Course {
@@ -35,7 +35,7 @@ const retiring =
   (s: number): w.Scene => {
     const members = [1, 2, ...(s < outS ? [3] : []), ...(s >= spareS ? [4] : [])];
     const safe = s >= safeS ? SAFE : UNSAFE;
-    const sights = members.map((n): [number, Sight] => [n, { ...w.works(...members), safe }]);
+    const sights = members.map((n): [number, ProbeResponses] => [n, { ...w.works(...members), safe }]);
     const third = s < outS ? sights : [...sights, [3, w.killed] as const];
     const lifecycle = s < standbyS ? 'InService' : s < drainedS ? 'EnteringStandby' : 'Standby';
     return {
@@ -223,7 +223,7 @@ describe('a retiring member that falls sick', () => {
 describe('after a loss (I4)', () => {
   const DATA_FIRST = { ...POLICY, prefer: 'data' } as const;
   const five = [1, 2, 3, 4, 5];
-  const all = (lists: readonly number[], safe: Sight['safe']): Record<number, Sight> =>
+  const all = (lists: readonly number[], safe: ProbeResponses['safe']): Record<number, ProbeResponses> =>
     Object.fromEntries(lists.map((n) => [n, { ...w.works(...lists), safe }]));
   const instances = five.map((n) => w.instance(n));
   const established = w
@@ -231,7 +231,7 @@ describe('after a loss (I4)', () => {
     .at(-1)!.state;
   /** The fifth dies by itself at 1 s, the fourth is sick from 2 s on. */
   const scene =
-    (safeS: number, sick: Sight, safe: Sight['safe']) =>
+    (safeS: number, sick: ProbeResponses, safe: ProbeResponses['safe']) =>
     (s: number): w.Scene => ({
       sights: {
         ...all([1, 2, 3, 4], s >= safeS ? safe : UNSAFE),

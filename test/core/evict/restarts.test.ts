@@ -3,8 +3,8 @@ import { describe, expect, it } from 'vitest';
 import type { ActionOutcome } from '../../../src/core/model/actions.ts';
 import type { CommandResult } from '../../../src/core/model/observed/commands.ts';
 import { activeGroupState, type State } from '../../../src/core/model/state.ts';
-import { settle } from '../../../src/core/record-outcome.ts';
-import type { Sight } from '../../../src/prober/evaluate/responses.ts';
+import { recordOutcome } from '../../../src/core/record-outcome.ts';
+import type { ProbeResponses } from '../../../src/prober/evaluate/responses.ts';
 import { step } from '../../judged.ts';
 import { ANSWER_S, hostsThat } from '../hosts.ts';
 import * as w from '../world.ts';
@@ -30,7 +30,7 @@ interface Story {
   /** What comes of taking a member out of the load balancer. */
   readonly deregistered?: (s: number) => Partial<ActionOutcome>;
   /** What the next process answers while it joins. */
-  readonly joining?: Sight;
+  readonly joining?: ProbeResponses;
   readonly untilS: number;
   readonly policy?: typeof POLICY;
   readonly scene?: Partial<w.Scene>;
@@ -72,7 +72,7 @@ const play = ({
       return { address: w.addressOf(n), uuid: `uuid-${n}${isNew ? '-new' : ''}` };
     });
     const view = { answer: 'ok', value: { members }, tookMs: 3 } as const;
-    const sightOf = (n: number): Sight => {
+    const sightOf = (n: number): ProbeResponses => {
       if (isAway(n, s) || isGone(n, s)) return w.killed;
       if (s >= (hangsAtS[n] ?? Infinity)) return w.hung;
       const backAtS = away[n]?.[1] ?? -Infinity;
@@ -125,7 +125,7 @@ const play = ({
         ...(act.kind === 'deregister' && more.deregistered?.(s)),
       };
     });
-    state = settle(policy, state, { kind: 'acted', confirmed: plan.lastLook, outcomes }, nowMs);
+    state = recordOutcome(policy, state, { kind: 'acted', confirmed: plan.lastLook, outcomes }, nowMs);
   }
   return { state, acts, sentence };
 };

@@ -1,10 +1,10 @@
 /** Evictions that stopped half way: what a later tick makes of them, seconds or days after. */
 
 import { describe, expect, it } from 'vitest';
-import type { ActionOutcome, Outcome } from '../../../src/core/model/actions.ts';
+import type { ActionOutcome, PlanOutcome } from '../../../src/core/model/actions.ts';
 import { inFlightOf } from '../../../src/core/model/evictions.ts';
 import { activeGroupState, evictionsOf, type State } from '../../../src/core/model/state.ts';
-import { settle } from '../../../src/core/record-outcome.ts';
+import { recordOutcome } from '../../../src/core/record-outcome.ts';
 import { step } from '../../judged.ts';
 import { hostsThat } from '../hosts.ts';
 import * as w from '../world.ts';
@@ -28,7 +28,7 @@ const committed = (): State => firstAct(withVictim(w.hung))!.state;
 /** The same with the last look behind it, at T0 + 12 s. */
 const confirmed = (): State => {
   const outcomes = [done('deregister'), done('kill')];
-  return settle(POLICY, committed(), { kind: 'acted', confirmed: true, outcomes }, T0 + 12_000);
+  return recordOutcome(POLICY, committed(), { kind: 'acted', confirmed: true, outcomes }, T0 + 12_000);
 };
 const next = (state: State, atMs: number, scene: w.Scene) =>
   step(POLICY, state, w.observationAt(atMs, scene));
@@ -144,7 +144,7 @@ describe('an eviction that was interrupted after the last look', () => {
   const later = T0 + 60_000;
   const unpaused = (scene: w.Scene) =>
     next(w.withHere(confirmed(), { lastTickMs: later - 1_000 }), later, scene);
-  const stoodDown: Outcome = { kind: 'stoodDown', reason: 'works', untouched: false };
+  const stoodDown: PlanOutcome = { kind: 'stoodDown', reason: 'works', untouched: false };
 
   it('looks once more before it goes on', () => {
     expect(unpaused(withVictim(w.hung)).plan).toMatchObject({
@@ -155,7 +155,7 @@ describe('an eviction that was interrupted after the last look', () => {
   });
 
   it('puts back a node that works again, and then only', () => {
-    const settled = settle(POLICY, unpaused(withVictim(w.hung)).state, stoodDown, later);
+    const settled = recordOutcome(POLICY, unpaused(withVictim(w.hung)).state, stoodDown, later);
     expect(inFlightOf(settled)).toMatchObject({ confirmedAtMs: null, rungs: [] });
     expect(settled.fences).toEqual([]);
     expect(settled.kills).toHaveLength(1);
@@ -170,14 +170,14 @@ describe('an eviction that was interrupted after the last look', () => {
 
   it('asks again as long as no look is clear', () => {
     const { state } = unpaused(withVictim(w.hung));
-    const prevented: Outcome = {
+    const prevented: PlanOutcome = {
       kind: 'prevented',
       rail: 'I2',
       reason: 'unclear',
       untouched: false,
     };
     const { plan } = next(
-      settle(POLICY, state, prevented, later),
+      recordOutcome(POLICY, state, prevented, later),
       later + 1_000,
       withVictim(w.hung),
     );
@@ -195,7 +195,7 @@ describe('an eviction that was interrupted after the last look', () => {
   });
 
   it('takes no last look at a victim that its peers were asked to shut out: the eviction must go on', () => {
-    const fenced = settle(
+    const fenced = recordOutcome(
       POLICY,
       unpaused(withVictim(w.hung)).state,
       {
@@ -250,15 +250,15 @@ describe('a rung that AWS refuses', () => {
   const refused = (): State => {
     const proven = until(confirmed(), [13, 16], gone)!;
     expect(acts(proven.plan)).toEqual(['replace']);
-    const no = (kind: 'replace' | 'terminate'): Outcome => ({
+    const no = (kind: 'replace' | 'terminate'): PlanOutcome => ({
       kind: 'acted',
       confirmed: false,
       outcomes: [{ ...done(kind), outcome: 'failed', detail: 'protected' }],
     });
-    const replaced = settle(POLICY, proven.state, no('replace'), proven.nowMs);
+    const replaced = recordOutcome(POLICY, proven.state, no('replace'), proven.nowMs);
     const forced = next(replaced, proven.nowMs + 1_000, gone);
     expect(acts(forced.plan)).toEqual(['terminate']);
-    return settle(POLICY, forced.state, no('terminate'), proven.nowMs + 1_000);
+    return recordOutcome(POLICY, forced.state, no('terminate'), proven.nowMs + 1_000);
   };
 
   it('is planned again, so that the back-off paces and reports it', () => {

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import type { ActionOutcome, Plan } from '../../../src/core/model/actions.ts';
 import { inFlightOf } from '../../../src/core/model/evictions.ts';
 import { evictionsOf, type State } from '../../../src/core/model/state.ts';
-import { settle } from '../../../src/core/record-outcome.ts';
+import { recordOutcome } from '../../../src/core/record-outcome.ts';
 import type { StepResult } from '../../../src/core/step.ts';
 import { describeTick } from '../../../src/text/tick.ts';
 import { step } from '../../judged.ts';
@@ -39,7 +39,7 @@ const describeProgress = ({ nodes, cluster, symptoms, plan, state }: StepResult)
 describe('the ladder', () => {
   const start = () => firstAct(withVictim(w.hung))!;
   const confirmed = (outcomes: ActionOutcome[] = [done('deregister'), done('kill')]): State =>
-    settle(POLICY, start().state, { kind: 'acted', confirmed: true, outcomes }, T0 + 12_000);
+    recordOutcome(POLICY, start().state, { kind: 'acted', confirmed: true, outcomes }, T0 + 12_000);
   const next = (state: State, atMs: number, scene: w.Scene) =>
     step(POLICY, state, w.observationAt(atMs, scene));
 
@@ -101,7 +101,7 @@ describe('the ladder', () => {
         }),
       );
       const outcome = { kind: 'acted', confirmed: plan.lastLook, outcomes } as const;
-      current = settle(POLICY, current, outcome, T0 + s * 1_000);
+      current = recordOutcome(POLICY, current, outcome, T0 + s * 1_000);
     }
     return told;
   };
@@ -151,7 +151,7 @@ describe('the ladder', () => {
   const replacing = (outcome: ActionOutcome['outcome'] = 'done'): State => {
     const gone = { ...withVictim(w.killed, [1, 2]), more: killed };
     const planned = next(next(confirmed(), T0 + 13_000, gone).state, T0 + 14_000, gone).state;
-    return settle(
+    return recordOutcome(
       POLICY,
       planned,
       { kind: 'acted', confirmed: false, outcomes: [done('replace', { outcome })] },
@@ -206,7 +206,7 @@ describe('the ladder', () => {
     expect(ghost.plan).toMatchObject({ acts: orders });
     const outcomes = orders.map((hosts) => done('fence', { ...hosts, commandId: 'c' }));
     const told = { kind: 'acted', confirmed: false, outcomes } as const;
-    const asked = settle(POLICY, ghost.state, told, T0 + 14_000);
+    const asked = recordOutcome(POLICY, ghost.state, told, T0 + 14_000);
     const waiting = next(asked, T0 + 15_000, scene([1, 2, 4]));
     expect(inFlightOf(waiting.state)).not.toBeNull();
     expect(describeProgress(waiting)).toContain(
@@ -240,7 +240,7 @@ describe('the ladder', () => {
 
   it('stands down when the last look finds the victim working', () => {
     const { state } = start();
-    const settled = settle(
+    const settled = recordOutcome(
       POLICY,
       state,
       { kind: 'stoodDown', reason: 'works', untouched: true },
@@ -268,7 +268,7 @@ describe('the ladder', () => {
     const { plan, state } = next(start().state, T0 + 13_000, w.HEALTHY_THREE);
     expect(acts(plan)).toEqual(['register']);
     const answered = (outcome: ActionOutcome['outcome']) =>
-      settle(
+      recordOutcome(
         POLICY,
         state,
         { kind: 'acted', confirmed: false, outcomes: [done('register', { outcome })] },

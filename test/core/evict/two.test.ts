@@ -1,7 +1,7 @@
 /** A fleet of two: there is no majority to keep, and doing nothing leaves users with a member that hangs. */
 import { describe, expect, it } from 'vitest';
 import type { PeerCheck } from '../../../src/core/model/observed/probes.ts';
-import type { Sight } from '../../../src/prober/evaluate/responses.ts';
+import type { ProbeResponses } from '../../../src/prober/evaluate/responses.ts';
 import { play } from '../orderly.ts';
 import * as w from '../world.ts';
 
@@ -10,8 +10,8 @@ const BOTH = [1, 2];
 const AT_WORK = { answer: 'ok', partition: 1, tookMs: 2 } as const;
 
 interface Pair {
-  readonly first?: Sight;
-  readonly second: Sight;
+  readonly first?: ProbeResponses;
+  readonly second: ProbeResponses;
   readonly peer?: PeerCheck['answer'];
   readonly isSeenTwice?: boolean;
   /** Its host says that its JVM has no memory left. */

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { questionsFor } from '../../../src/core/diagnosis/extra-probes.ts';
 import type { PeerCheck } from '../../../src/core/model/observed/probes.ts';
 import { activeGroupState } from '../../../src/core/model/state.ts';
-import type { Sight, View } from '../../../src/prober/evaluate/responses.ts';
+import type { ProbeResponses, View } from '../../../src/prober/evaluate/responses.ts';
 import { lastLook, step } from '../../judged.ts';
 import { STALLED } from '../safety/cluster.ts';
 import * as w from '../world.ts';
@@ -20,7 +20,7 @@ const node3 = (steps: ReturnType<typeof w.play>) =>
 const kindsOf = (steps: ReturnType<typeof w.play>) => steps.flatMap(({ plan }) => w.actsOf(plan));
 
 /** The same member under another name: its process started again. */
-const renamed = (sight: Sight): Sight => {
+const renamed = (sight: ProbeResponses): ProbeResponses => {
   const view = sight.view.answer === 'ok' ? sight.view.value : { members: [] };
   const members: View['members'] = view.members.map((member) =>
     member.address === '10.0.0.3' ? { ...member, uuid: 'uuid-new' } : member,
@@ -61,7 +61,7 @@ describe('an island', () => {
     const act = steps.find(({ plan }) => plan.kind === 'act');
     expect(act?.nowMs).toBeLessThanOrEqual(T0 + 2_000 + POLICY.faultToleranceMs);
     expect(act?.nodes[2]).toMatchObject({ condition: 'Island' });
-    const look = (sight: Sight) =>
+    const look = (sight: ProbeResponses) =>
       lastLook(activeGroupState(act!.state), { instanceId: 'i-3', condition: 'Island' }, [
         w.round('a', { 3: sight }),
       ]);
@@ -110,7 +110,7 @@ describe('an island', () => {
 
   it('stays when the last look finds it among the others again', () => {
     const { state } = from([[1, alone]], 6).at(-1)!;
-    const look = (sight: Sight) =>
+    const look = (sight: ProbeResponses) =>
       lastLook(activeGroupState(state), { instanceId: 'i-3', condition: 'Island' }, [
         w.round('a', { 3: sight }),
       ]);

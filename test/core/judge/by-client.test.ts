@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import type { Probe } from '../../../src/core/model/observed/probes.ts';
 import type { State } from '../../../src/core/model/state.ts';
 import type { Policy } from '../../../src/core/policy.ts';
-import type { ClientSight, Sight } from '../../../src/prober/evaluate/responses.ts';
+import type { ClientSight, ProbeResponses } from '../../../src/prober/evaluate/responses.ts';
 import * as w from '../world.ts';
 
 const { T0 } = w;
@@ -11,19 +11,19 @@ const ACTS: Policy = { ...w.POLICY, failover: 'act' };
 const OK = { answer: 'ok', value: null, tookMs: 2 } as const;
 
 /** The port closes HTTP; the application serves users. */
-const CLOSES: Sight = { ...w.zombie, application: OK };
-const told = (client: ClientSight): Sight => ({ ...CLOSES, client });
-const failed = (probe: Exclude<Probe<never>, { answer: 'ok' }>): Sight =>
+const CLOSES: ProbeResponses = { ...w.zombie, application: OK };
+const told = (client: ClientSight): ProbeResponses => ({ ...CLOSES, client });
+const failed = (probe: Exclude<Probe<never>, { answer: 'ok' }>): ProbeResponses =>
   told({ health: probe, view: probe });
-const well = (...lists: number[]): Sight => told({ health: w.OK_HEALTH, view: w.viewOf(...lists) });
+const well = (...lists: number[]): ProbeResponses => told({ health: w.OK_HEALTH, view: w.viewOf(...lists) });
 const THREE: w.Scene = { sights: { 1: well(1, 2, 3), 2: well(1, 2, 3), 3: well(1, 2, 3) } };
-const withVictim = (victim: Sight): w.Scene => ({ sights: { ...THREE.sights, 3: victim } });
+const withVictim = (victim: ProbeResponses): w.Scene => ({ sights: { ...THREE.sights, 3: victim } });
 
 const quorate = (): State => w.play([{ fromMs: T0 - 20_000, scene: THREE }], T0).at(-1)!.state;
 const playOn = (scene: w.Scene, untilS = 400, state = quorate()) =>
   w.play([{ fromMs: T0 + 1_000, scene }], T0 + untilS * 1_000, { policy: ACTS, state });
 const actsIn = (steps: ReturnType<typeof w.play>) => steps.flatMap(({ plan }) => w.actsOf(plan));
-const firstActS = (victim: Sight): number | null => {
+const firstActS = (victim: ProbeResponses): number | null => {
   const act = playOn(withVictim(victim), 60).find(({ plan }) => plan.kind === 'act');
   return act === undefined ? null : (act.nowMs - T0) / 1_000;
 };
@@ -68,7 +68,7 @@ describe('a cluster whose REST API is off', () => {
     expect(firstActS(victim)).toBe(afterS);
   });
 
-  it.each<[string, Sight]>([
+  it.each<[string, ProbeResponses]>([
     ['no client is asked', CLOSES],
     ['we could not connect', failed(w.NO_CONNECTION)],
     ['the list is too long', failed({ ...w.CLOSED, cause: 'tooLarge' })],

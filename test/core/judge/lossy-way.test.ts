@@ -1,10 +1,10 @@
 /** Both observers lose packets to one healthy member at random: it must not be evicted. */
 
 import { expect, it } from 'vitest';
-import type { Outcome } from '../../../src/core/model/actions.ts';
+import type { PlanOutcome } from '../../../src/core/model/actions.ts';
 import { inFlightOf } from '../../../src/core/model/evictions.ts';
 import { activeGroupState } from '../../../src/core/model/state.ts';
-import { settle } from '../../../src/core/record-outcome.ts';
+import { recordOutcome } from '../../../src/core/record-outcome.ts';
 import type { Round } from '../../judged.ts';
 import { lastLook, step } from '../../judged.ts';
 import * as w from '../world.ts';
@@ -43,11 +43,11 @@ const isEvicted = (seed: number): boolean => {
     const says = lastLook(activeGroupState(state), inFlightOf(state)!, look());
     if (says === 'fails') return true;
     const more = { reason: says, untouched: true };
-    const outcome: Outcome =
+    const outcome: PlanOutcome =
       says === 'works'
         ? { kind: 'stoodDown', ...more }
         : { kind: 'prevented', rail: 'I2', ...more };
-    state = settle(POLICY, state, outcome, nowMs);
+    state = recordOutcome(POLICY, state, outcome, nowMs);
   }
   return false;
 };

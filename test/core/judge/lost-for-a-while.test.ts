@@ -1,6 +1,6 @@
 /** A majority that comes back for a moment: for how long it was lost is remembered (ADR 0011). */
 import { describe, expect, it } from 'vitest';
-import type { Sight } from '../../../src/prober/evaluate/responses.ts';
+import type { ProbeResponses } from '../../../src/prober/evaluate/responses.ts';
 import * as w from '../world.ts';
 
 const { T0, POLICY } = w;
@@ -63,7 +63,7 @@ describe('two members', () => {
   it('are not given up in a round in which one of them answers', () => {
     const policy = { ...POLICY, failover: 'act' as const };
     const instances = [1, 2].map((n) => w.instance(n, { target: 'unhealthy' }));
-    const pair = (first: Sight): w.Scene => ({ sights: { 1: first, 2: w.hung }, instances });
+    const pair = (first: ProbeResponses): w.Scene => ({ sights: { 1: first, 2: w.hung }, instances });
     const ok = w.works(1, 2);
     const well = { sights: { 1: ok, 2: ok }, instances };
     const calm = w.play([{ fromMs: atS(-20), scene: well }], T0, { policy }).at(-1)!.state;

@@ -1,6 +1,6 @@
 /** Members that had to take the next port, because theirs was still held. */
 import { describe, expect, it } from 'vitest';
-import type { Sight } from '../../../src/prober/evaluate/responses.ts';
+import type { ProbeResponses } from '../../../src/prober/evaluate/responses.ts';
 import * as w from '../world.ts';
 
 const { T0 } = w;
@@ -10,7 +10,7 @@ const uuidOf = (n: number): string => `0000000${n}-250e-47a9-b77a-2796a16f53a2`;
 /** What a member tells whose list has these addresses, and the third one's process by this number. */
 const listing =
   (hostOf: (n: number) => string) =>
-  (self: number, third: number): Sight => {
+  (self: number, third: number): ProbeResponses => {
     const uuids = [1, 2, third].map(uuidOf);
     const members = uuids.map((uuid, at) => ({ address: hostOf(at + 1), uuid }));
     const view = { answer: 'ok', value: { members }, tookMs: 3 } as const;

@@ -1,13 +1,13 @@
 /** Whether any canary is connected: without one, stuck members cannot be named. */
 import { describe, expect, it } from 'vitest';
-import type { Canary, Sight } from '../../../src/prober/evaluate/responses.ts';
+import type { Canary, ProbeResponses } from '../../../src/prober/evaluate/responses.ts';
 import * as w from '../world.ts';
 
 const { T0 } = w;
-const told = (canary: Canary): Sight => ({ ...w.works(1, 2, 3), canary });
+const told = (canary: Canary): ProbeResponses => ({ ...w.works(1, 2, 3), canary });
 const NONE = told({ answer: 'none', why: 'notConnected' });
 const OK = told({ answer: 'ok', partition: 17, tookMs: 3 });
-const scene = (first: Sight, second = first, third = first): w.Scene => ({
+const scene = (first: ProbeResponses, second = first, third = first): w.Scene => ({
   sights: { 1: first, 2: second, 3: third },
 });
 /** What is remembered after scenes that begin at these seconds. */
@@ -64,7 +64,7 @@ describe('canaries', () => {
   });
 
   it('of members that do not answer say nothing either way', () => {
-    const hung: Sight = { ...w.hung, canary: { answer: 'none', why: 'notConnected' } };
+    const hung: ProbeResponses = { ...w.hung, canary: { answer: 'none', why: 'notConnected' } };
     expect(mutedAfter([[1, scene(OK, OK, hung)]], 5)).toBeNull();
     expect(mutedAfter([[1, scene(hung)]], 5)).toBeNull();
     expect(

@@ -1,21 +1,21 @@
 /** Members whose lists hold other addresses than EC2 gives: matched by the names that they give themselves. */
 import { describe, expect, it } from 'vitest';
 import { HOST_NAMES } from '../../../src/prober/evaluate/probe-kinds.ts';
-import type { Sight } from '../../../src/prober/evaluate/responses.ts';
+import type { ProbeResponses } from '../../../src/prober/evaluate/responses.ts';
 import * as w from '../world.ts';
 
 const { T0 } = w;
 const nameOf = (n: number): string => `0000000${n}-250e-47a9-b77a-2796a16f53a2`;
 
 /** It is `[nodeN.internal]:5701` in every list, its own included. */
-const byName = (self: number, ...members: number[]): Sight => ({
+const byName = (self: number, ...members: number[]): ProbeResponses => ({
   ...w.works(),
   view: { answer: 'wrong', cause: 'garbage', detail: 'lists no IPv4 address', tookMs: 2 },
   names: { self: nameOf(self), members: members.map(nameOf) },
 });
 
 /** It has a public address in every list. */
-const byPublicAddress = (self: number, ...members: number[]): Sight => ({
+const byPublicAddress = (self: number, ...members: number[]): ProbeResponses => ({
   ...byName(self, ...members),
   view: {
     answer: 'ok',
@@ -65,7 +65,7 @@ describe('a cluster in which one member alone has a public address', () => {
     address: n === 3 ? '54.0.0.3' : w.addressOf(n),
     uuid: nameOf(n),
   }));
-  const plain = { ...w.works(), view: { ...view, value: { members } } } as Sight;
+  const plain = { ...w.works(), view: { ...view, value: { members } } } as ProbeResponses;
   const foreign = { ...plain, names: { self: nameOf(3), members: [1, 2, 3].map(nameOf) } };
 
   it('is cured of that one when it hangs', () => {
@@ -81,7 +81,7 @@ describe('a cluster in which one member alone has a public address', () => {
 });
 
 describe('a list on which no member says that it is itself', () => {
-  const strange: Sight = {
+  const strange: ProbeResponses = {
     ...w.works(),
     view: {
       answer: 'ok',

@@ -1,6 +1,6 @@
 /** Two members on one instance: the one that is looked at fails, and the other one may be well. */
 import { describe, expect, it } from 'vitest';
-import type { Sight } from '../../../src/prober/evaluate/responses.ts';
+import type { ProbeResponses } from '../../../src/prober/evaluate/responses.ts';
 import { readNames, readView } from '../../../src/prober/view.ts';
 import * as w from '../world.ts';
 
@@ -9,7 +9,7 @@ const uuidOf = (n: number): string => `0000000${n}-250e-47a9-b77a-2796a16f53a2`;
 
 /** What node `self` tells: members `[host, port]` by number, of which it is the first one at its host. */
 const listing = (hostOf: (n: number) => string) => {
-  return (self: number, ...members: readonly (readonly [number, number])[]): Sight => {
+  return (self: number, ...members: readonly (readonly [number, number])[]): ProbeResponses => {
     const told = {
       members: members.map(([n, port]) => ({
         address: `[${hostOf(n)}]:${port}`,
@@ -35,7 +35,7 @@ describe.each([
   ['public addresses', listing((n) => `54.0.0.${n}`)],
   ['host names', listing((n) => `node${n}.internal`)],
 ])('two members on one instance, by %s', (_name, tells) => {
-  const scene = (third: Sight | null, ...members: readonly (readonly [number, number])[]) => ({
+  const scene = (third: ProbeResponses | null, ...members: readonly (readonly [number, number])[]) => ({
     sights: {
       1: tells(1, ...members),
       2: tells(2, ...members),

@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import type { PeerCheck } from '../../../src/core/model/observed/probes.ts';
 import { activeGroupState, type State } from '../../../src/core/model/state.ts';
-import type { Sight } from '../../../src/prober/evaluate/responses.ts';
+import type { ProbeResponses } from '../../../src/prober/evaluate/responses.ts';
 import type { Round } from '../../judged.ts';
 import { play as playOrderly } from '../orderly.ts';
 import * as w from '../world.ts';
@@ -10,7 +10,7 @@ import * as w from '../world.ts';
 const { T0, POLICY } = w;
 const ACTING = { ...POLICY, failover: 'act', standby: true } as const;
 
-const all = (lists: readonly number[], more: Readonly<Record<number, Sight>> = {}) => ({
+const all = (lists: readonly number[], more: Readonly<Record<number, ProbeResponses>> = {}) => ({
   ...Object.fromEntries(lists.map((n) => [n, w.works(...lists)])),
   ...more,
 });
@@ -72,7 +72,7 @@ describe('a member that hangs while another one has just stopped in good order',
 });
 
 /** Both observers, each with its own picture. */
-const scene = (first: Readonly<Record<number, Sight>>, second: typeof first): w.Scene => ({
+const scene = (first: Readonly<Record<number, ProbeResponses>>, second: typeof first): w.Scene => ({
   sights: first,
   more: { rounds: [w.round('probe-a', first), w.round('probe-b', second)] },
 });
@@ -150,7 +150,7 @@ describe('a member that our probers do not reach, although its peers do', () => 
 });
 
 describe('a split that one sick member holds open', () => {
-  const split = (more: Readonly<Record<number, Sight>> = {}): w.Scene => ({
+  const split = (more: Readonly<Record<number, ProbeResponses>> = {}): w.Scene => ({
     sights: { 1: w.works(1, 3), 2: w.works(2, 3), 3: w.hung, ...more },
     instances: [1, 2, 3].map((n) => w.instance(n)),
   });

@@ -5,7 +5,7 @@ import { inFlightOf } from '../../../src/core/model/evictions.ts';
 import type { PeerCheck } from '../../../src/core/model/observed/probes.ts';
 import type { State } from '../../../src/core/model/state.ts';
 import type { StepResult } from '../../../src/core/step.ts';
-import type { Sight } from '../../../src/prober/evaluate/responses.ts';
+import type { ProbeResponses } from '../../../src/prober/evaluate/responses.ts';
 import type { Round } from '../../judged.ts';
 import { step } from '../../judged.ts';
 import * as w from '../world.ts';
@@ -31,7 +31,7 @@ const until = (
 };
 
 /** Node 3 under another name of its process. */
-const renamed = (uuid: string, more: Partial<Sight> = {}): Sight => {
+const renamed = (uuid: string, more: Partial<ProbeResponses> = {}): ProbeResponses => {
   const members = [1, 2, 3].map((n) => ({
     address: w.addressOf(n),
     uuid: n === 3 ? uuid : `uuid-${n}`,
@@ -43,7 +43,7 @@ describe('one that answers every other second', () => {
   const fickle = (s: number): w.Scene => withVictim(s % 2 === 0 ? w.hung : OK);
 
   it('is put back when it was about to be evicted, and does not delay other evictions', () => {
-    const scene = (sights: Readonly<Record<number, Sight>>): w.Scene => ({
+    const scene = (sights: Readonly<Record<number, ProbeResponses>>): w.Scene => ({
       sights: Object.fromEntries(ALL.map((n) => [n, sights[n] ?? w.works(...ALL)])),
     });
     const calm = w.play([{ fromMs: atS(-20), scene: scene({}) }], T0).at(-1)!.state;
@@ -145,13 +145,13 @@ describe('what is counted', () => {
   });
 
   it('is not based on the canary alone: long work and one hiccup evict no member', () => {
-    const stuck: Sight = { ...OK, canary: { answer: 'silent', partition: 7, forMs: 600 } };
+    const stuck: ProbeResponses = { ...OK, canary: { answer: 'silent', partition: 7, forMs: 600 } };
     const shown = (s: number): w.Scene => withVictim(s === 1 ? w.hung : s % 5 === 0 ? OK : stuck);
     expect(until(w.quorate(), [1, 60], shown)).toBeNull();
   });
 
   it('is not what the process before it did', () => {
-    const health: Sight['health'] = {
+    const health: ProbeResponses['health'] = {
       answer: 'ok',
       value: { nodeState: 'STARTING', clusterState: 'ACTIVE', clusterSize: 3 },
       tookMs: 2,
@@ -170,7 +170,7 @@ describe('what is counted', () => {
   ] as const)(
     'is not what the process before it did: it %s in the round that resumes',
     (_how, sight, actS) => {
-      const health: Sight['health'] = {
+      const health: ProbeResponses['health'] = {
         answer: 'ok',
         value: { nodeState: 'STARTING', clusterState: 'ACTIVE', clusterSize: 3 },
         tookMs: 2,
@@ -200,9 +200,9 @@ describe('what is counted', () => {
   });
 
   it('is not what it did before it was gone, where members do not name themselves', () => {
-    const nameless = (third: Sight): w.Scene => {
+    const nameless = (third: ProbeResponses): w.Scene => {
       const members = [1, 2, 3].map((n) => ({ address: w.addressOf(n), uuid: '' }));
-      const bare: Sight = { ...OK, view: { answer: 'ok', value: { members }, tookMs: 3 } };
+      const bare: ProbeResponses = { ...OK, view: { answer: 'ok', value: { members }, tookMs: 3 } };
       return { sights: { 1: bare, 2: bare, 3: third === OK ? bare : third } };
     };
     const calm = w.play([{ fromMs: atS(-20), scene: nameless(OK) }], T0).at(-1)!.state;
@@ -212,7 +212,7 @@ describe('what is counted', () => {
 });
 
 describe('two observers', () => {
-  const seenBy = (a: Sight, b: Sight): w.Scene => ({
+  const seenBy = (a: ProbeResponses, b: ProbeResponses): w.Scene => ({
     ...withVictim(OK),
     more: {
       rounds: [w.round('probe-a', withVictim(a).sights), w.round('probe-b', withVictim(b).sights)],

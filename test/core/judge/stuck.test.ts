@@ -2,13 +2,13 @@
 import { describe, expect, it } from 'vitest';
 import { finalCheckQuestions, questionsFor } from '../../../src/core/diagnosis/extra-probes.ts';
 import { activeGroupState } from '../../../src/core/model/state.ts';
-import type { Canary, Sight } from '../../../src/prober/evaluate/responses.ts';
+import type { Canary, ProbeResponses } from '../../../src/prober/evaluate/responses.ts';
 import * as w from '../world.ts';
 
 const { T0, POLICY } = w;
 const works = w.works(1, 2, 3);
 const silentFor = (forMs: number): Canary => ({ answer: 'silent', partition: 17, forMs });
-const stuck: Sight = { ...works, canary: silentFor(500) };
+const stuck: ProbeResponses = { ...works, canary: silentFor(500) };
 const OK: Canary = { answer: 'ok', partition: 17, tookMs: 3 };
 const conditionOf = (steps: ReturnType<typeof w.play>) =>
   steps.at(-1)?.nodes.find(({ instanceId }) => instanceId === 'i-3');

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import type { Sight } from '../../../src/prober/evaluate/responses.ts';
+import type { ProbeResponses } from '../../../src/prober/evaluate/responses.ts';
 import { step } from '../../judged.ts';
 import * as w from '../world.ts';
 
@@ -55,7 +55,7 @@ describe('tolerances', () => {
   });
 
   it('start again with the first good answer of a new process', () => {
-    const again = (n: number): Sight => {
+    const again = (n: number): ProbeResponses => {
       const view = w.viewOf(1, 2, 3);
       const members = view.answer === 'ok' ? view.value.members : [];
       const renamed = members.map((each) =>

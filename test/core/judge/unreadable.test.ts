@@ -5,7 +5,7 @@ import type { Probe } from '../../../src/core/model/observed/probes.ts';
 import { INITIAL_STATE, type State } from '../../../src/core/model/state.ts';
 import type { Policy } from '../../../src/core/policy.ts';
 import { judge } from '../../../src/prober/evaluate/health.ts';
-import type { Sight, View } from '../../../src/prober/evaluate/responses.ts';
+import type { ProbeResponses, View } from '../../../src/prober/evaluate/responses.ts';
 import * as w from '../world.ts';
 
 const { T0 } = w;
@@ -13,7 +13,7 @@ const ACTS: Policy = { ...w.POLICY, failover: 'act' };
 const OK = { answer: 'ok', value: null, tookMs: 2 } as const;
 const REFUSED = w.killed;
 /** As probers tell it where the application of the node speaks. */
-const shut = (sight: Sight, application: Sight['application'] = OK): Sight => ({
+const shut = (sight: ProbeResponses, application: ProbeResponses['application'] = OK): ProbeResponses => ({
   ...sight,
   application,
   shut: { port: 5701, by: 'application' },
@@ -21,15 +21,15 @@ const shut = (sight: Sight, application: Sight['application'] = OK): Sight => ({
 const HTTP_503 = { answer: 'wrong', cause: 'status', detail: 'HTTP 503', tookMs: 2 } as const;
 
 /** REST off: the port closes every connection, and the application serves users. */
-const closes = (application: Sight['application'] = OK): Sight => ({ ...w.zombie, application });
+const closes = (application: ProbeResponses['application'] = OK): ProbeResponses => ({ ...w.zombie, application });
 
-const unlisted = (cause: 'closed' | 'garbage' | 'tooLarge'): Sight => {
+const unlisted = (cause: 'closed' | 'garbage' | 'tooLarge'): ProbeResponses => {
   const view: Probe<View> = { answer: 'wrong', cause, detail: '', tookMs: 2 };
   return { ...w.works(1, 2, 3), view };
 };
 
 /** Three new instances in the place of the old ones, one of them unhealthy to the load balancer. */
-const deployed = (sight: Sight, unhealthy = [4]): w.Scene => ({
+const deployed = (sight: ProbeResponses, unhealthy = [4]): w.Scene => ({
   sights: { 4: sight, 5: sight, 6: sight },
   instances: [4, 5, 6].map((n) =>
     w.instance(n, { launchedAtMs: T0, target: unhealthy.includes(n) ? 'unhealthy' : 'healthy' }),
@@ -91,7 +91,7 @@ describe('after a rolling deploy to members that cannot be read', () => {
 });
 
 describe('a newcomer that never answered', () => {
-  const beside = (third: Sight, target: Instance['target'] = 'unhealthy'): w.Scene => ({
+  const beside = (third: ProbeResponses, target: Instance['target'] = 'unhealthy'): w.Scene => ({
     sights: { 1: w.works(1, 2), 2: w.works(1, 2), 4: third },
     instances: [w.instance(1), w.instance(2), w.instance(4, { launchedAtMs: T0, target })],
   });
@@ -134,12 +134,12 @@ describe('a member that worked', () => {
 });
 
 describe('a member that is started again in place, now with REST off', () => {
-  const beside = (third: Sight, uuid: string): w.Scene => {
+  const beside = (third: ProbeResponses, uuid: string): w.Scene => {
     const members = [1, 2, 3].map((n) => ({
       address: w.addressOf(n),
       uuid: n === 3 ? uuid : `uuid-${n}`,
     }));
-    const other: Sight = { ...w.works(), view: { answer: 'ok', value: { members }, tookMs: 3 } };
+    const other: ProbeResponses = { ...w.works(), view: { answer: 'ok', value: { members }, tookMs: 3 } };
     return { sights: { 1: other, 2: other, 3: third } };
   };
 
@@ -176,11 +176,11 @@ describe('a member that is started again in place, now with REST off', () => {
 });
 
 describe('a member of Hazelcast 2.x, whose lists have no names, started again in place with REST off', () => {
-  const listing = (...listed: readonly number[]): Sight => {
+  const listing = (...listed: readonly number[]): ProbeResponses => {
     const members = listed.map((n) => ({ address: w.addressOf(n), uuid: '' }));
     return { ...w.works(), view: { answer: 'ok', value: { members }, tookMs: 3 } };
   };
-  const beside = (third: Sight, ...listed: readonly number[]): w.Scene => ({
+  const beside = (third: ProbeResponses, ...listed: readonly number[]): w.Scene => ({
     sights: { 1: listing(...listed), 2: listing(...listed), 3: third },
   });
   const whole = beside(listing(1, 2, 3), 1, 2, 3);
@@ -224,7 +224,7 @@ describe('a fleet that is looked at once a minute, whose members all close their
     silenceToleranceMs: 3 * MINUTE_MS,
     faultToleranceMs: 2 * MINUTE_MS,
   };
-  const playAll = (sight: Sight) => {
+  const playAll = (sight: ProbeResponses) => {
     // A load balancer takes some minutes to find them healthy again.
     const instances = [1, 2, 3].map((n) => w.instance(n, { target: 'unhealthy' }));
     const scene = { sights: { 1: sight, 2: sight, 3: sight }, instances };

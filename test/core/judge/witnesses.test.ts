@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { questionsFor } from '../../../src/core/diagnosis/extra-probes.ts';
 import { activeGroupState, type State } from '../../../src/core/model/state.ts';
 import type { StepResult } from '../../../src/core/step.ts';
-import type { Sight } from '../../../src/prober/evaluate/responses.ts';
+import type { ProbeResponses } from '../../../src/prober/evaluate/responses.ts';
 import type { Round } from '../../judged.ts';
 import { step } from '../../judged.ts';
 import * as w from '../world.ts';
@@ -11,11 +11,11 @@ const { T0, POLICY, withVictim } = w;
 
 /** Who sees node 3 how; a `null` round has failed. */
 interface Shown {
-  readonly a: Sight | null;
-  readonly b: Sight | null;
+  readonly a: ProbeResponses | null;
+  readonly b: ProbeResponses | null;
   readonly targets?: Readonly<Record<number, 'healthy' | 'unhealthy'>>;
   /** All others work; with five nodes I3 is not in the way. */
-  readonly others?: Readonly<Record<number, Sight>>;
+  readonly others?: Readonly<Record<number, ProbeResponses>>;
 }
 
 const ALL = [1, 2, 3, 4, 5];
@@ -23,7 +23,7 @@ const OK = w.works(...ALL);
 
 const sceneOf = ({ a, b, targets = {}, others = {} }: Shown): w.Scene => {
   const sights = Object.fromEntries(ALL.map((n) => [n, others[n] ?? OK]));
-  const seen = (observer: string, sight: Sight | null): Round =>
+  const seen = (observer: string, sight: ProbeResponses | null): Round =>
     sight === null ? { observer, failed: 'timed out' } : w.round(observer, { ...sights, 3: sight });
   return {
     sights,

@@ -1,18 +1,18 @@
 /** Auto Scaling with health check type ELB would replace healthy members while one sick member fails users on all of them. */
 import { describe, expect, it } from 'vitest';
 import { withReading } from '../../../src/core/diagnosis/forecast/memory.ts';
-import type { Act } from '../../../src/core/model/actions.ts';
+import type { Action } from '../../../src/core/model/actions.ts';
 import { activeGroupState, type State } from '../../../src/core/model/state.ts';
 import type { MemorySample } from '../../../src/core/model/stored/group.ts';
-import { settle } from '../../../src/core/record-outcome.ts';
-import type { Sight } from '../../../src/prober/evaluate/responses.ts';
+import { recordOutcome } from '../../../src/core/record-outcome.ts';
+import type { ProbeResponses } from '../../../src/prober/evaluate/responses.ts';
 import * as w from '../world.ts';
 
 const { T0 } = w;
 const atS = (s: number): number => T0 + s * 1_000;
 const HASTY = ['HealthCheck', 'ReplaceUnhealthy'];
 const OK = w.works(1, 2, 3);
-const FAILING: Sight = { ...OK, application: w.NO_ANSWER };
+const FAILING: ProbeResponses = { ...OK, application: w.NO_ANSWER };
 
 interface Course {
   /** Nodes whose application fails, by second. */
@@ -43,12 +43,12 @@ const play = ({
   ...more
 }: Course) => {
   const { isHung = () => false } = more;
-  const sightOf = (n: number, s: number): Sight =>
+  const sightOf = (n: number, s: number): ProbeResponses =>
     n === 3 && isHung(s) ? w.hung : failing(s).includes(n) ? FAILING : OK;
   let suspended: readonly string[] = more.suspended ?? [];
   let marks = marked;
   let state = more.before ?? w.quorate();
-  const acts: (readonly [s: number, act: Act])[] = [];
+  const acts: (readonly [s: number, act: Action])[] = [];
   for (let s = 1; s <= untilS; s += 1) {
     const scene: w.Scene = {
       sights: Object.fromEntries([1, 2, 3].map((n) => [n, sightOf(n, s)])),
@@ -90,7 +90,7 @@ const suspendedAt = (s: number, state: State, isMissed: boolean): State => {
     hosts: [],
     ...(isMissed && ({ needsSchedule: true } as const)),
   } as const;
-  return settle(w.POLICY, state, { kind: 'acted', confirmed: false, outcomes: [outcome] }, atS(s));
+  return recordOutcome(w.POLICY, state, { kind: 'acted', confirmed: false, outcomes: [outcome] }, atS(s));
 };
 
 const from = (fromS: number, toS: number) => (s: number) =>

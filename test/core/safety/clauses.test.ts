@@ -1,7 +1,7 @@
 /** The gate's remaining clauses, each on a played situation in which one fact is changed. */
 import { describe, expect, it } from 'vitest';
 import { isAllGone } from '../../../src/core/failover/verify.ts';
-import type { Situation } from '../../../src/core/model/actions.ts';
+import type { Assessment } from '../../../src/core/model/actions.ts';
 import type { Diagnosis } from '../../../src/core/model/diagnosis.ts';
 import type { CommandStatus } from '../../../src/core/model/observed/commands.ts';
 import { activeGroupState, type State, withNode } from '../../../src/core/model/state.ts';
@@ -13,7 +13,7 @@ import { quorumThatDropped } from '../../../src/core/safety/facts/dropped-member
 import type { MemberFacts } from '../../../src/core/safety/facts/facts.ts';
 import { blocksDestruction } from '../../../src/core/safety/gate.ts';
 import { lastCopyRisk } from '../../../src/core/safety/last-copy.ts';
-import { refusalsOf } from '../../../src/core/safety/permit.ts';
+import { blocksFor } from '../../../src/core/safety/permit.ts';
 import { symptomOf, withRemedy } from '../../../src/core/safety/remedy.ts';
 import { blocksDuringRestart } from '../../../src/core/safety/restart-grace.ts';
 import { blocksUntilRechecked } from '../../../src/core/safety/silent-member.ts';
@@ -21,18 +21,18 @@ import { blocksDroppedMember } from '../../../src/core/safety/stale-member.ts';
 import { addressOf, idOf, instance, inventoryOf, result, T0, withHere } from '../world.ts';
 import { PARTLY_STALLED, play, STALLED, type Story } from './cluster.ts';
 
-type Change = (situation: Situation) => Situation;
+type Change = (situation: Assessment) => Assessment;
 
 /** Played once, without any kill, up to second 12. */
-const situationOf = (nodes: Story['nodes'], more: Partial<Story> = {}): Situation =>
+const situationOf = (nodes: Story['nodes'], more: Partial<Story> = {}): Assessment =>
   play({ nodes, untilS: 12, policy: { fleetKillsMax: 0 }, ...more }).situation;
 const NOW_MS = T0 + 12_000;
-const third = ({ nodes }: Situation): Diagnosis => nodes[2]!;
+const third = ({ nodes }: Assessment): Diagnosis => nodes[2]!;
 
 /** Applies a rule to the facts of the changed situation. */
 const ask = <T>(
-  rule: (situation: Situation, member: MemberFacts) => T,
-  changed: Situation,
+  rule: (situation: Assessment, member: MemberFacts) => T,
+  changed: Assessment,
   { instanceId }: Diagnosis,
 ): T => {
   const situation = withFacts(changed);
@@ -59,7 +59,7 @@ const core =
   (...ns: number[]): Change =>
   (each) => ({ ...each, cluster: { ...each.cluster, core: ns.map(idOf) } });
 const observed =
-  (change: Partial<Situation['observation']>): Change =>
+  (change: Partial<Assessment['observation']>): Change =>
   (each) => ({ ...each, observation: { ...each.observation, ...change } });
 const thirdInstance = (change: Parameters<typeof instance>[1]): Change =>
   observed({
@@ -184,7 +184,7 @@ describe('the remedy check', () => {
     ]);
   });
 
-  it.each<[string, string | undefined, Situation]>([
+  it.each<[string, string | undefined, Assessment]>([
     ['a confirmed kill', 'i-3', evicting(3, { symptom: 'stall' })(stalled)],
     [
       'an eviction that has not killed yet',
@@ -348,7 +348,7 @@ describe('a failover may kill a dropped member that no longer accepts connection
   const reported = (change: Partial<HostReport>): Change =>
     host({ report: { ...report, ...change } });
   const policy =
-    (change: Partial<Situation['policy']>): Change =>
+    (change: Partial<Assessment['policy']>): Change =>
     (each) => ({ ...each, policy: { ...each.policy, ...change } });
   const unreachable = all(
     host({ report }, { port: 'unreachable', mayRestart: true, changedAtMs: NOW_MS }),
@@ -371,13 +371,13 @@ describe('a failover may kill a dropped member that no longer accepts connection
     ['its port is closed', false, host({}, { port: 'closed' })],
   ])('when %s: %s', (_, isPermitted, change) => {
     const kill = { kind: 'kill', purpose: 'failover', instanceId: 'i-3' } as const;
-    const rules = refusalsOf(withFacts(change(unreachable)), kill).map(({ rail }) => rail);
+    const rules = blocksFor(withFacts(change(unreachable)), kill).map(({ rail }) => rail);
     expect(rules).toEqual(isPermitted ? [] : ['I15']);
   });
 
   it('but may not terminate its instance', () => {
     const replace = { kind: 'replace', purpose: 'failover', instanceId: 'i-3' } as const;
-    expect(refusalsOf(withFacts(unreachable), replace)).toMatchObject([{ rail: 'I15' }]);
+    expect(blocksFor(withFacts(unreachable), replace)).toMatchObject([{ rail: 'I15' }]);
   });
 });
 
@@ -445,7 +445,7 @@ describe('no old member can be read', () => {
     state: withHere(each.state, { loss: { sinceMs: T0, sureSinceMs: null } }),
   });
 
-  it.each<[string, boolean, Situation]>([
+  it.each<[string, boolean, Assessment]>([
     ['all hang', true, down],
     [
       'one was partly stalled before it hung',

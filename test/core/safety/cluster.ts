@@ -1,6 +1,6 @@
 /** A small cluster that obeys, second by second, for tests of the gate: each member is in one state, and lists follow from them. */
 
-import { type ActionOutcome, blocksOf, type Situation } from '../../../src/core/model/actions.ts';
+import { type ActionOutcome, blocksOf, type Assessment } from '../../../src/core/model/actions.ts';
 import type {
   CommandResult,
   CommandStatus,
@@ -9,10 +9,10 @@ import type {
 import type { Instance } from '../../../src/core/model/observed/inventory.ts';
 import { INITIAL_STATE } from '../../../src/core/model/state.ts';
 import type { Policy } from '../../../src/core/policy.ts';
-import { settle } from '../../../src/core/record-outcome.ts';
+import { recordOutcome } from '../../../src/core/record-outcome.ts';
 import { withFacts } from '../../../src/core/safety/facts/compute.ts';
 import type { StepResult } from '../../../src/core/step.ts';
-import type { Canary, Sight } from '../../../src/prober/evaluate/responses.ts';
+import type { Canary, ProbeResponses } from '../../../src/prober/evaluate/responses.ts';
 import { judged, step } from '../../judged.ts';
 import { ANSWER_S, hostsThat } from '../hosts.ts';
 import * as w from '../world.ts';
@@ -63,14 +63,14 @@ export interface Told {
   readonly reasons: string;
   readonly last: StepResult;
   /** What the last tick decided on. */
-  readonly situation: Situation;
+  readonly situation: Assessment;
   readonly steps: readonly StepResult[];
 }
 
 const FIRST_S = -20;
 const KILLED: CommandStatus = { status: 'succeeded', detail: 'killed' };
 const LISTED: readonly Is[] = ['healthy', 'hung'];
-const UNANSWERED: Partial<Record<string, Sight>> = {
+const UNANSWERED: Partial<Record<string, ProbeResponses>> = {
   hung: w.hung,
   dropped: w.hung,
   down: w.killed,
@@ -111,7 +111,7 @@ export const play = (story: Story): Told => {
   const stateOf = (n: number, s: number, observer = 'probe-a'): Is =>
     s > (killedAtS.get(n) ?? Infinity) ? 'down' : planned(n, s, observer);
   const isListed = (is: Is): boolean => typeof is === 'object' || LISTED.includes(is);
-  const sightOf = (n: number, s: number, observer: string): Sight => {
+  const sightOf = (n: number, s: number, observer: string): ProbeResponses => {
     const is = stateOf(n, s, observer);
     const unanswered = typeof is === 'string' ? UNANSWERED[is] : undefined;
     if (unanswered !== undefined) return unanswered;
@@ -215,7 +215,7 @@ export const play = (story: Story): Told => {
     state = hosts.asked(stepped, s);
     if (plan.kind !== 'act') continue;
     const outcomes = plan.acts.map((act) => perform(s, act.kind, w.instanceOf(act)));
-    state = settle(
+    state = recordOutcome(
       policy,
       state,
       { kind: 'acted', confirmed: plan.lastLook, outcomes },

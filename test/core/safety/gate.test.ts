@@ -1,7 +1,7 @@
 /** The gate itself: which actions it checks, whoever planned them, and when an old group may go. */
 import { describe, expect, it } from 'vitest';
 import { mayRetireGroup } from '../../../src/core/failover/old-group.ts';
-import { type Act, actionPlan, blocksOf, type Situation } from '../../../src/core/model/actions.ts';
+import { type Action, actionPlan, blocksOf, type Assessment } from '../../../src/core/model/actions.ts';
 import type { ReplicationReport } from '../../../src/core/model/observed/failover.ts';
 import { activeGroupState, type State, withNode } from '../../../src/core/model/state.ts';
 import type {
@@ -16,30 +16,30 @@ import { addressOf, idOf, T0 } from '../world.ts';
 import { play, STALLED, type Story } from './cluster.ts';
 import { failoverTo } from './failover.ts';
 
-const situationOf = (story: Story): Situation =>
+const situationOf = (story: Story): Assessment =>
   acting(play({ ...story, policy: { mode: 'shadow' } }).situation);
-const acting = (situation: Situation): Situation => ({
+const acting = (situation: Assessment): Assessment => ({
   ...situation,
   policy: { ...situation.policy, mode: 'act' },
 });
 const target = (n: number) => ({ instanceId: idOf(n), address: addressOf(n) });
 const times = { fence: 7, notAfterMs: 0 };
-const kill = (n: number): Act => ({
+const kill = (n: number): Action => ({
   kind: 'kill',
   target: target(n),
   ...times,
   startedBeforeMs: 0,
 });
-const fence: Act = { kind: 'fence', target: target(3), hosts: [], ...times, untilMs: 0, seats: 3 };
-const replace = (n: number, shrink: boolean): Act => ({
+const fence: Action = { kind: 'fence', target: target(3), hosts: [], ...times, untilMs: 0, seats: 3 };
+const replace = (n: number, shrink: boolean): Action => ({
   kind: 'replace',
   target: target(n),
   shrink,
 });
 
 const railsAgainst = (
-  situation: Situation,
-  acts: readonly Act[],
+  situation: Assessment,
+  acts: readonly Action[],
   planned: Partial<State> = {},
 ): readonly string[] => {
   const tick = tickOf({ ...situation, state: { ...situation.state, ...recordsOf(acts) } });
@@ -48,7 +48,7 @@ const railsAgainst = (
 };
 
 /** The operations under way that explain the actions. */
-const recordsOf = (acts: readonly Act[]): Partial<State> =>
+const recordsOf = (acts: readonly Action[]): Partial<State> =>
   acts.some((act) => act.kind === 'stop' || (act.kind === 'replace' && act.shrink))
     ? { retirement: { orderId: null } as GracefulReplacement }
     : {
@@ -70,7 +70,7 @@ const recordsOf = (acts: readonly Act[]): Partial<State> =>
 describe('a plan against a member that may hold the last copy', () => {
   const spared = situationOf({ nodes: { 3: { 1: STALLED } }, backups: () => false, untilS: 10 });
 
-  it.each<Act>([
+  it.each<Action>([
     kill(3),
     fence,
     replace(3, false),
@@ -81,7 +81,7 @@ describe('a plan against a member that may hold the last copy', () => {
     expect(railsAgainst(spared, [{ kind: 'deregister', target: target(3) }, act])).toEqual(['I13']);
   });
 
-  it.each<Act>([
+  it.each<Action>([
     { kind: 'deregister', target: target(3) },
     { kind: 'scale', side: 'blue', min: 3, desired: 4 },
   ])('passes when it loses nothing: $kind', (act) => {
@@ -93,7 +93,7 @@ describe('a plan against a member that may hold the last copy', () => {
   });
 
   it('may renew its own fence, but not begin another one', () => {
-    const standing = (number: number): Situation => {
+    const standing = (number: number): Assessment => {
       const fences: Fence[] = [
         { fence: number, ...target(3), isMaster: false, untilMs: 0, hosts: [] },
       ];
@@ -190,7 +190,7 @@ describe('the old group after a failover', () => {
   });
   const mayGo = (
     report: Partial<ReplicationReport>,
-    old: Situation | null,
+    old: Assessment | null,
     change: Partial<Failover> = {},
     sessions = true,
   ): boolean => {

@@ -1,6 +1,6 @@
 /** I10: a group is scaled in only while the load balancer routes all traffic to the other one. */
 import { expect, it } from 'vitest';
-import type { Situation } from '../../../src/core/model/actions.ts';
+import type { Assessment } from '../../../src/core/model/actions.ts';
 import { INITIAL_STATE } from '../../../src/core/model/state.ts';
 import type { GroupDestruction } from '../../../src/core/safety/destruction.ts';
 import { blocksGroupWithTraffic } from '../../../src/core/safety/group.ts';
@@ -15,7 +15,7 @@ const blockedBy = (side: string, routing: object): readonly string[] => {
     observation: { ...observation, move },
   };
   const scaleIn = { kind: 'scale', side, desired: 0 } as GroupDestruction;
-  return blocksGroupWithTraffic(situation as unknown as Situation, scaleIn).map(({ rail }) => rail);
+  return blocksGroupWithTraffic(situation as unknown as Assessment, scaleIn).map(({ rail }) => rail);
 };
 
 const routedTo = (side: string | null, more = {}) => ({

@@ -9,7 +9,7 @@ import { CreateTableCommand } from '@aws-sdk/client-dynamodb';
 import { median } from '../../../lab/measure/measure.ts';
 import { createSegmentWriter } from '../../../src/aws/recording/segment-writer.ts';
 import { type AwsClients, createClients } from '../../../src/aws/sdk/clients.ts';
-import { watch } from '../../../src/controller/loop.ts';
+import { runLoop } from '../../../src/controller/loop.ts';
 import type { Clock, TickRecord } from '../../../src/controller/ports.ts';
 import { composeDeps, composeRecorder } from '../../../src/wiring/controller.ts';
 import { FLEET, SETTINGS } from '../../../test/adapters/wire-fleet.ts';
@@ -95,7 +95,7 @@ const invocations = async (clients: AwsClients): Promise<readonly CalmTicks[]> =
     const keeper = { record: (tick: TickRecord) => void ticks.push(tick), finish: async () => {} };
     const { name: fleet, policy } = FLEET;
     const options = { fleet, policy, id: `${n}`, untilMs: clock.nowMs() + INVOCATION_MS };
-    const loopMs = await cpuMsOf(async () => await watch({ ...deps, recorder: keeper }, options));
+    const loopMs = await cpuMsOf(async () => await runLoop({ ...deps, recorder: keeper }, options));
     const recorderMs = await cpuMsOf(async () => {
       for (const tick of ticks) recorder.record(tick);
       await recorder.finish();

@@ -2,8 +2,8 @@
 import { createServer } from 'node:http';
 import { text } from 'node:stream/consumers';
 import dynalite from 'dynalite';
-import type { LookRequest } from '../../../src/controller/ports.ts';
-import type { Sight } from '../../../src/prober/evaluate/responses.ts';
+import type { ProbeRequest } from '../../../src/controller/ports.ts';
+import type { ProbeResponses } from '../../../src/prober/evaluate/responses.ts';
 import { findingsOf } from '../../../src/prober/evaluate/results.ts';
 import { packedReply } from '../../../src/prober/protocol-results.ts';
 import { listen } from '../../../test/adapters/listen.ts';
@@ -15,7 +15,7 @@ const MIB = 1024 ** 2;
 const upTo = (max: number): number => Math.random() * max;
 
 /** Latencies, partitions and memory vary as they do in the lab, because constant ones would compress too well. */
-const sightOf = ({ nodes }: LookRequest): Sight => {
+const sightOf = ({ nodes }: ProbeRequest): ProbeResponses => {
   const members = nodes.map(({ address }) => ({
     address,
     uuid: `0b9d5c1e-7a42-4f6b-9c3d-${address.replaceAll('.', '').padStart(12, 'e')}`,
@@ -32,7 +32,7 @@ const sightOf = ({ nodes }: LookRequest): Sight => {
   };
 };
 
-const probe = (request: LookRequest): object => {
+const probe = (request: ProbeRequest): object => {
   const sights = Object.fromEntries(request.nodes.map((n) => [n.instanceId, sightOf(request)]));
   const rest = { sighted: true, crossings: [], refused: [] };
   return request.known === undefined

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { readAgents } from '../../../aws/inventory/agents.ts';
 import { AnswerUnusable } from '../../../aws/inventory/group.ts';
 import { within } from '../../../aws/sdk/call.ts';
-import { orderByHand, outputOf } from '../../../aws/ssm/run-document.ts';
+import { runDocument, outputOf } from '../../../aws/ssm/run-document.ts';
 import { HOME } from '../../../deploy/home.ts';
 import { WrongUsage } from '../../shared/options.ts';
 import { withProgress } from '../../shared/progress.ts';
@@ -80,7 +80,7 @@ const askHost = async (around: Surroundings, port: string): Promise<string> => {
   const host = hosts.find(({ id }) => online?.has(id) ?? true);
   if (host === undefined) throw new AnswerUnusable('no instance has an SSM agent that is online');
   const peers = hosts.filter((each) => each !== host).map(({ address }) => address);
-  const [invocation] = await orderByHand(clients.once.ssm, {
+  const [invocation] = await runDocument(clients.once.ssm, {
     document: 'AWS-RunShellScript',
     hosts: [host.id],
     comment: 'quorate init: read-only',

@@ -1,5 +1,5 @@
 /** A value, or the reason why it could not be read. An error is never represented as an empty list. */
-export type Reading<T> =
+export type Fallible<T> =
   | { readonly ok: true; readonly value: T }
   | {
       readonly ok: false;

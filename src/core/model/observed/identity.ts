@@ -8,14 +8,14 @@ export type InstanceId = string;
 export const Address = v.string();
 export type Address = string;
 /** A member's identity in AWS. */
-export const Target = v.looseObject({ instanceId: InstanceId, address: Address });
-export type Target = DataOf<typeof Target>;
+export const InstanceRef = v.looseObject({ instanceId: InstanceId, address: Address });
+export type InstanceRef = DataOf<typeof InstanceRef>;
 
-export const targetOf = ({ instanceId, address }: Target): Target => ({ instanceId, address });
+export const targetOf = ({ instanceId, address }: InstanceRef): InstanceRef => ({ instanceId, address });
 
 /** A predicate that matches records with the same instance id. */
 export const isSame =
-  (one: Pick<Target, 'instanceId'>) =>
+  (one: Pick<InstanceRef, 'instanceId'>) =>
   (other: { readonly instanceId: InstanceId | null }): boolean =>
     one.instanceId === other.instanceId;
 

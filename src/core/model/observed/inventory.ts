@@ -1,7 +1,7 @@
 /** What AWS reports about a group and its instances. */
 
-import type { Reading } from './fallible.ts';
-import type { Address, InstanceId, Target } from './identity.ts';
+import type { Fallible } from './fallible.ts';
+import type { Address, InstanceId, InstanceRef } from './identity.ts';
 
 /** A calm fleet's inventory is read again after this long, and before each action, so a change may be seen that late. */
 export const INVENTORY_MAX_AGE_MS = 15_000;
@@ -75,7 +75,7 @@ export interface Inventory {
     /** The group that this inventory describes. */
     readonly group: string;
     /** The group that receives traffic, or why that is not clear. */
-    readonly traffic: Reading<string>;
+    readonly traffic: Fallible<string>;
   };
   readonly groupTagged: boolean;
   readonly desired: number;
@@ -115,7 +115,7 @@ export interface Inventory {
 }
 
 /** Whether EC2 has reassigned the target's address to another instance. */
-export const isReused = ({ instances }: Inventory, { instanceId, address }: Target): boolean =>
+export const isReused = ({ instances }: Inventory, { instanceId, address }: InstanceRef): boolean =>
   instances.some((each) => each.address === address && each.instanceId !== instanceId);
 
 const STANDBY = /^(Entering)?Standby$/;
@@ -126,7 +126,7 @@ const STANDBY = /^(Entering)?Standby$/;
  */
 export const withOwnStandby = (
   inventory: Inventory,
-  retirement: Pick<Target, 'instanceId'> | null,
+  retirement: Pick<InstanceRef, 'instanceId'> | null,
 ): Inventory => ({
   ...inventory,
   instances: inventory.instances.map((each) =>

@@ -4,7 +4,7 @@
  */
 import * as v from 'valibot';
 import type { DataOf } from '../stored/fields.ts';
-import type { Address, InstanceId, Target } from './identity.ts';
+import type { Address, InstanceId, InstanceRef } from './identity.ts';
 
 /** Why a probe failed although the host responded. */
 export type WrongCause =
@@ -98,7 +98,7 @@ export interface Failure {
   readonly remedy?: string;
 }
 
-export type Judgement =
+export type ProbeVerdict =
   /** `works`: healthy. `unreached`: the host did not respond at all. */
   | { readonly says: 'works' | 'unreached' }
   /** The port responds, but its responses could never be parsed. */
@@ -106,13 +106,13 @@ export type Judgement =
   | Failure;
 
 /** One prober's result for one member in one probe round. */
-export interface Finding {
+export interface ProbeResult {
   /** The judgement if the process is the same as in earlier rounds. */
-  readonly judgement: Judgement;
+  readonly judgement: ProbeVerdict;
   /** The judgement if the process is new, so that earlier responses do not apply. Absent: same as `judgement`. */
-  readonly ifNew?: Judgement;
+  readonly ifNew?: ProbeVerdict;
   /** The judgement if the member was already stalled. Absent: same as `judgement`. */
-  readonly ifStuck?: Judgement;
+  readonly ifStuck?: ProbeVerdict;
   /** Opaque to src/core, and passed back to the prober in the next round. */
   readonly answered: Answered;
   /** The prober's id of an unanswered request (a canary partition), to be checked again in the next round. */
@@ -169,7 +169,7 @@ export type Round =
       readonly observer: string;
       /** The prober's self-test passed: it reached the load balancer or at least one member. */
       readonly sighted: boolean;
-      readonly findings: Readonly<Record<InstanceId, Finding>>;
+      readonly findings: Readonly<Record<InstanceId, ProbeResult>>;
       readonly crossings: readonly PeerCheck[];
       /** Absent: the cluster serves its data, or the prober cannot tell. */
       readonly unserved?: UnservedData;
@@ -212,11 +212,11 @@ export interface MemberProbeHistory {
 export interface ExtraProbes {
   /** All probers of a round get the same number, so that probes which rotate through samples pick the same ones. */
   readonly turn: number;
-  /** By member, the `Finding.again` of an unanswered request, to be repeated over a new connection. */
+  /** By member, the `ProbeResult.again` of an unanswered request, to be repeated over a new connection. */
   readonly confirm: Readonly<Record<InstanceId, number>>;
   /** The round is a final check, which is sent even while an earlier request is unanswered. */
   readonly isLast: boolean;
-  readonly crossings: readonly { readonly via: Target; readonly to: Target }[];
+  readonly crossings: readonly { readonly via: InstanceRef; readonly to: InstanceRef }[];
   /** Whether to ask every member if its backups are in sync. */
   readonly safety: boolean;
 }

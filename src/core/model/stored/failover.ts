@@ -1,7 +1,7 @@
 /** The stored records of a failover, of session snapshots, and of the group that a failover retains. */
 import * as v from 'valibot';
 import { SnapshotReport } from '../observed/failover.ts';
-import { GroupColor, Target } from '../observed/identity.ts';
+import { GroupColor, InstanceRef } from '../observed/identity.ts';
 import { type DataOf, Integer, Ms, OptionalTrue } from './fields.ts';
 import { ReplicationHeartbeat } from './replication-heartbeat.ts';
 
@@ -61,7 +61,7 @@ const FailoverChange = v.variant('what', [
     isStale: OptionalTrue,
   }),
   /** The instance was in Standby for a graceful replacement when traffic left, so scaling down does not remove it. */
-  v.looseObject({ what: v.literal('standby'), side: GroupColor, node: Target }),
+  v.looseObject({ what: v.literal('standby'), side: GroupColor, node: InstanceRef }),
   v.looseObject({ what: v.literal('preview'), side: GroupColor }),
   v.looseObject({
     what: v.literal('courier'),
@@ -113,7 +113,7 @@ const inEveryPhase = {
     v.looseObject({ preview: v.exactOptional(v.string()), switch: v.exactOptional(v.string()) }),
   ),
   /** Members that Quorate had deregistered when their group lost the traffic. A failback registers them again. */
-  deregistered: v.exactOptional(v.array(Target)),
+  deregistered: v.exactOptional(v.array(InstanceRef)),
 };
 
 /**
@@ -173,7 +173,7 @@ export const Retained = v.looseObject({
   untilMs: Ms,
   scheduleMisses: v.exactOptional(Integer),
   /** A member that was in standby for a graceful replacement; the group's size does not remove it. */
-  standingBy: v.exactOptional(Target),
+  standingBy: v.exactOptional(InstanceRef),
   /** The command that retires the group. Absent: none was given. */
   retiring: v.exactOptional(v.looseObject({ orderId: v.string(), sinceMs: Ms })),
 });

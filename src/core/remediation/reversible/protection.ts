@@ -9,7 +9,7 @@
  */
 
 import { hasTrafficLeft } from '../../group-by-tag.ts';
-import type { Tick } from '../../model/actions.ts';
+import type { PlanContext } from '../../model/actions.ts';
 import type { Diagnosis } from '../../model/diagnosis.ts';
 import { isSame } from '../../model/observed/identity.ts';
 import type { Instance, Inventory } from '../../model/observed/inventory.ts';
@@ -40,7 +40,7 @@ export interface Protection {
 const NONE: Protection = { still: null, processes: [] };
 
 /** @param tick its state includes what this tick has planned so far */
-export const protectionOf = (tick: Tick): Protection => {
+export const protectionOf = (tick: PlanContext): Protection => {
   const { state, observation } = tick;
   const { inventory, nowMs } = observation;
   const { active: side } = state;
@@ -88,7 +88,7 @@ export const isLeftToAutoScaling = ({
  * @param failing members that fail the application's check
  */
 const protectsMembers = (
-  tick: Tick,
+  tick: PlanContext,
   { instances }: Inventory,
   failing: readonly Instance[],
 ): boolean => {
@@ -131,7 +131,7 @@ const protectsMembers = (
 
 /** Whether a member may be restarting. A check every 5 s makes its target unhealthy before its tolerance ends. */
 const mayBeRestarting = (
-  { state, nodes, observation: { nowMs } }: Tick,
+  { state, nodes, observation: { nowMs } }: PlanContext,
   { instances }: Inventory,
 ): boolean =>
   nodes.some(
@@ -143,13 +143,13 @@ const mayBeRestarting = (
   );
 
 /** A member is being evicted, or is within its tolerance and may be evicted soon. */
-const isEvicting = ({ state, nodes, observation: { nowMs } }: Tick): boolean =>
+const isEvicting = ({ state, nodes, observation: { nowMs } }: PlanContext): boolean =>
   evictionsOf(state).some(({ evictedAtMs }) => evictedAtMs === null) ||
   nodes.some(({ suspicion }) => suspicion !== null && nowMs < suspicion.ripeAtMs);
 
 /** Members that were healthy once and now fail Quorate's application check or the load balancer's health check. */
 const failingMembers = (
-  { state, observation: { rounds } }: Tick,
+  { state, observation: { rounds } }: PlanContext,
   { instances }: Inventory,
 ): readonly Instance[] => {
   const failing = failingApplications(rounds);

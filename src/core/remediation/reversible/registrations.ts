@@ -11,16 +11,16 @@
 import { peerVerdict } from '../../diagnosis/peers.ts';
 import { findingsOf } from '../../diagnosis/round.ts';
 import type {
-  Act,
+  Action,
   ActionOutcome,
   MaintenanceActions,
   Member,
-  Planned,
-  Tick,
+  PlanAndState,
+  PlanContext,
 } from '../../model/actions.ts';
 import { clusterHasQuorum, type Diagnosis } from '../../model/diagnosis.ts';
 import { instanceIn, inventoryOf, isDeregistered } from '../../model/observation.ts';
-import { type InstanceId, isSame, type Target, targetOf } from '../../model/observed/identity.ts';
+import { type InstanceId, isSame, type InstanceRef, targetOf } from '../../model/observed/identity.ts';
 import { isLeaving } from '../../model/observed/lifecycle.ts';
 import { isRestarting } from '../../model/restarts.ts';
 import { activeGroupState, evictionsOf, type State } from '../../model/state.ts';
@@ -41,7 +41,7 @@ const REASONS = {
 
 /** Why the member should be deregistered now. `null`: nothing calls for that, though the member may not be back yet. */
 const claimOn = (
-  tick: Tick,
+  tick: PlanContext,
   node: Member,
   { isKilled, isEarly }: DeregisteredMember,
 ): keyof typeof REASONS | null => {
@@ -54,7 +54,7 @@ const claimOn = (
 };
 
 /** With ELB health checks, Auto Scaling would replace a deregistered instance. protection.ts suspends them first. */
-const awaitsSuspension = ({ observation: { inventory } }: Tick): boolean =>
+const awaitsSuspension = ({ observation: { inventory } }: PlanContext): boolean =>
   inventory.ok &&
   inventory.value.isCheckedByBalancer === true &&
   !inventory.value.suspended.includes('HealthCheck');
@@ -63,7 +63,7 @@ const awaitsSuspension = ({ observation: { inventory } }: Tick): boolean =>
  * A member that responds but has not joined has no sessions or stale ones, so it must not get requests. A broken path to one
  * prober is no reason to keep out a member that the other prober or its peers find healthy.
  */
-const isBack = (tick: Tick, node: Member): boolean => {
+const isBack = (tick: PlanContext, node: Member): boolean => {
   const { instanceId, suspicion, condition } = node;
   const { rounds, nowMs } = tick.observation;
   const isOnlyUnreachable =
@@ -81,7 +81,7 @@ const isBack = (tick: Tick, node: Member): boolean => {
  * island looks like the cluster whenever the others miss a probe.
  */
 const isUnlisted = (
-  { policy, state, cluster, observation }: Tick,
+  { policy, state, cluster, observation }: PlanContext,
   { instanceId }: Diagnosis,
 ): boolean => {
   const sinceMs = activeGroupState(state).nodes[instanceId]?.listedSinceMs;
@@ -92,9 +92,9 @@ const isUnlisted = (
 
 /** @param given its state is the one before planning */
 export const planRegistrations = (
-  given: Tick,
-  { plan, state }: Planned,
-): MaintenanceActions & Pick<Planned, 'state'> => {
+  given: PlanContext,
+  { plan, state }: PlanAndState,
+): MaintenanceActions & Pick<PlanAndState, 'state'> => {
   const tick = { ...given, state };
   const { failover } = state;
   // A refusal that concerns a member must not cancel a failover's own actions.
@@ -114,11 +114,11 @@ export const planRegistrations = (
 
 interface Update {
   readonly record: DeregisteredMember | null;
-  readonly act?: Act;
+  readonly act?: Action;
   readonly reason?: string;
 }
 
-const reconcile = (tick: Tick, record: DeregisteredMember, isBusy: boolean): Update => {
+const reconcile = (tick: PlanContext, record: DeregisteredMember, isBusy: boolean): Update => {
   const target = targetOf(record);
   const node = tick.nodes.find(isSame(record));
   const isEvicted = evictionsOf(tick.state).some(isSame(record));
@@ -145,7 +145,7 @@ const reconcile = (tick: Tick, record: DeregisteredMember, isBusy: boolean): Upd
 
 /** A member that was drained early waits until it is stable, unless the others need it. */
 const isDamped = (
-  tick: Tick,
+  tick: PlanContext,
   node: Member,
   { isEarly, failingSinceMs }: DeregisteredMember,
 ): boolean =>
@@ -155,7 +155,7 @@ const isDamped = (
  * Whether the record can be dropped without registering the member again: it is being evicted, or its instance is
  * leaving. An instance that is only missing from the inventory may come back.
  */
-const isRecordObsolete = ({ state, observation }: Tick, aside: DeregisteredMember): boolean => {
+const isRecordObsolete = ({ state, observation }: PlanContext, aside: DeregisteredMember): boolean => {
   const { inventory, nowMs } = observation;
   const instance = instanceIn(observation, aside.instanceId);
   return (
@@ -169,7 +169,7 @@ const isRecordObsolete = ({ state, observation }: Tick, aside: DeregisteredMembe
 const EC2_RETENTION_MS = 3_600_000;
 
 export const isDeregisteredByOthers = (
-  { state, observation }: Tick,
+  { state, observation }: PlanContext,
   instanceId: InstanceId,
 ): boolean => {
   const record = state.aside.find(isSame({ instanceId }));
@@ -178,7 +178,7 @@ export const isDeregisteredByOthers = (
 };
 
 /** Records the members that a failover kills. */
-export const withKilledMembers = (tick: Tick, victims: readonly Member[]): Tick => {
+export const withKilledMembers = (tick: PlanContext, victims: readonly Member[]): PlanContext => {
   const { state } = tick;
   const records = victims.map((node) => ({
     ...(state.aside.find(isSame(node)) ?? restartRecordOf(tick, node)),
@@ -190,7 +190,7 @@ export const withKilledMembers = (tick: Tick, victims: readonly Member[]): Tick 
 
 /** Records the victim of an eviction that is cancelled or ends in a restart, which may have been deregistered. */
 export const withSparedMember = (
-  tick: Tick,
+  tick: PlanContext,
   state: State,
   node: Member,
   known: Partial<Pick<DeregisteredMember, 'isOut' | 'wasOut'>> = {},
@@ -216,9 +216,9 @@ export const withDeregisteredMembers = (
  * keep requests away from any that have not.
  */
 export const registerForFailback = (
-  tick: Tick,
+  tick: PlanContext,
   { to, deregistered = [] }: Failover,
-): readonly Act[] => {
+): readonly Action[] => {
   const group = inventoryOf(tick, to);
   if (!group.ok) return [];
   return group.value.instances
@@ -234,7 +234,7 @@ export const withRegistrationOutcomes = (
   outcomes: readonly ActionOutcome[],
 ): State => {
   const { failover, aside } = state;
-  const isOut = (member: Target): boolean =>
+  const isOut = (member: InstanceRef): boolean =>
     !outcomes.filter(isSame(member)).some(isRegisterSettled);
   return {
     ...state,

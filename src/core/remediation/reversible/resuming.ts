@@ -1,5 +1,5 @@
 /** Auto Scaling's processes are resumed only once they would replace no healthy member. */
-import type { GroupAction, Tick } from '../../model/actions.ts';
+import type { GroupAction, PlanContext } from '../../model/actions.ts';
 import { inventoryOf } from '../../model/observation.ts';
 import { targetOf } from '../../model/observed/identity.ts';
 import type { Instance } from '../../model/observed/inventory.ts';
@@ -10,7 +10,7 @@ type Processes = Pick<Suspension, 'side' | 'processes'>;
 
 /** The healthy members that Auto Scaling would replace if its processes were resumed now. */
 export const membersAtRiskOnResume = (
-  tick: Tick,
+  tick: PlanContext,
   { side, processes }: Processes,
 ): { readonly marked: readonly Instance[]; readonly failing: readonly Instance[] } => {
   const inventory = inventoryOf(tick, side);
@@ -46,7 +46,7 @@ export const RECHECK_MS = 300_000;
  * @param sinceMs an inventory read at or before this time is too old to decide on
  */
 export const actionsToResume = (
-  tick: Tick,
+  tick: PlanContext,
   entry: Processes,
   sinceMs: number,
 ): readonly GroupAction[] => {

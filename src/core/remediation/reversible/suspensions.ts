@@ -9,8 +9,8 @@ import {
   type GroupAction,
   groupOfAction,
   type MaintenanceActions,
-  type Planned,
-  type Tick,
+  type PlanAndState,
+  type PlanContext,
 } from '../../model/actions.ts';
 import { inventoryOf } from '../../model/observation.ts';
 import type { GroupColor } from '../../model/observed/identity.ts';
@@ -52,7 +52,7 @@ interface Claim extends Pick<Suspension, 'owner' | 'side' | 'processes'> {
 
 /** What should be suspended now. A process that several claims name is recorded with the first. */
 const claimsOf = (
-  tick: Tick,
+  tick: PlanContext,
   protection: Protection,
   ledger: readonly Suspension[],
 ): readonly Claim[] => {
@@ -99,7 +99,7 @@ const claimsOf = (
 };
 
 /** A rollback does not know which group has the traffic until it reads that the routing is back. */
-const mayHaveSwitched = ({ observation }: Tick, failover: Failover): boolean => {
+const mayHaveSwitched = ({ observation }: PlanContext, failover: Failover): boolean => {
   const routing = observation.move?.routing;
   const isBack =
     routing?.ok === true && routing.value.side === failover.from && routing.value.isHalf !== true;
@@ -107,7 +107,7 @@ const mayHaveSwitched = ({ observation }: Tick, failover: Failover): boolean => 
 };
 
 /** A failover gives up on processes that cannot be resumed safely. They must not be left to their schedule either. */
-const withAbandoned = ({ state, observation }: Tick, planned: State): State => {
+const withAbandoned = ({ state, observation }: PlanContext, planned: State): State => {
   const onActive = (each: State): Suspension | undefined =>
     suspensionsOf(each).find(({ owner, side }) => owner === 'failover' && side === planned.active);
   const had = onActive(state);
@@ -119,9 +119,9 @@ const withAbandoned = ({ state, observation }: Tick, planned: State): State => {
 
 /** @param given its state is the one before planning */
 export const planSuspensions = (
-  given: Tick,
-  { plan, state: next }: Planned,
-): MaintenanceActions & Pick<Planned, 'state'> => {
+  given: PlanContext,
+  { plan, state: next }: PlanAndState,
+): MaintenanceActions & Pick<PlanAndState, 'state'> => {
   const planned = withRefreshHold({ ...given, state: withAbandoned(given, next) });
   const protection = protectionOf({ ...given, state: planned });
   const tick = { ...given, state: { ...planned, still: protection.still } };
@@ -165,7 +165,7 @@ const processesIn = (list: readonly Pick<Suspension, 'processes'>[]): readonly s
 
 /** Brings one group's processes in line with the claims on it. */
 const reconcile = (
-  tick: Tick,
+  tick: PlanContext,
   { side, maySuspend }: { readonly side: GroupColor; readonly maySuspend: boolean },
   claims: readonly Claim[],
   recorded: readonly Suspension[],
@@ -248,7 +248,7 @@ const isResume = (act: GroupAction): act is Extract<GroupAction, { kind: 'unsusp
 
 /** The next actions for processes that nothing claims any more, and what is left of their record. */
 const release = (
-  tick: Tick,
+  tick: PlanContext,
   suspension: Suspension,
 ): { readonly left: Suspension | null; readonly acts: readonly GroupAction[] } => {
   const { owner, side, processes, untilMs } = suspension;
@@ -271,7 +271,7 @@ const release = (
   return { left: acts.some(isResume) ? { ...suspension, untilMs: 0 } : suspension, acts };
 };
 
-const releasedAtMs = ({ state: { failover, still } }: Tick, { owner }: Suspension): number => {
+const releasedAtMs = ({ state: { failover, still } }: PlanContext, { owner }: Suspension): number => {
   if (owner === 'refresh') return 0;
   if (owner === 'failover' || still === null) return failover?.phaseSinceMs ?? 0;
   return (isLeftToAutoScaling(still) ? still.curingAtMs : undefined) ?? still.badAtMs;

@@ -4,7 +4,7 @@ import { backupsOf } from '../../diagnosis/backups.ts';
 import { severeLatencySuspicionOf } from '../../diagnosis/latency.ts';
 import { canServeWithoutMember, isRepairable } from '../../diagnosis/quorum-loss.ts';
 import { findingsOf } from '../../diagnosis/round.ts';
-import type { Diagnosed, Situation } from '../../model/actions.ts';
+import type { Diagnosed, Assessment } from '../../model/actions.ts';
 import type { Diagnosis } from '../../model/diagnosis.ts';
 import { instanceIn } from '../../model/observation.ts';
 import type { InstanceId } from '../../model/observed/identity.ts';
@@ -19,7 +19,7 @@ import { hangsOutsideCluster, quorumThatDropped, runsOutsideCluster } from './dr
 import type { MemberFacts } from './facts.ts';
 import { hasJoined, holdsUpSplit, isFailedLaunch, isGone, isOneOfTwo } from './membership.ts';
 
-export const withFacts = (diagnosed: Diagnosed): Situation => {
+export const withFacts = (diagnosed: Diagnosed): Assessment => {
   const { state, nodes, cluster, observation } = diagnosed;
   const side = activeGroupState(state);
   const diagnoses = new Map(nodes.map((node) => [node.instanceId, node]));
